@@ -160,13 +160,8 @@ std::string HealthMonitor::starting_reason(const health::ServiceReport& first) c
   return state == nullptr || state->is_serving() ? "it is starting" : state->reason();
 }
 
-void HealthMonitor::on_backup(const std::string& service, BackupState reported) {
-  if (std::ranges::count(node_.services(), service, &Service::name) != 0) {
-    BackupState& state = backups_[service];
-    const bool is_in_future = state.restorable_ms > context_.clock.majority_time().latest.unix_ms;
-    state.restorable_ms = std::max(is_in_future ? 0 : state.restorable_ms, reported.restorable_ms);
-    state.max_age_ms = reported.max_age_ms > 0 ? reported.max_age_ms : state.max_age_ms;
-  }
+health::BackupStatus* HealthMonitor::find_backup(const std::string& service) {
+  return std::ranges::count(node_.services(), service, &Service::name) == 0 ? nullptr : &backups_[service];
 }
 
 void HealthMonitor::add_backup(health::ServiceReport& report) const {
@@ -174,10 +169,14 @@ void HealthMonitor::add_backup(health::ServiceReport& report) const {
   if (found == backups_.end()) {
     return;
   }
-  const auto [restorable_ms, max_age_ms] = found->second;
-  const std::int64_t age_ms = std::max(context_.clock.majority_time().earliest.unix_ms, restorable_ms) - restorable_ms;
-  report.backup_age = std::chrono::milliseconds(age_ms);
-  if (max_age_ms > 0 && age_ms > max_age_ms) {
+  const health::BackupStatus& backup = found->second;
+  const std::int64_t now_ms = context_.clock.majority_time().earliest.unix_ms;
+  std::ranges::move(backup.failure_findings(now_ms), std::back_inserter(report.alarms));
+  if (backup.restorable_ms() == 0) {
+    return;
+  }
+  report.backup_age = std::chrono::milliseconds(backup.age_ms(now_ms));
+  if (backup.is_overdue(now_ms)) {
     report.alarms.push_back(
         {.kind = std::string(health::kBackupFinding),
          .headline = "the last restorable point of " + report.name + " is " + span_text(*report.backup_age) + " old",

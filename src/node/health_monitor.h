@@ -12,6 +12,7 @@
 
 #include "env/timer.h"
 #include "node/context/node_context.h"
+#include "node/health/backup_status.h"
 #include "node/health/finding_log.h"
 #include "node/health/trends.h"
 #include "node/service.h"
@@ -32,14 +33,10 @@ class HealthMonitor {
   /// One line for each logged condition that still holds, except those that the member list or the alarm list shows.
   [[nodiscard]] std::vector<std::string> warnings() const;
 
-  struct BackupState {
-    std::int64_t restorable_ms = 0;  ///< Unix time
-    std::int64_t max_age_ms = 0;     ///< an older backup is overdue; 0: no limit was given
-  };
-  /// Records what a backup command reports. Ignores a service that this node does not run.
-  void on_backup(const std::string& service, BackupState reported);
-  [[nodiscard]] BackupState backup_of(const std::string& service) const {
-    return backups_.contains(service) ? backups_.at(service) : BackupState();
+  /// For what backup commands report. Null if this node does not run the service.
+  [[nodiscard]] health::BackupStatus* find_backup(const std::string& service);
+  [[nodiscard]] health::BackupStatus backup_of(const std::string& service) const {
+    return backups_.contains(service) ? backups_.at(service) : health::BackupStatus();
   }
 
  private:
@@ -56,7 +53,7 @@ class HealthMonitor {
   health::Trends trends_;
   health::FindingLog conditions_;
   std::set<const Service*> ready_;
-  std::map<std::string, BackupState> backups_;  ///< by service
+  std::map<std::string, health::BackupStatus> backups_;  ///< by service
   /// False until the node is ready or knows a leader. Until then no health conditions are logged, because the startup
   /// code already logs "waiting for a majority".
   bool has_begun_ = false;

@@ -554,12 +554,18 @@ std::string Daemon::metrics_text() const {
     metrics.gauge("quorate_service_serving",
                   "0 while this member starts, is behind the others or is quarantined, 1 otherwise.",
                   std::ranges::all_of(node_->groups_of(*hosted), serves) ? 1 : 0, {{"service", service}});
-    const node::HealthMonitor::BackupState backup = node_->health().backup_of(service);
+    const health::BackupStatus backup = node_->health().backup_of(service);
     metrics.gauge("quorate_backup_restorable_timestamp_seconds",
                   "The latest time to which a backup can restore the service; 0 if unknown.",
-                  static_cast<double>(backup.restorable_ms) / 1000, {{"service", service}});
+                  static_cast<double>(backup.restorable_ms()) / 1000, {{"service", service}});
     metrics.gauge("quorate_backup_max_age_seconds", "The --max-age of the backup command; 0 if it gave none.",
-                  static_cast<double>(backup.max_age_ms) / 1000, {{"service", service}});
+                  static_cast<double>(backup.max_age_ms()) / 1000, {{"service", service}});
+    const std::int64_t now_ms = node_->context().clock.majority_time().earliest.unix_ms;
+    for (const health::BackupTask task : health::kBackupTasks) {
+      metrics.gauge("quorate_backup_failing", "1 while a backup command reports that this task fails, 0 otherwise.",
+                    backup.failure_of(task, now_ms) != nullptr ? 1 : 0,
+                    {{"service", service}, {"task", std::string(health::task_name(task))}});
+    }
   }
   const group::Host& host = node_->host();
   const consensus::CoreConfig& core = node_->options().core;

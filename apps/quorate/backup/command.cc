@@ -103,6 +103,9 @@ void add_writers(CLI::App& app, Options& options) {
     add_retention(*command, options);
     add_duration(*command, "--max-age", options.max_age,
                  "the cluster warns when its last restorable point is older (default for run: 5m)");
+    command->add_option("--disk-reserve-bytes", options.disk_reserve_bytes,
+                        "free space to leave on the disk of a directory (default: 1.5 times the reserve of a member "
+                        "whose disk has the same size, otherwise 0)");
     command->add_flag("--full", options.is_full, "store all transactional keys, not only the changed ones");
     add_cluster(*command, options);
   }
@@ -242,10 +245,9 @@ int restore_main(std::span<const std::string> arguments) {
       "--keep-revisions", [&options] { options.bumps = 0; },
       "do not advance the revision and the zxid; running clients may then miss the restore");
   app.add_option("--bump", options.bumps,
-                 "advance the revision by this many billions, and the zxid likewise; raise it if clients have used an "
-                 "earlier restore")
-      ->capture_default_str()
-      ->check(CLI::Range(1, 100))
+                 "advance the revision by this many billions, and the zxid likewise (default: beyond all clusters in "
+                 "the repository)")
+      ->check(CLI::Range(1, archive::kMaxBumps))
       ->excludes("--keep-revisions");
   add_zookeeper_flags(app, options.server, options.zookeeper);
   add_member_flags(app, options.server.member);

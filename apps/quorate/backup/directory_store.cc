@@ -5,11 +5,14 @@
 #include <fstream>
 
 #include <fcntl.h>
+#include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "backup/repository.h"
+#include "base/text.h"
 #include "env/posix/descriptor.h"
+#include "env/posix/entropy.h"
 #include "env/posix/system_error.h"
 #include "server/data/wal_directory.h"
 
@@ -39,22 +42,79 @@ Status write_durably(const posix::Descriptor& file, ByteView bytes, const std::s
   return check_file_call(::fsync(file.get()) == 0, "sync", path);
 }
 
+/// While it exists, a thread of root accesses files as the repository's owner, who must be able to read and delete
+/// them. With chown() instead, that user could redirect root's writes with a symbolic link.
+class AsRepositoryOwner {
+ public:
+  explicit AsRepositoryOwner(const posix::Descriptor& root) {
+    struct stat found{};
+    // The directory itself may be a volume that belongs to somebody else.
+    const bool is_known =
+        ::fstatat(root.get(), "data", &found, AT_SYMLINK_NOFOLLOW) == 0 || ::fstat(root.get(), &found) == 0;
+    is_switched_ = is_known && ::geteuid() == 0 && found.st_uid != 0;
+    if (is_switched_) {
+      ::setfsgid(found.st_gid);
+      ::setfsuid(found.st_uid);
+    }
+  }
+  ~AsRepositoryOwner() {
+    if (is_switched_) {
+      ::setfsuid(0);
+      ::setfsgid(::getegid());
+    }
+  }
+  AsRepositoryOwner(const AsRepositoryOwner&) = delete;
+
+ private:
+  bool is_switched_ = false;
+};
+
+/// Replaces `folder` by its subfolder `name`, which is created if needed. `path` is for errors.
+Status enter_folder(posix::Descriptor& folder, const std::string& name, const std::string& path) {
+  if (::mkdirat(folder.get(), name.c_str(), 0700) == 0) {
+    QUORATE_TRY(check_file_call(::fsync(folder.get()) == 0, "sync the folder of", path));
+  } else {
+    QUORATE_TRY(check_file_call(errno == EEXIST, "create", path));
+  }
+  posix::Descriptor inner(::openat(folder.get(), name.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  QUORATE_TRY(check_file_call(inner.is_open(), "create", path));
+  folder = std::move(inner);
+  return {};
+}
+
+Status replace_file(const posix::Descriptor& folder, const std::filesystem::path& path, ByteView bytes) {
+  const std::string name = path.filename();
+  const std::string unfinished = name + "." + hex(posix::SystemEntropy().next());
+  const posix::Descriptor file(
+      ::openat(folder.get(), unfinished.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  QUORATE_TRY(check_file_call(file.is_open(), "create", path));
+  Status done = write_durably(file, bytes, path);
+  if (done) {
+    done =
+        check_file_call(::renameat(folder.get(), unfinished.c_str(), folder.get(), name.c_str()) == 0, "create", path);
+  }
+  if (!done) {
+    ::unlinkat(folder.get(), unfinished.c_str(), 0);
+    return done;
+  }
+  return check_file_call(::fsync(folder.get()) == 0, "sync the folder of", path);
+}
+
 class DirectoryStore final : public archive::ObjectStore {
  public:
   explicit DirectoryStore(const std::string& path) : root_(std::filesystem::absolute(path)) {}
 
   Status put(const std::string& name, ByteView bytes) override {
     const std::filesystem::path path = root_ / name;
-    QUORATE_TRY(make_durable_folder(path.parent_path()));
-    std::string unfinished = path.string() + ".XXXXXX";
-    const posix::Descriptor file(::mkostemp(unfinished.data(), O_CLOEXEC));
-    QUORATE_TRY(check_file_call(file.is_open(), "create", path));
-    Status done = write_durably(file, bytes, path);
-    done = done ? check_file_call(::rename(unfinished.c_str(), path.c_str()) == 0, "create", path) : done;
-    if (!done) {
-      ::unlink(unfinished.c_str());
+    QUORATE_TRY(make_durable_folder(root_));
+    // Paths are relative from here on, because the owner may have no access to the directories above.
+    posix::Descriptor folder(::open(root_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    QUORATE_TRY(check_file_call(folder.is_open(), "open", root_));
+    const AsRepositoryOwner as_owner(folder);
+    for (const std::filesystem::path& subfolder : std::filesystem::path(name).parent_path()) {
+      QUORATE_TRY(enter_folder(folder, subfolder, path));
     }
-    return done ? server::sync_directory(path.parent_path()) : done;
+    return replace_file(folder, path, bytes);
   }
 
   Result<std::string> get(const std::string& name) override {

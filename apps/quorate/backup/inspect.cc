@@ -10,31 +10,12 @@
 #include "base/utc_text.h"
 #include "cluster/status.h"
 #include "codec/json.h"
+#include "node/archive/audit.h"
+#include "node/archive/pruning.h"
 #include "server/command_line/output.h"
 
 namespace quorate::backup_cli {
 namespace {
-
-/// The times between the windows of a continuous backup, and the logs that lack a segment.
-std::vector<std::string> find_gaps(const archive::Catalog& catalog) {
-  std::vector<std::string> gaps;
-  std::map<std::pair<std::string, std::string>, std::int64_t> ends;
-  for (const archive::Window& window : catalog.windows) {
-    if (const archive::Part& part = window.part; part.is_continuous && part.has_log()) {
-      const auto add = [&](std::int64_t from_ms, std::int64_t to_ms, const char* reason) {
-        if (from_ms != 0 && from_ms < to_ms) {
-          gaps.push_back(part.service + " from " + precise_utc_text(from_ms) + " to " + precise_utc_text(to_ms) +
-                         reason);
-        }
-      };
-      std::int64_t& end_ms = ends[{part.timeline, part.service}];
-      add(end_ms, part.time_ms, ": no backup has the log");
-      add(window.end_ms, window.lost_until_ms, ": an object is missing");
-      end_ms = std::max({end_ms, window.end_ms, window.lost_until_ms});
-    }
-  }
-  return gaps;
-}
 
 /// Restores windows, the newest first. Where a log passes a later snapshot, both must give the same state.
 class Verifier {
@@ -90,12 +71,41 @@ class Verifier {
   std::map<std::pair<std::string, std::string>, std::map<LogIndex, Snapshot>> snapshots_;  ///< by timeline and service
 };
 
-Status remove_backups(archive::ObjectStore& store, const Options& options, const std::set<std::string>& backups) {
-  for (const std::string& backup : std::views::reverse(backups)) {  // a parent goes last
-    QUORATE_TRY(options.is_dry_run ? Status() : archive::remove_backup(store, backup));
-    print_line((options.is_dry_run ? "would delete backup " : "deleted backup ") + backup);
+/// False if all backups were deleted meanwhile.
+Result<bool> verify_catalog(archive::ObjectStore& store, const archive::Catalog& catalog) {
+  std::set<std::string> damaged;
+  for (const auto& [backup, error] : catalog.damaged) {
+    print_line(backup + ": FAILED: " + error.text);
+    damaged.insert(backup);
   }
-  return {};
+  Verifier verifier(store, catalog);
+  bool has_verified = false;
+  for (const archive::Window& window : std::views::reverse(catalog.windows)) {
+    const archive::Part& part = window.part;
+    const Result<std::string> state = verifier.verify(window);
+    if (!state && archive::is_deleted(store, part.backup)) {
+      print_line(part.backup + " " + part.service + ": skipped, because the backup was deleted meanwhile");
+      continue;
+    }
+    if (!state && !archive::is_damage(state.error())) {
+      return std::unexpected(state.error());
+    }
+    print_line(part.backup + " " + part.service +
+               (state ? ": restored, " + *state : ": FAILED: " + state.error().text));
+    if (!state) {
+      damaged.insert(part.backup);
+    }
+    has_verified = true;
+    static_cast<void>(archive::record_verdict(store, part, state.has_value()));  // it may be read-only
+  }
+  if (!damaged.empty()) {
+    return fail(ErrorCode::corrupt, "damaged backups: " + join(damaged, ", "));
+  }
+  return has_verified;
+}
+
+void print_deleted(const Options& options, const std::string& backup) {
+  print_line((options.is_dry_run ? "would delete backup " : "deleted backup ") + backup);
 }
 
 }  // namespace
@@ -104,10 +114,14 @@ Status list_backups(archive::ObjectStore& store, const Options& options) {
   Result<archive::Catalog> catalog = select_backups(store, options, options.timeline);
   QUORATE_TRY(catalog);
   QUORATE_TRY(catalog->list_logs(store));
+  archive::check_snapshots(store, *catalog);
   std::vector<std::vector<std::string>> rows{{"TIMELINE", "BACKUP", "SERVICE", "SIZE", "SNAPSHOT", "FROM", "TO"}};
   std::vector<std::string> objects;
   for (const archive::Window& window : catalog->windows) {
     const archive::Part& part = window.part;
+    if (!window.is_restorable()) {
+      continue;
+    }
     rows.push_back({part.timeline, part.backup, part.service, (part.parent.empty() ? "" : "+") + size_text(part.bytes),
                     version_text(part.service, part.version), precise_utc_text(part.time_ms),
                     window.segments.empty() ? "-" : precise_utc_text(window.end_ms)});
@@ -122,7 +136,7 @@ Status list_backups(archive::ObjectStore& store, const Options& options) {
                           .number("to_ms", window.end_ms)
                           .done());
   }
-  std::vector<std::string> gaps = find_gaps(*catalog);
+  std::vector<std::string> gaps = archive::find_gaps(*catalog);
   for (const auto& [backup, error] : catalog->damaged) {
     gaps.push_back(error.text);
   }
@@ -135,64 +149,41 @@ Status list_backups(archive::ObjectStore& store, const Options& options) {
 }
 
 Status verify_backups(archive::ObjectStore& store, const Options& options) {
-  Result<archive::Catalog> catalog = select_backups(store, options, options.timeline, options.target.backup);
-  QUORATE_TRY(catalog);
-  QUORATE_TRY(catalog->list_logs(store));
-  std::set<std::string> damaged;
-  for (const auto& [backup, error] : catalog->damaged) {
-    print_line(backup + ": FAILED: " + error.text);
-    damaged.insert(backup);
-  }
-  Verifier verifier(store, *catalog);
-  for (const archive::Window& window : std::views::reverse(catalog->windows)) {
-    const Result<std::string> state = verifier.verify(window);
-    if (!state && !archive::is_damage(state.error())) {
-      return std::unexpected(state.error());
+  constexpr int kAttempts = 3;
+  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+    Result<archive::Catalog> catalog = select_backups(store, options, options.timeline, options.target.backup);
+    QUORATE_TRY(catalog);
+    QUORATE_TRY(catalog->list_logs(store));
+    const Result<bool> has_verified = verify_catalog(store, *catalog);
+    QUORATE_TRY(has_verified);
+    if (*has_verified) {
+      return {};
     }
-    print_line(window.part.backup + " " + window.part.service +
-               (state ? ": restored, " + *state : ": FAILED: " + state.error().text));
-    if (!state) {
-      damaged.insert(window.part.backup);
-    }
-    static_cast<void>(archive::record_verdict(store, window.part, state.has_value()));  // it may be read-only
   }
-  return damaged.empty() ? Status() : fail(ErrorCode::corrupt, "damaged backups: " + join(damaged, ", "));
-}
-
-Status apply_retention(archive::ObjectStore& store, const Options& options, const std::string& spared) {
-  if (!options.keep && options.keep_for.count() == 0) {
-    return {};
-  }
-  Result<archive::Catalog> catalog = archive::Catalog::read(store);
-  QUORATE_TRY(catalog);
-  const auto own =
-      std::ranges::find(catalog->windows, spared, [](const archive::Window& one) { return one.part.backup; });
-  const std::optional<archive::Part> taken = own == catalog->windows.end() ? std::nullopt : std::optional(own->part);
-  const std::string timeline = taken ? taken->timeline : options.timeline;
-  std::erase_if(catalog->windows,
-                [&](const archive::Window& one) { return !timeline.empty() && one.part.timeline != timeline; });
-  const auto expired = archive::expired_backups(
-      store, *catalog, {options.keep.value_or(1), options.keep_for.count(), taken, options.is_dry_run}, now_ms());
-  QUORATE_TRY(expired);
-  return remove_backups(store, options, *expired);
+  return fail(ErrorCode::busy, "the backups are deleted faster than they can be restored", "raise --keep");
 }
 
 Status prune_backups(archive::ObjectStore& store, const Options& options) {
-  const std::string& backup = options.target.backup;
-  if (backup.empty()) {
-    return apply_retention(store, options, {});
-  }
-  const Result<archive::Catalog> catalog = archive::Catalog::read(store);
+  Result<archive::Catalog> catalog = archive::Catalog::read(store);
   QUORATE_TRY(catalog);
-  bool exists = catalog->damaged.contains(backup);
-  for (const archive::Window& window : catalog->windows) {
-    exists = exists || window.part.backup == backup;
-    if (window.part.parent == backup) {
-      return fail(ErrorCode::invalid, "the incremental backup " + window.part.backup + " needs " + backup,
-                  "delete it first");
+  if (const std::string& backup = options.target.backup; !backup.empty()) {
+    QUORATE_TRY(archive::check_removable(*catalog, backup));
+    if (!options.is_dry_run) {
+      QUORATE_TRY(archive::remove_backup(store, backup));
     }
+    print_deleted(options, backup);
+    return {};
   }
-  return exists ? remove_backups(store, options, {backup}) : fail(ErrorCode::not_found, "there is no backup " + backup);
+  const archive::Retention keep = *options.retention();
+  const archive::Present now{std::min(now_ms(), archive::confirmed_time_ms(*catalog, keep)), now_ms()};
+  const archive::Pruned pruned = archive::prune(store, *catalog, keep, now, options.is_dry_run);
+  for (const auto& [backup, reason] : pruned.kept) {
+    print_line("keeping backup " + backup + ": " + std::string(archive::reason_text(reason)));
+  }
+  for (const std::string& backup : pruned.deleted) {
+    print_deleted(options, backup);
+  }
+  return pruned.status;
 }
 
 }  // namespace quorate::backup_cli

@@ -93,22 +93,24 @@ Status merge_with_parent(archive::ObjectStore& store, const archive::Part& part,
 
 }  // namespace
 
-Result<archive::Part> save_key_space(range_cli::RangeClient& client, archive::ObjectStore& store,
-                                     const archive::Part& part, const archive::Part* parent) {
+Result<archive::Part> save_key_space(range_cli::RangeClient& client, range_cli::ClusterTime time,
+                                     archive::ObjectStore& store, const archive::Part& part,
+                                     const archive::Part* parent) {
   const archive::Part base = parent == nullptr ? archive::Part() : *parent;
   archive::PartReader older(store, base);
   QUORATE_TRY(older.next());
   archive::PartWriter out(store, part);
   out.part.parent = base.backup;
   KeySpaceWriter writer(std::move(out), older);
-  QUORATE_TRY(range_cli::read_key_space(client, writer));
+  QUORATE_TRY(range_cli::read_key_space(client, time, writer));
   return writer.finish();
 }
 
 Result<std::vector<server::NewGroup>> restore_key_space(archive::ObjectStore& store, const archive::Part& part,
                                                         ByteView prefix, const std::vector<NodeId>& voters, NodeId self,
                                                         env::RecordStore& records) {
-  const auto kind = part.version == 0 ? ranges::KeySpaceKind::raw : ranges::KeySpaceKind::transactional;
+  const bool is_raw = part.service == ranges::service_name(ranges::KeySpaceKind::raw);
+  const auto kind = is_raw ? ranges::KeySpaceKind::raw : ranges::KeySpaceKind::transactional;
   std::vector<ranges::Descriptor> bounds(1);
   for (const archive::Part::Split& split : part.splits) {
     if (std::string start = ranges::bound_of(kind, split.key);

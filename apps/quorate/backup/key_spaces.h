@@ -6,6 +6,7 @@
 
 #include "env/record_store.h"
 #include "node/archive/catalog.h"
+#include "range/backup_sink.h"
 #include "range/client.h"
 #include "server/members/new_member.h"
 
@@ -13,8 +14,9 @@ namespace quorate::backup_cli {
 
 /// Saves the client's key space. With a `parent`, stores only the keys that differ from it; an empty record is a
 /// deletion.
-[[nodiscard]] Result<archive::Part> save_key_space(range_cli::RangeClient& client, archive::ObjectStore& store,
-                                                   const archive::Part& part, const archive::Part* parent);
+[[nodiscard]] Result<archive::Part> save_key_space(range_cli::RangeClient& client, range_cli::ClusterTime time,
+                                                   archive::ObjectStore& store, const archive::Part& part,
+                                                   const archive::Part* parent);
 
 /// Writes the member's share of the keys with `prefix`, and returns its groups. The first is the range table, which
 /// lacks the cluster's protocol.

@@ -1,38 +1,43 @@
 #pragma once
-// Archives the log of one service for one backup, on its own thread. So neither a snapshot nor an outage of another
-// service delays it.
+// Runs an archive::LogJob on its own thread. So neither a snapshot nor an outage of another service delays it.
 
 #include <atomic>
+#include <functional>
+#include <mutex>
 #include <thread>
 
 #include "backup/member_client.h"
+#include "node/archive/run/environment.h"
 
 namespace quorate::backup_cli {
 
-class LogThread {
+class LogThread final : public archive::RunningLog {
  public:
-  LogThread(const MemberClient& members, archive::ObjectStore& store, const archive::Part& part, const Options& options)
-      : members_(members), listeners_(members), archiver_(members_, store, part), options_(options) {}
+  /// `latest` returns the members of the latest discovery, on any thread.
+  LogThread(std::function<MemberClient()> latest, archive::ObjectStore& store, const archive::Part& part,
+            archive::LogPoint after, archive::UploadPace& pace, const Options& options)
+      : latest_(std::move(latest)),
+        interval_(options.interval),
+        job_(members_, store, part, after, pace, options.max_age) {}
 
-  /// Call it before start(), to say where the log begins.
-  [[nodiscard]] archive::Archiver& archiver() { return archiver_; }
-  /// The destructor waits for a last round, so that this log overlaps that of the next backup.
-  void start() { thread_ = std::jthread(std::bind_front(&LogThread::run, this)); }
-
-  std::atomic<bool> is_restorable = false;  ///< set it once the backup has its manifest
-  std::atomic<bool> has_ended = false;      ///< the log cannot be continued
+  void set_restorable() override { is_restorable_ = true; }
+  [[nodiscard]] archive::LogState state() const override {
+    const std::scoped_lock lock(mutex_);
+    return state_;
+  }
 
  private:
   void run(const std::stop_token& stop);
 
-  MemberClient members_;
-  MemberClient listeners_;  ///< for reports, which wait for hung members on yet another thread
-  archive::Archiver archiver_;
-  const Options& options_;
-  std::jthread thread_;
+  const std::function<MemberClient()> latest_;
+  const Duration interval_;
+  MemberClient members_ = latest_();
+  MemberClient listeners_ = latest_();  ///< for reports, which wait for hung members on yet another thread
+  archive::LogJob job_;
+  std::atomic<bool> is_restorable_ = false;
+  mutable std::mutex mutex_;  ///< guards `state_`
+  archive::LogState state_;
+  std::jthread thread_{std::bind_front(&LogThread::run, this)};
 };
-
-/// Prints a line with the time to stderr.
-void log_line(const std::string& text);
 
 }  // namespace quorate::backup_cli

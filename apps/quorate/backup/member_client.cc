@@ -15,8 +15,8 @@ constexpr int kMemberCallTimeoutMs = 10'000;
 
 }  // namespace
 
-Result<MemberClient> MemberClient::discover(const Options& options) {
-  ClusterClient client(options.endpoints, options.security);
+Result<MemberClient> MemberClient::discover(const Options& options, const std::string& endpoints) {
+  ClusterClient client(endpoints, options.security);
   std::vector<NodeResponse> responses = client.query_all();
   std::ranges::stable_sort(responses, {}, [](const NodeResponse& one) {
     return !one.view ? 2 : one.view->told_by_leader ? 1 : 0;
@@ -35,6 +35,7 @@ Result<MemberClient> MemberClient::discover(const Options& options) {
           "; " + (response.view ? response.endpoint + " does not name its services" : response.view.error().text);
       continue;
     }
+    cluster.disks.push_back(response.view->health->disk);
     for (const health::ServiceReport& service : response.view->health->services) {
       cluster.services.insert(service.name);
     }
@@ -42,8 +43,12 @@ Result<MemberClient> MemberClient::discover(const Options& options) {
   // A given endpoint may be a load balancer, through which reports would not reach each member.
   const MembershipView* const view = best_view(responses);
   for (const v1::MemberDescription& member : view != nullptr ? view->members : std::vector<v1::MemberDescription>()) {
-    if (can_be_queried(member) && std::ranges::count(cluster.endpoints, endpoint_of_url(member.client_urls(0))) == 0) {
-      cluster.endpoints.push_back(endpoint_of_url(member.client_urls(0)));
+    if (!can_be_queried(member)) {
+      continue;
+    }
+    const std::string& endpoint = cluster.advertised.emplace_back(endpoint_of_url(member.client_urls(0)));
+    if (std::ranges::count(cluster.endpoints, endpoint) == 0) {
+      cluster.endpoints.push_back(endpoint);
     }
   }
   if (cluster.services.empty() && options.lacks_quorum) {  // a restarted survivor describes nothing
@@ -56,9 +61,8 @@ Result<MemberClient> MemberClient::discover(const Options& options) {
   return MemberClient(std::move(cluster));
 }
 
-void MemberClient::add_new_members(const Options& options) {
-  const Result<MemberClient> now = discover(options);
-  for (const std::string& endpoint : now ? now->endpoints() : std::vector<std::string>()) {
+void MemberClient::add_members_of(const MemberClient& other) {
+  for (const std::string& endpoint : other.endpoints()) {
     if (std::ranges::count(endpoints(), endpoint) == 0) {
       cluster_.endpoints.push_back(endpoint);
     }
@@ -72,7 +76,7 @@ Result<std::string> MemberClient::send(std::size_t member, std::string_view path
     Result<client::Socket> socket = client::connect_to(*endpoint, kMemberConnectTimeoutMs);
     QUORATE_TRY(socket);
     socket->set_timeout(kMemberCallTimeoutMs);
-    connections_.try_emplace(member, std::move(*socket), *endpoint);
+    connections_.try_emplace(member, std::move(*socket), *endpoint).first->second.allow_large_messages();
   }
   std::string response;
   const Status done = connections_.at(member).call(path, message, [&response](std::string_view one) {
@@ -94,7 +98,7 @@ Result<archive::Response> MemberClient::call(std::size_t member, const std::stri
            service::encode_operator_request(archive::call_of(service),
                                             codec::encode_message(request, archive::kRequestFields)));
   if (!sent) {
-    return fail(ErrorCode::busy, sent.error().text);
+    return fail(sent.error().lacks_rights() ? sent.error().code : ErrorCode::busy, sent.error().text);
   }
   const Result<std::string> bytes = service::decode_operator_response(*sent);
   if (!bytes && bytes.error().code == ErrorCode::foreign && request.kind != archive::Request::Kind::log) {

@@ -10,19 +10,27 @@
 #include "backup/subcommands.h"
 #include "net/client/rpc_client.h"
 #include "node/archive/archiver.h"
+#include "node/health/report.h"
 
 namespace quorate::backup_cli {
 
 class MemberClient final : public archive::Members {
  public:
   /// Finds the members and the services. Followers come first, and unreachable members last.
-  [[nodiscard]] static Result<MemberClient> discover(const Options& options);
+  [[nodiscard]] static Result<MemberClient> discover(const Options& options, const std::string& endpoints);
+  [[nodiscard]] static Result<MemberClient> discover(const Options& options) {
+    return discover(options, options.endpoints);
+  }
   MemberClient(const MemberClient& other) : cluster_(other.cluster_) {}
-  void add_new_members(const Options& options);
+  /// The present members keep their numbers.
+  void add_members_of(const MemberClient& other);
 
   [[nodiscard]] const std::vector<std::string>& endpoints() const { return cluster_.endpoints; }
   [[nodiscard]] const client::Security& security() const { return cluster_.security; }
   [[nodiscard]] const std::set<std::string>& services() const { return cluster_.services; }
+  /// The endpoints that the current members advertise.
+  [[nodiscard]] const std::vector<std::string>& advertised() const { return cluster_.advertised; }
+  [[nodiscard]] const std::vector<health::DiskReport>& disks() const { return cluster_.disks; }
 
   [[nodiscard]] std::size_t size() const override { return endpoints().size(); }
   [[nodiscard]] Result<archive::Response> call(std::size_t member, const std::string& service,
@@ -34,6 +42,8 @@ class MemberClient final : public archive::Members {
  private:
   struct Cluster {
     std::vector<std::string> endpoints{};
+    std::vector<std::string> advertised{};
+    std::vector<health::DiskReport> disks{};
     std::set<std::string> services{};
     client::Security security{};
     std::string zookeeper_login{};

@@ -1,39 +1,14 @@
 #include "backup/past_state.h"
 
-#include <map>
-#include <set>
+#include <algorithm>
 
-#include "base/utc_text.h"
+#include "node/archive/audit.h"
 
 namespace quorate::backup_cli {
 namespace {
 
-Status choose_timeline(archive::Catalog& catalog, const Target& target) {
-  std::map<std::string, std::int64_t> ends;
-  std::set<std::string> fitting;
-  for (const archive::Window& window : catalog.windows) {
-    ends[window.part.timeline] = std::max(ends[window.part.timeline], window.end_ms);
-    if (target.backup.empty() ? target.time_ms && window.covers(*target.time_ms)
-                              : window.part.backup == target.backup) {
-      fitting.insert(window.part.timeline);
-    }
-  }
-  if (fitting.size() == 1) {
-    std::erase_if(catalog.windows, [&](const archive::Window& one) { return !fitting.contains(one.part.timeline); });
-  } else if (ends.size() > 1) {
-    return fail(ErrorCode::invalid,
-                "the repository has backups of several clusters. Add " + join(ends, " or ", [](const auto& one) {
-                  return "--timeline " + one.first + " (until " + utc_text(one.second) + ")";
-                }));
-  }
-  return {};
-}
-
-}  // namespace
-
-Result<archive::Catalog> select_backups(archive::ObjectStore& store, const Options& options,
+Result<archive::Catalog> filter_backups(Result<archive::Catalog> catalog, const Options& options,
                                         const std::string& timeline, const std::string& backup) {
-  Result<archive::Catalog> catalog = archive::Catalog::read(store);
   QUORATE_TRY(catalog);
   std::erase_if(catalog->windows, [&](const archive::Window& one) {
     return (!timeline.empty() && one.part.timeline != timeline) || (!backup.empty() && one.part.backup != backup) ||
@@ -50,48 +25,36 @@ Result<archive::Catalog> select_backups(archive::ObjectStore& store, const Optio
   return catalog;
 }
 
+}  // namespace
+
+Result<archive::Catalog> select_backups(archive::ObjectStore& store, const Options& options,
+                                        const std::string& timeline, const std::string& backup) {
+  return filter_backups(archive::Catalog::read(store), options, timeline, backup);
+}
+
 Result<archive::Catalog> select_timeline(archive::ObjectStore& store, const Options& options,
                                          const std::string& timeline) {
-  const Target& target = options.target;
-  Result<archive::Catalog> catalog = select_backups(store, options, timeline);
+  const Result<archive::Catalog> all = archive::Catalog::read(store);
+  QUORATE_TRY(all);
+  return select_timeline(store, *all, options, timeline);
+}
+
+Result<archive::Catalog> select_timeline(archive::ObjectStore& store, const archive::Catalog& all,
+                                         const Options& options, const std::string& timeline) {
+  const Result<std::string> chosen = timeline.empty() ? archive::choose_timeline(all, options.target) : timeline;
+  QUORATE_TRY(chosen);
+  Result<archive::Catalog> catalog = filter_backups(all, options, *chosen, {});
   QUORATE_TRY(catalog);
   for (const auto& [backup, error] : catalog->damaged) {
     std::fprintf(stderr, "warning: the services in backup %s are not considered: %s\n", backup.c_str(),
                  error.text.c_str());
   }
-  std::int64_t since_ms = target.time_ms.value_or(target.needs_log() && target.backup.empty() ? 0 : INT64_MAX);
-  for (const archive::Window& window : catalog->windows) {
-    since_ms = window.part.backup == target.backup ? std::min(since_ms, window.part.time_ms) : since_ms;
+  archive::check_snapshots(store, *catalog);
+  if (catalog->windows.empty()) {
+    return fail(ErrorCode::busy, "the backups were deleted meanwhile", "try again");
   }
-  QUORATE_TRY(catalog->list_logs(store, since_ms));
-  QUORATE_TRY(choose_timeline(*catalog, target));
+  QUORATE_TRY(catalog->list_logs(store, archive::logs_needed_since_ms(*catalog, options.target)));
   return catalog;
-}
-
-Result<archive::RestorePoint> find_point(archive::ObjectStore& store, const archive::Catalog& catalog,
-                                         const std::string& service, const Target& target) {
-  const auto search = [&](const archive::Catalog& among) {
-    const std::optional<std::int64_t> version = target.revision ? target.revision : target.zxid;
-    return version          ? archive::point_at_version(among, service, *version)
-           : target.time_ms ? archive::point_at_time(store, among, service, *target.time_ms)
-                            : archive::latest_point(among, service);
-  };
-  if (target.backup.empty()) {
-    return search(catalog);
-  }
-  const archive::Window* const window = catalog.find(target.backup, service);
-  if (window == nullptr) {
-    const auto damaged = catalog.damaged.find(target.backup);
-    return fail(ErrorCode::not_found,
-                (damaged != catalog.damaged.end() ? damaged->second.text
-                                                  : "there is no backup " + target.backup + " of " + service) +
-                    archive::nearest_point(catalog, now_ms()));
-  }
-  Result<archive::RestorePoint> point =
-      target.needs_log() ? search({.windows = {*window}}) : archive::RestorePoint::start_of(*window);
-  QUORATE_TRY(point);
-  point->window = window;
-  return point;
 }
 
 std::unexpected<Error> with_advice(Error error, const archive::Catalog& catalog, const archive::RestorePoint& point,

@@ -17,6 +17,8 @@ namespace quorate::backup_cli {
 /// The one timeline that has Options::target, with the logs from there on.
 [[nodiscard]] Result<archive::Catalog> select_timeline(archive::ObjectStore& store, const Options& options,
                                                        const std::string& timeline);
+[[nodiscard]] Result<archive::Catalog> select_timeline(archive::ObjectStore& store, const archive::Catalog& all,
+                                                       const Options& options, const std::string& timeline);
 
 class PastState {
  public:
@@ -30,8 +32,6 @@ class PastState {
   archive::Replay replay;
 };
 
-[[nodiscard]] Result<archive::RestorePoint> find_point(archive::ObjectStore& store, const archive::Catalog& catalog,
-                                                       const std::string& service, const Target& target);
 /// If the error is damage after the entry `intact`, adds the nearest restorable point to it.
 [[nodiscard]] std::unexpected<Error> with_advice(Error error, const archive::Catalog& catalog,
                                                  const archive::RestorePoint& point, LogIndex intact = {});

@@ -22,8 +22,9 @@ namespace {
 
 class MemberRestore {
  public:
-  MemberRestore(archive::ObjectStore& store, const Options& options, archive::Catalog catalog, server::MemberPlan plan)
-      : store_(store), options_(options), catalog_(std::move(catalog)), plan_(std::move(plan)) {}
+  MemberRestore(archive::ObjectStore& store, const Options& options, archive::Catalog catalog, server::MemberPlan plan,
+                int bumps)
+      : store_(store), options_(options), catalog_(std::move(catalog)), plan_(std::move(plan)), bumps_(bumps) {}
 
   Status run() {
     const server::MemberOptions& member = options_.server.member;
@@ -38,7 +39,7 @@ class MemberRestore {
     }
     QUORATE_TRY(engine_.close());
     content_.add(options_.prefix);
-    content_.add(static_cast<std::uint64_t>(options_.bumps));
+    content_.add(static_cast<std::uint64_t>(bumps_));
     plan_.restored = content_.value();
     const Result<ClusterId> cluster = server::create_member(plan_, groups_);
     QUORATE_TRY(cluster);
@@ -72,16 +73,7 @@ class MemberRestore {
     if (!reached_) {
       return find_point(store_, catalog_, service, options_.target);
     }
-    const archive::Window* const beside = catalog_.find(reached_->backup, service);
-    if (beside != nullptr && beside->covers(*reached_->time_ms)) {
-      return find_point(store_, catalog_, service, *reached_);
-    }
-    const auto exact = find_point(store_, catalog_, service, {options_.target.backup, reached_->time_ms});
-    if (exact || exact.error().code != ErrorCode::not_found || beside == nullptr || beside->is_broken()) {
-      return exact;
-    }
-    return *reached_->time_ms < beside->part.time_ms ? archive::RestorePoint::start_of(*beside)
-                                                     : archive::RestorePoint::end_of(*beside);
+    return archive::find_point_beside(store_, catalog_, service, options_.target, *reached_);
   }
 
   Status restore_service(const std::string& name) {
@@ -115,7 +107,7 @@ class MemberRestore {
     }
     const std::string state = version_text(point.window->part.service, past.state->version()) + ", log index " +
                               std::to_string(past.replay.position().index.value());
-    QUORATE_TRY(past.state->begin_timeline(group::kRestoredEntry.index, options_.bumps));
+    QUORATE_TRY(past.state->begin_timeline(group::kRestoredEntry.index, bumps_));
     return state;
   }
 
@@ -124,7 +116,9 @@ class MemberRestore {
     auto groups = restore_key_space(store_, part, options_.prefix, plan_.identity.first_membership().voters,
                                     plan_.identity.self, engine_);
     if (!groups) {
-      return with_advice(groups.error(), catalog_, point);
+      return with_advice(
+          groups.error().with_context("cannot restore " + part.service + " (--services can leave it out)"), catalog_,
+          point);
     }
     groups->front().protocol = plan_.protocol;
     groups_.insert(groups_.end(), groups->begin(), groups->end());
@@ -135,6 +129,7 @@ class MemberRestore {
   const Options& options_;
   const archive::Catalog catalog_;
   server::MemberPlan plan_;
+  const int bumps_;
   ScratchEngine engine_;
   std::vector<server::NewGroup> groups_;
   std::optional<Target> reached_;  ///< where the target's revision or zxid was found
@@ -162,6 +157,23 @@ Status check_replaceable(const std::string& data_dir) {
               "restore and serve with --data-dir " + path + "/member");
 }
 
+/// Tells the operator if the usual single bump is not enough.
+int choose_bumps(const archive::Catalog& all, const std::string& timeline, std::optional<int> given) {
+  const int needed = std::max(archive::bumps_needed(all, timeline, kEtcd, etcd::backup::kRevisionBump),
+                              archive::bumps_needed(all, timeline, kTree, zookeeper::files::kZxidBump));
+  const int bumps = given.value_or(std::min(needed, archive::kMaxBumps));
+  if (needed > 1 && bumps < needed) {
+    std::fprintf(stderr, "warning: revisions or zxids go back: the repository has higher ones, which need --bump %d\n",
+                 needed);
+  } else if (needed > 1 && !given) {
+    std::fprintf(
+        stderr,
+        "using --bump %d, because the repository has higher revisions or zxids. All members need the same value\n",
+        bumps);
+  }
+  return bumps;
+}
+
 }  // namespace
 
 Status restore_member(archive::ObjectStore& store, const Options& options) {
@@ -177,11 +189,14 @@ Status restore_member(archive::ObjectStore& store, const Options& options) {
     return fail(ErrorCode::invalid,
                 "--consensus=" + std::string(plan->protocol->name()) + " runs none of the services in a backup");
   }
-  Result<archive::Catalog> catalog = select_timeline(store, options, options.timeline);
+  const Result<archive::Catalog> all = archive::Catalog::read(store);
+  QUORATE_TRY(all);
+  Result<archive::Catalog> catalog = select_timeline(store, *all, options, options.timeline);
   QUORATE_TRY(catalog);
+  const int bumps = choose_bumps(*all, catalog->windows.front().part.timeline, options.bumps);
 
   QUORATE_TRY(zookeeper::make_zookeeper_directories(options.zookeeper));
-  return MemberRestore(store, options, std::move(*catalog), *plan).run();
+  return MemberRestore(store, options, std::move(*catalog), *plan, bumps).run();
 }
 
 }  // namespace quorate::backup_cli

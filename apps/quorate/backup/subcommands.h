@@ -8,21 +8,14 @@
 
 #include "net/client/security.h"
 #include "node/archive/retention.h"
+#include "node/archive/target.h"
 #include "node/archive/undo.h"
 #include "server/config/options.h"
 #include "zookeeper/config/settings.h"
 
 namespace quorate::backup_cli {
 
-/// A point in a repository. Without any field, the latest one.
-struct Target {
-  std::string backup{};  ///< alone: its snapshots. Otherwise no other backup is used
-  std::optional<std::int64_t> time_ms{};
-  std::optional<std::int64_t> revision{};
-  std::optional<std::int64_t> zxid{};
-
-  [[nodiscard]] bool needs_log() const { return time_ms || revision || zxid; }
-};
+using archive::Target;
 
 struct Options {
   std::string repository;
@@ -44,6 +37,7 @@ struct Options {
   std::chrono::milliseconds max_age{};
   std::chrono::milliseconds interval = std::chrono::seconds(1);
   std::chrono::milliseconds snapshot_interval = std::chrono::hours(1);
+  std::optional<std::uint64_t> disk_reserve_bytes;
   bool is_full = false;
   bool lacks_quorum = false;
   std::string data_dir;  ///< of a stopped member
@@ -59,7 +53,14 @@ struct Options {
   // restore
   server::ServerOptions server;
   zookeeper::ZookeeperSettings zookeeper;
-  int bumps = 1;  ///< see group::OfflineState::begin_timeline()
+  std::optional<int> bumps;  ///< see group::OfflineState::begin_timeline(); none: as many as needed
+
+  [[nodiscard]] std::optional<archive::Retention> retention() const {
+    if (!keep && keep_for.count() == 0) {
+      return std::nullopt;
+    }
+    return archive::Retention{.count = keep.value_or(1), .period_ms = keep_for.count(), .timeline = timeline};
+  }
 };
 
 [[nodiscard]] inline std::int64_t now_ms() {
@@ -74,7 +75,6 @@ struct Options {
 [[nodiscard]] Status list_backups(archive::ObjectStore& store, const Options& options);
 [[nodiscard]] Status verify_backups(archive::ObjectStore& store, const Options& options);
 [[nodiscard]] Status prune_backups(archive::ObjectStore& store, const Options& options);
-[[nodiscard]] Status apply_retention(archive::ObjectStore& store, const Options& options, const std::string& spared);
 
 // restore.cc
 [[nodiscard]] Status restore_member(archive::ObjectStore& store, const Options& options);

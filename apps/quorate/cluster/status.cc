@@ -111,11 +111,13 @@ ClusterStatus summarize_cluster(const std::vector<NodeResponse>& responses) {
     status.members.push_back({&member, response, state_of_member(view, health.summary, member, response)});
   }
   for (Finding& problem : health.findings) {
+    const bool is_about_backups =
+        problem.kind == health::kBackupFinding || problem.kind == health::kBackupFailureFinding;
     // Past restarts and old backups do not affect clients, and must not fail the command: scripts wait for it to
     // succeed.
     if (problem.kind == health::kStandbyFinding) {
       status.standby = std::move(problem.headline);
-    } else if (problem.kind != "member_restarts" && problem.kind != health::kBackupFinding) {
+    } else if (problem.kind != "member_restarts" && !is_about_backups) {
       status.problems.push_back(std::move(problem.headline));
     }
   }
@@ -125,14 +127,20 @@ ClusterStatus summarize_cluster(const std::vector<NodeResponse>& responses) {
 
 std::string describe_backups(const health::ClusterSummary& summary) {
   std::vector<std::string> ages;
+  std::string failures;
   for (const health::ServiceSummary& service : summary.services()) {
+    for (const Finding& alarm : service.report->alarms) {
+      if (alarm.kind == health::kBackupFailureFinding) {
+        failures += "warning: " + alarm.headline + "\n";
+      }
+    }
     if (const std::optional<Duration> age = summary.backup_age(service)) {
       const bool is_overdue = std::ranges::count(service.report->alarms, health::kBackupFinding, &Finding::kind) != 0;
       ages.push_back(service.report->name + " " + server::duration_text(std::chrono::ceil<std::chrono::seconds>(*age)) +
                      (is_overdue ? " ago (overdue)" : " ago"));
     }
   }
-  return ages.empty() ? "" : "last restorable point: " + join(ages, ", ") + "\n";
+  return (ages.empty() ? "" : "last restorable point: " + join(ages, ", ") + "\n") + failures;
 }
 
 std::string describe_status(const ClusterStatus& status) {

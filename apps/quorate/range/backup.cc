@@ -77,7 +77,7 @@ class ServiceSafePointGuard {
 
 class Saver {
  public:
-  Saver(RangeClient& client, BackupSink& sink) : client_(client), sink_(sink) {}
+  Saver(RangeClient& client, ClusterTime time, BackupSink& sink) : client_(client), time_(time), sink_(sink) {}
 
   Status save_raw() {
     do {
@@ -102,7 +102,7 @@ class Saver {
     Result<ranges::Reply> page = read_first_page(client_, from_);
     QUORATE_TRY(page);
     const ranges::Descriptor range = page->ranges.front();
-    const std::uint64_t moment = unix_seconds();  // the remaining TTLs in all pages count from this time
+    const std::uint64_t moment = time_.unix_seconds();  // the remaining TTLs in all pages count from this time
     QUORATE_TRY(sink_.begin_range(from_, range.is_manual_split && range.start == from_));
     for (;;) {
       for (ranges::Pair& pair : page->pairs) {
@@ -140,6 +140,7 @@ class Saver {
   }
 
   RangeClient& client_;
+  const ClusterTime time_;
   BackupSink& sink_;
   Progress progress_;
   std::uint64_t keys_ = 0;
@@ -148,8 +149,8 @@ class Saver {
 
 }  // namespace
 
-Status read_key_space(RangeClient& client, BackupSink& sink) {
-  Saver saver(client, sink);
+Status read_key_space(RangeClient& client, ClusterTime time, BackupSink& sink) {
+  Saver saver(client, time, sink);
   return client.kind() == ranges::KeySpaceKind::raw ? saver.save_raw() : saver.save_transactional();
 }
 

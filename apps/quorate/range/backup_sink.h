@@ -1,6 +1,7 @@
 #pragma once
 // Receives the keys of a key space, in ascending order. Pair::ttl_s is the Unix time at which a key expires.
 
+#include <chrono>
 #include <span>
 
 #include "base/result.h"
@@ -9,6 +10,19 @@
 namespace quorate::range_cli {
 
 class RangeClient;
+
+/// The cluster's time, continued by the monotonic clock. The local wall clock may be wrong.
+class ClusterTime {
+ public:
+  explicit ClusterTime(std::int64_t unix_ms)
+      : epoch_(std::chrono::steady_clock::now() - std::chrono::milliseconds(unix_ms)) {}
+  [[nodiscard]] std::uint64_t unix_seconds() const {
+    return static_cast<std::uint64_t>((std::chrono::steady_clock::now() - epoch_) / std::chrono::seconds(1));
+  }
+
+ private:
+  std::chrono::steady_clock::time_point epoch_;
+};
 
 class BackupSink {
  public:
@@ -23,6 +37,6 @@ class BackupSink {
   [[nodiscard]] virtual Status drop_open_range() = 0;
 };
 
-[[nodiscard]] Status read_key_space(RangeClient& client, BackupSink& sink);
+[[nodiscard]] Status read_key_space(RangeClient& client, ClusterTime time, BackupSink& sink);
 
 }  // namespace quorate::range_cli

@@ -103,6 +103,7 @@ Result<std::string> RangeClient::send(std::string_view path, std::string_view me
     QUORATE_TRY(socket);
     socket->set_timeout(kCallTimeoutMs);
     connection_ = std::make_unique<client::RpcClient>(std::move(*socket), *endpoint);
+    connection_->allow_large_messages();
   }
   std::string response;
   QUORATE_TRY(connection_->call(path, message, [&response](std::string_view one) {

@@ -61,8 +61,4 @@ Result<ranges::mvcc::Timestamp> set_service_safe_point(RangeClient& client,
   return fetch_timestamp(client, ranges::kServiceSafePointCall, ranges::encode_call(command));
 }
 
-std::uint64_t unix_seconds() {
-  return static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() / std::chrono::seconds(1));
-}
-
 }  // namespace quorate::range_cli

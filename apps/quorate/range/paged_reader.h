@@ -26,7 +26,4 @@ namespace quorate::range_cli {
 [[nodiscard]] Result<ranges::mvcc::Timestamp> set_service_safe_point(RangeClient& client,
                                                                      const ranges::ServiceSafePointCommand& command);
 
-/// Unix time by the local clock. A raw backup stores expiry times in this form.
-[[nodiscard]] std::uint64_t unix_seconds();
-
 }  // namespace quorate::range_cli

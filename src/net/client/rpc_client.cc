@@ -245,10 +245,10 @@ Status RpcClient::deliver_messages() {
     for (std::size_t i = 1; i < kPrefixBytes; ++i) {
       size = size << 8 | static_cast<unsigned char>(rest[i]);
     }
-    if (rest[0] != 0 || size > kMaxMessageBytes) {
+    if (rest[0] != 0 || size > max_message_bytes_) {
       return fail(ErrorCode::invalid, authority_ + " sent a message of " + std::to_string(size) +
                                           " bytes, or a compressed one; the limit is " +
-                                          std::to_string(kMaxMessageBytes));
+                                          std::to_string(max_message_bytes_));
     }
     if (rest.size() < kPrefixBytes + size) {
       break;

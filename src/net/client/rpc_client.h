@@ -2,7 +2,7 @@
 // A blocking gRPC client, for programs that send requests to nodes: one call at a time on one connection.
 //
 // Invariants:
-//   1. A message larger than kMaxMessageBytes fails the call before its bytes are stored.
+//   1. A message larger than the limit fails the call before its bytes are stored.
 //   2. After a connection error the client cannot be used any more.
 // Owned by its caller, on one thread.
 
@@ -34,6 +34,8 @@ class RpcClient {
   /// connection.
   [[nodiscard]] Status call(std::string_view path, std::string_view message, const OnMessage& on_message);
   void set_timeout(int timeout_ms) const { socket_.set_timeout(timeout_ms); }
+  /// Lifts kMaxMessageBytes, for a caller that reads stored values. The node's flags decide how large they are.
+  void allow_large_messages() { max_message_bytes_ = INT32_MAX; }
 
  private:
   /// How long the server may wait for a quorum.
@@ -58,6 +60,7 @@ class RpcClient {
                            nghttp2_data_source*, void* self);
 
   Socket socket_;
+  std::size_t max_message_bytes_ = kMaxMessageBytes;
   std::string authority_;
   std::string_view scheme_;
   std::shared_ptr<Login> login_;

@@ -40,6 +40,7 @@ class Archiver {
 
   /// Sets the entry after which save_log() continues. It must not be later than the snapshot.
   void begin_log(LogPoint after) { archived_ = after; }
+  [[nodiscard]] LogPoint archived() const { return archived_; }
   /// Continues at the end of the log that an earlier process has written.
   [[nodiscard]] Status resume_log(const Window& window);
   /// Archives everything that is committed now. After an error, call it again unless has_gap().

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <set>
 
 #include "base/text.h"
 #include "base/utc_text.h"
@@ -10,11 +11,15 @@
 namespace quorate::archive {
 namespace {
 
+/// Consecutive logs overlap, and near a snapshot the older one is needed: see point_at_time().
+constexpr int kEarlierLogs = 2;
+
 constexpr auto kPartFields = [](auto& field, auto& one) {
   field.in_order(one.backup, one.service, one.timeline, one.time_ms, one.position.index, one.position.term,
                  one.position.leadership, one.version, one.chunks, one.bytes, one.digest, one.is_continuous,
                  one.lacks_quorum, one.parent);
   field(15, one.splits, [](auto& inner, auto& split) { inner.in_order(split.key, split.is_manual); });
+  field(16, one.promised_from_ms);
 };
 constexpr auto kManifestFields = [](auto& field, auto& parts) { field(1, parts, kPartFields); };
 
@@ -38,7 +43,7 @@ bool is_authentic(ObjectStore& store, const std::string& name) {
   return object || object.error().code == ErrorCode::not_found;
 }
 
-Status list_log(ObjectStore& store, Window& window) {
+Status list_segments(ObjectStore& store, Window& window) {
   const Result<std::vector<std::string>> names = store.list("log/" + window.part.backup);
   QUORATE_TRY(names);
   std::vector<Segment> segments;
@@ -51,7 +56,9 @@ Status list_log(ObjectStore& store, Window& window) {
     }
   }
   std::ranges::sort(segments);
-  window = {window.part};
+  window.segments.clear();
+  window.end_ms = window.part.time_ms;
+  window.lost_until_ms = 0;
   for (const Segment& segment : segments) {
     if (segment.after > window.end()) {
       window.lost_until_ms = std::max(window.lost_until_ms, segment.time_ms);
@@ -64,6 +71,29 @@ Status list_log(ObjectStore& store, Window& window) {
   return {};
 }
 
+/// Adds the manifests that are not in `seen`. False if one was deleted since the listing: it may have a successor.
+Result<bool> add_manifests(ObjectStore& store, Catalog& catalog, std::set<std::string>& seen) {
+  Result<std::vector<std::string>> backups = store.list("manifests");
+  QUORATE_TRY(backups);
+  std::ranges::sort(*backups);
+  bool is_current = true;
+  for (const std::string& backup : *backups) {
+    if (!is_backup_id(backup) || !seen.insert(backup).second) {
+      continue;
+    }
+    if (const Result<std::vector<Part>> parts = read_manifest(store, backup)) {
+      for (const Part& part : *parts) {
+        catalog.windows.push_back({part});
+      }
+    } else if (parts.error().code == ErrorCode::not_found) {
+      is_current = false;
+    } else {
+      catalog.damaged[backup] = parts.error();
+    }
+  }
+  return is_current;
+}
+
 }  // namespace
 
 std::string Segment::name(const Part& part) const {
@@ -71,30 +101,33 @@ std::string Segment::name(const Part& part) const {
          std::to_string(last.value()) + "-" + std::to_string(time_ms);
 }
 
-Result<Catalog> Catalog::read(ObjectStore& store) {
-  Result<std::vector<std::string>> backups = store.list("manifests");
-  QUORATE_TRY(backups);
-  std::erase_if(*backups, std::not_fn(is_backup_id));
-  std::ranges::sort(*backups);
-  Catalog catalog;
-  for (const std::string& backup : *backups) {
-    const Result<std::vector<Part>> parts = read_manifest(store, backup);
-    if (!parts) {
-      catalog.damaged[backup] = parts.error();
-      continue;
-    }
-    for (const Part& part : *parts) {
-      catalog.windows.push_back({part});
-    }
+Status Window::list_log(ObjectStore& store) {
+  if (!part.has_archived_log()) {
+    return {};
   }
-  QUORATE_TRY(catalog.windows.empty() ? catalog.check_access() : Status());
+  QUORATE_TRY(list_segments(store, *this));
+  return is_broken() ? list_segments(store, *this) : Status();  // a listing may skip an object that is new
+}
+
+Result<Catalog> Catalog::read(ObjectStore& store) {
+  Catalog catalog;
+  std::set<std::string> seen;
+  for (Result<bool> is_current = false; !*is_current;) {
+    is_current = add_manifests(store, catalog, seen);
+    QUORATE_TRY(is_current);
+  }
+  if (catalog.windows.empty()) {
+    QUORATE_TRY(catalog.check_access());
+  }
   std::ranges::stable_sort(catalog.windows, {}, &Window::end_ms);
   return catalog;
 }
 
 Status Catalog::check_access() const {
   for (const auto& [backup, error] : damaged) {
-    QUORATE_TRY(is_damage(error) ? Status() : std::unexpected(error));
+    if (!is_damage(error)) {
+      return std::unexpected(error);
+    }
   }
   return {};
 }
@@ -103,10 +136,19 @@ Status Catalog::list_logs(ObjectStore& store, std::int64_t since_ms) {
   std::map<std::string, int> earlier;
   for (Window& window : std::views::reverse(windows)) {
     const Part& part = window.part;
-    const bool is_needed = part.has_log() && part.is_continuous &&
-                           (part.time_ms > since_ms || ++earlier[part.timeline + part.service] <= 2);
-    QUORATE_TRY(is_needed ? list_log(store, window) : Status());
-    QUORATE_TRY(window.is_broken() ? list_log(store, window) : Status());  // a listing may skip an object that is new
+    if (!part.has_archived_log()) {
+      continue;
+    }
+    int& count = earlier[part.timeline + part.service];
+    if (count == kEarlierLogs) {
+      continue;
+    }
+    QUORATE_TRY(window.list_log(store));
+    // A second process may have taken backups whose logs end before that of an earlier one.
+    const bool has_time = since_ms == INT64_MAX || (window.covers(since_ms) && window.is_restorable());
+    if (has_time || count > 0) {
+      ++count;
+    }
   }
   return {};
 }
@@ -115,6 +157,15 @@ const Window* Catalog::find(const std::string& backup, const std::string& servic
   const auto found = std::ranges::find_if(
       windows, [&](const Window& one) { return one.part.backup == backup && one.part.service == service; });
   return found == windows.end() ? nullptr : &*found;
+}
+
+const Window* Catalog::last_before(const Part& next) const {
+  for (const Window& window : std::views::reverse(windows)) {
+    if (window.part.is_in_series_of(next) && window.part.time_ms <= next.time_ms + kClockSkewMs) {
+      return &window;
+    }
+  }
+  return nullptr;
 }
 
 std::string backup_id(std::int64_t time_ms, std::uint32_t random) {
@@ -144,8 +195,11 @@ Result<Part> read_part(ObjectStore& store, const std::string& backup, const std:
 Status remove_backup(ObjectStore& store, const std::string& backup) {
   QUORATE_TRY(store.remove("manifests/" + backup));
   for (const std::string& folder : {"log/" + backup, "data/" + backup}) {
-    const Result<std::vector<std::string>> names = store.list(folder);
+    Result<std::vector<std::string>> names = store.list(folder);
     QUORATE_TRY(names);
+    if (names->empty()) {
+      names->emplace_back("none");  // a directory drops an empty folder only when an object in it is removed
+    }
     for (const std::string& name : *names) {
       QUORATE_TRY(store.remove(folder + "/" + name));
     }

@@ -8,6 +8,7 @@
 
 #include <compare>
 #include <map>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -36,6 +37,16 @@ struct Window {
   std::int64_t end_ms = part.time_ms;
   std::int64_t lost_until_ms = 0;  ///< if a segment is missing: the time of the last one after it
 
+  // Set by audit.h.
+  std::optional<Error> damage{};
+  bool was_read_back = false;
+  bool has_failed_verify = false;
+
+  /// Sets the segments and the times, if the part has an archived log.
+  [[nodiscard]] Status list_log(ObjectStore& store);
+
+  [[nodiscard]] bool is_restorable() const { return !damage && !has_failed_verify; }
+  [[nodiscard]] bool is_whole() const { return is_restorable() && !is_broken(); }
   [[nodiscard]] LogIndex end() const { return segments.empty() ? part.position.index : segments.back().last; }
   [[nodiscard]] bool is_broken() const { return lost_until_ms != 0; }
   [[nodiscard]] bool covers(std::int64_t time_ms) const { return part.time_ms <= time_ms && time_ms <= end_ms; }
@@ -51,9 +62,11 @@ struct Catalog {
   [[nodiscard]] static Result<Catalog> read(ObjectStore& store);
   /// Fails if a manifest that could not be read may be intact.
   [[nodiscard]] Status check_access() const;
-  /// Lists the logs that are needed from `since_ms` on, and one earlier log of each service.
+  /// Lists the logs that are needed from `since_ms` on, and one earlier log of each service. INT64_MAX: the latest.
   [[nodiscard]] Status list_logs(ObjectStore& store, std::int64_t since_ms = 0);
   [[nodiscard]] const Window* find(const std::string& backup, const std::string& service) const;
+  /// The latest window in the series of `next` that is not later than it; null if there is none.
+  [[nodiscard]] const Window* last_before(const Part& next) const;
 };
 
 /// For example "20270104T120000Z-5f3a9c01".

@@ -3,9 +3,13 @@
 #include <gtest/gtest.h>
 
 #include "group/state_machine/command.h"
+#include "node/archive/audit.h"
 #include "node/archive/memory_store_for_test.h"
+#include "node/archive/pruning.h"
 #include "node/archive/restore_point.h"
-#include "node/archive/retention.h"
+#include "node/archive/run/reserving_store.h"
+#include "node/archive/run/steady_time.h"
+#include "node/archive/target.h"
 
 namespace quorate::archive {
 namespace {
@@ -40,9 +44,15 @@ class Backups : public testing::Test {
     return point ? std::to_string(point->index.value()) : point.error().text;
   }
   std::string at(std::int64_t time_ms) { return text(point_at_time(store_, catalog(), "s", time_ms)); }
-  std::set<std::string> expired(const Retention& keep, std::int64_t now_ms = 10'000) {
-    return *expired_backups(store_, catalog(), keep, now_ms);
+  Pruned pruned(const Retention& keep, std::int64_t now_ms = 10'000, bool is_dry_run = true) {
+    catalog_ = *Catalog::read(store_);
+    return prune(store_, catalog_, keep, {now_ms}, is_dry_run);
   }
+  std::set<std::string> expired(const Retention& keep, std::int64_t now_ms = 10'000) {
+    const std::vector<std::string> deleted = pruned(keep, now_ms).deleted;
+    return {deleted.begin(), deleted.end()};
+  }
+  Pruned prune_really(const Retention& keep) { return pruned(keep, 10'000, false); }
 
   MemoryStore store_;
   Catalog catalog_;
@@ -95,7 +105,8 @@ TEST_F(Backups, AFullRepositoryCanBePrunedAndAFailedRestoreDoesNotCount) {
   add({.time_ms = 2000});
   EXPECT_TRUE(record_verdict(store_, add({.time_ms = 3000}), false));
   store_.fault = [] { return fail(ErrorCode::no_space, "full"); };
-  EXPECT_EQ(expired({}), std::set{first.backup});
+  store_.unreadable = {"data/" + backup_id(3000, 0) + "/s-failed"};
+  EXPECT_EQ(prune_really({}).deleted, std::vector{first.backup});
 }
 
 TEST_F(Backups, TheLatestPointIsNeitherBeforeAHoleNorFromAStaleSurvivor) {
@@ -117,7 +128,7 @@ TEST_F(Backups, OnlyAnIntactBackupOfTheSameKindDisplacesAnother) {
   const Part last = add({.time_ms = 6000});
   EXPECT_TRUE(expired({}).contains(first.backup));
   EXPECT_FALSE(expired({.period_ms = 4001}).contains(first.backup));
-  EXPECT_FALSE(expired({.taken = first}).contains(first.backup));
+  EXPECT_FALSE(expired({.current = first.backup}).contains(first.backup));
   store_.objects["data/" + last.backup + "/s-0"].back() = '?';
   EXPECT_TRUE(expired({}).empty());
 }
@@ -137,11 +148,11 @@ TEST_F(Backups, TheCountAndThePeriodAreBothKept) {
   EXPECT_EQ(expired({.count = 2}), std::set{first.backup});
   EXPECT_EQ(expired({.period_ms = 7001}), std::set{first.backup});
   EXPECT_EQ(expired({.period_ms = 7000}), all_but_one);
-  EXPECT_EQ(expired({.taken = third}), all_but_one);
+  EXPECT_EQ(expired({.current = third.backup}), all_but_one);
   EXPECT_EQ(expired({}, /*now_ms=*/0), all_but_one) << "without a period, the clock does not matter";
   EXPECT_EQ(expired({}, /*now_ms=*/90'000'000), all_but_one) << "a complete backup is never abandoned";
   EXPECT_EQ(expired({.count = 0, .period_ms = 1}).size(), 3U);
-  EXPECT_TRUE(expired({.taken = add_continuous(4000, 1)}).empty());
+  EXPECT_TRUE(expired({.is_continuous = true}).empty());
 }
 
 TEST_F(Backups, AParentExpiresWithItsChild) {
@@ -162,23 +173,127 @@ TEST_F(Backups, AnOlderBackupIsReadBackUntilARealRunHasVerifiedIt) {
   const Part first = add({.time_ms = 1000});
   const std::string chunk = "data/" + add({.time_ms = 2000}).backup + "/s-0";
   add({.time_ms = 3000});
-  EXPECT_EQ(expired({.count = 2, .is_dry_run = true}), std::set{first.backup});
+  EXPECT_EQ(expired({.count = 2}), std::set{first.backup});
   const char intact = std::exchange(store_.objects[chunk].back(), '?');
-  EXPECT_TRUE(expired({.count = 2}).empty());
+  EXPECT_TRUE(prune_really({.count = 2}).deleted.empty());
   EXPECT_TRUE(expired({.count = 2}).empty());
   store_.objects[chunk].back() = intact;
-  EXPECT_EQ(expired({.count = 2}), std::set{first.backup});
+  EXPECT_TRUE(prune_really({.count = 3}).status);
   store_.unreadable = {chunk};
   EXPECT_EQ(expired({.count = 2}), std::set{first.backup});
 }
 
-TEST_F(Backups, NothingExpiresWhileAPartOfTheRepositoryIsUnreadable) {
+TEST_F(Backups, TheNewestBackupIsReadAgainOnlyBeforeADeletion) {
   add({.time_ms = 1000});
   const Part last = add({.time_ms = 2000});
-  for (const std::string& name : {"manifests/" + last.backup, "data/" + last.backup + "/s-0", std::string("data")}) {
+  EXPECT_TRUE(prune_really({.count = 2}).status);
+  store_.unreadable = {"data/" + last.backup + "/s-0"};
+  EXPECT_TRUE(pruned({.count = 2}).status);
+  EXPECT_TRUE(expired({}).empty());
+}
+
+TEST_F(Backups, AnUnreadableBackupIsReportedAndNeitherCountsNorStopsRetention) {
+  const Part first = add({.time_ms = 1000});
+  add({.time_ms = 2000});
+  const std::string last = add({.time_ms = 3000}).backup;
+  for (const std::string& name : {"manifests/" + last, "data/" + last + "/s-0", "data/" + last}) {
     store_.unreadable = {name};
-    EXPECT_FALSE(expired_backups(store_, catalog(), {}, 10'000)) << name;
+    EXPECT_FALSE(pruned({}).status) << name;
+    EXPECT_EQ(expired({}), std::set{first.backup}) << name;
   }
+}
+
+TEST_F(Backups, AParentOutlivesAChildThatCannotBeReadOrDeleted) {
+  const Part parent = add({.time_ms = 1000, .version = 1});
+  const std::string child = "manifests/" + add({.time_ms = 2000, .version = 2, .parent = parent.backup}).backup;
+  const Part other = add({.time_ms = 3000, .version = 3});
+  add({.time_ms = 4000, .version = 4});
+  store_.unreadable = {child};
+  EXPECT_EQ(pruned({}).kept.at(parent.backup), KeepReason::possible_parent);
+  store_.unreadable.swap(store_.undeletable);
+  EXPECT_EQ(prune_really({}).deleted, std::vector{other.backup});
+}
+
+TEST_F(Backups, EachKeptBackupHasItsReason) {
+  const Part parent = add({.time_ms = 1000});
+  add({.time_ms = 2000});
+  const std::map<std::string, KeepReason> reasons{
+      {parent.backup, KeepReason::parent},
+      {add({.time_ms = 3000, .parent = parent.backup}).backup, KeepReason::period},
+      {add({.time_ms = 5000}).backup, KeepReason::count},
+      {add({.time_ms = 6000, .lacks_quorum = true}).backup, KeepReason::uncounted},
+      {add_continuous(7000, 1).backup, KeepReason::out_of_scope},
+      {add({.time_ms = 90'000'000}).backup, KeepReason::future}};
+  EXPECT_EQ(plan_retention(catalog(), {.period_ms = 6000, .is_continuous = false}, {10'000}).kept, reasons);
+}
+
+TEST_F(Backups, AShortBackupOfASecondProcessHidesNoLog) {
+  add_log(add_continuous(1000, 10), 10, {6000}, 9000);
+  add_continuous(2000, 10);
+  add_continuous(3000, 10);
+  EXPECT_EQ(expired({.period_ms = 5000}), std::set{backup_id(2000, 0)});
+  Catalog recent = *Catalog::read(store_);
+  EXPECT_TRUE(recent.list_logs(store_, 7000));
+  EXPECT_EQ(text(point_at_time(store_, recent, "s", 7000)), "11");
+}
+
+TEST_F(Backups, OneBackupAdvancesTheConfirmedTimeByAnHourAtMost) {
+  add({.time_ms = 1000});
+  add({.time_ms = 2000});
+  EXPECT_EQ(confirmed_time_ms(catalog(), {}), 2000);
+  add({.time_ms = 900'000'000});
+  EXPECT_EQ(confirmed_time_ms(catalog(), {}), 3'602'000);
+}
+
+TEST_F(Backups, AParentIsRecentAndALostOneIsAGap) {
+  const Part parent = add({.time_ms = 1000, .version = 1, .bytes = 100});
+  add({.time_ms = 2000, .version = 2, .parent = parent.backup});
+  EXPECT_EQ(choose_parent(catalog(), {.service = "s", .time_ms = 3000}, 0)->backup, parent.backup);
+  EXPECT_EQ(choose_parent(catalog(), {.service = "s", .time_ms = 3000}, 2000), nullptr);
+  EXPECT_EQ(choose_parent(catalog(), {.service = "s", .time_ms = 90'000'000}, 0), nullptr);
+  EXPECT_TRUE(remove_backup(store_, parent.backup));
+  check_snapshots(store_, catalog_);
+  EXPECT_EQ(catalog_.windows.size(), 1U) << "a backup that was deleted meanwhile is dropped";
+  EXPECT_EQ(find_gaps(catalog_).size(), 1U);
+  EXPECT_TRUE(nearest_point(catalog_, 0).contains("no other"));
+  EXPECT_EQ(choose_parent(catalog(), {.service = "s", .time_ms = 3000}, 0), nullptr);
+}
+
+TEST_F(Backups, ATimeThatTwoBackupsClaimIsRefused) {
+  add_log(add_continuous(5000, 10), 10, {}, 8000);
+  add_log(add_continuous(1000, 20), 20, {}, 9000);
+  EXPECT_TRUE(at(7000).contains("ambiguous"));
+  EXPECT_EQ(at(8500), "20");
+}
+
+TEST_F(Backups, ATimeSelectsNoClusterAndVersionsPassAllClusters) {
+  const Part old = add({.timeline = "old", .time_ms = 1000, .version = 50});
+  EXPECT_EQ(*choose_timeline(catalog(), {}), "old");
+  EXPECT_EQ(bumps_needed(catalog(), "old", "s", 1000), 1);
+  add({.timeline = "new", .time_ms = 2000, .version = 1003});
+  EXPECT_FALSE(choose_timeline(catalog(), {.time_ms = 2000}));
+  EXPECT_EQ(*choose_timeline(catalog(), {.backup = old.backup}), "old");
+  EXPECT_EQ(bumps_needed(catalog(), "old", "s", 1000), 2);
+  EXPECT_EQ(bumps_needed(catalog(), "new", "s", 1000), 1);
+  EXPECT_EQ(bumps_needed(catalog(), "old", "other", 1000), 1);
+}
+
+TEST_F(Backups, OnlyTheDiskOfAMemberKeepsItsReserve) {
+  ReservingStore disk(store_, [] { return env::DiskSpace{.free_bytes = 153, .total_bytes = 400}; }, {});
+  disk.on_member_disk({.total_bytes = 401, .reserve_bytes = 100});
+  EXPECT_TRUE(disk.put("a", "1234"));
+  disk.on_member_disk({.total_bytes = 400, .reserve_bytes = 100});
+  EXPECT_TRUE(disk.put("a", "123"));
+  EXPECT_EQ(disk.put("a", "1234").error().code, ErrorCode::no_space);
+}
+
+TEST(SteadyTime, AJumpForwardCountsOnlyAfterItHasLasted) {
+  using std::chrono::seconds;
+  SteadyTime time(seconds(10));
+  EXPECT_EQ(time.read(5000, Instant()), 5000);
+  EXPECT_EQ(time.read(901'000, Instant(seconds(1))), 6000);
+  EXPECT_EQ(time.read(911'000, Instant(seconds(11))), 911'000);
+  EXPECT_EQ(time.read(7000, Instant(seconds(12))), 7000);
 }
 
 }  // namespace

@@ -32,6 +32,9 @@ class MemoryStore final : public ObjectStore {
     return std::vector(names.begin(), names.end());
   }
   Status remove(const std::string& name) override {
+    if (undeletable.contains(name)) {
+      return fail(ErrorCode::io, name + " cannot be deleted");
+    }
     objects.erase(name);
     return {};
   }
@@ -39,6 +42,7 @@ class MemoryStore final : public ObjectStore {
   std::map<std::string, std::string> objects;
   std::function<Status()> fault = [] { return Status(); };  ///< called before and after each write
   std::set<std::string> unreadable;                         ///< objects and folders
+  std::set<std::string> undeletable;
 
  private:
   Status check_access(const std::string& name) const {

@@ -3,12 +3,14 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "base/ids.h"
 #include "codec/field_list.h"
 #include "codec/reader.h"
 #include "codec/writer.h"
 #include "consensus/contract/entry.h"
+#include "node/health/backup_status.h"
 
 namespace quorate::archive {
 
@@ -65,10 +67,14 @@ struct Request {
   std::int64_t max_age_ms = 0;
   std::string login{};           ///< NAME:PASSWORD, for a service with its own users
   std::uint32_t repository = 0;  ///< see group::BackupProgress
+  /// If set in a `report`, then `failures` replace the earlier ones of this command, and expire after `max_age_ms`.
+  std::string reporter{};
+  std::vector<health::BackupFailure> failures{};
 };
 inline constexpr auto kRequestFields = [](auto& field, auto& one) {
   field.in_order(one.kind, one.backup, one.position.index, one.position.term, one.position.leadership, one.number,
-                 one.service, one.time_ms, one.max_age_ms, one.login);
+                 one.service, one.time_ms, one.max_age_ms, one.login, one.reporter);
+  field(12, one.failures, [](auto& inner, auto& failure) { inner.in_order(failure.task, failure.reason); });
   field(15, one.repository);
 };
 

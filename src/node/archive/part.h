@@ -33,8 +33,14 @@ struct Part {
   bool lacks_quorum = false;   ///< it may lack writes from long before `time_ms`
   std::string parent{};        ///< if set, it has only the changes since this backup's part, which is full
   std::vector<Split> splits{};
+  std::int64_t promised_from_ms = 0;  ///< its series should have reached back this far when it was taken; 0: unknown
 
   [[nodiscard]] bool has_log() const { return !position.index.is_none(); }
+  [[nodiscard]] bool has_archived_log() const { return has_log() && is_continuous; }
+  /// See retention.h.
+  [[nodiscard]] bool is_in_series_of(const Part& other) const {
+    return timeline == other.timeline && service == other.service && is_continuous == other.is_continuous;
+  }
 };
 
 /// Adds a record to a running Part::digest.

@@ -62,6 +62,33 @@ Result<RestorePoint> search_log(ObjectStore& store, const Catalog& catalog, cons
   return point;
 }
 
+/// After the cluster's clock was ahead, two backups claim the same time. One of them had more writes before it.
+Status check_against_other_backups(const Catalog& catalog, const RestorePoint& point) {
+  const Part& own = point.window->part;
+  for (const Window& other : newest_first(catalog, own.service)) {
+    const bool overlaps = other.end_ms > own.time_ms + kClockSkewMs;
+    const bool is_earlier = other.part.time_ms + kClockSkewMs < point.time_ms;
+    if (overlaps && is_earlier && other.part.position.index > point.index) {
+      return fail(ErrorCode::invalid, precise_utc_text(point.time_ms) + " is ambiguous for " + own.service +
+                                          ", because the clock went back. Add --backup " + other.part.backup +
+                                          " or --backup " + own.backup);
+    }
+  }
+  return {};
+}
+
+/// Both windows cover the time.
+bool is_better(const Window& older, const Window* newer, std::int64_t time_ms) {
+  if (newer == nullptr) {
+    return true;
+  }
+  if (older.is_restorable() != newer->is_restorable()) {
+    return older.is_restorable();
+  }
+  // A snapshot's time is from its member's clock, so it may have slightly later commands. Then an older log is exact.
+  return time_ms < newer->part.time_ms + kClockSkewMs;
+}
+
 }  // namespace
 
 Result<RestorePoint> latest_point(const Catalog& catalog, const std::string& service) {
@@ -96,9 +123,7 @@ Result<RestorePoint> point_at_time(ObjectStore& store, const Catalog& catalog, c
                                    std::int64_t time_ms) {
   const Window* best = nullptr;
   for (const Window& window : newest_first(catalog, service)) {
-    // A snapshot's time is from its member's clock, so it may have slightly later commands. Then an older log is exact.
-    if (window.part.has_log() && window.covers(time_ms) &&
-        (best == nullptr || time_ms < best->part.time_ms + kClockSkewMs)) {
+    if (window.part.has_log() && window.covers(time_ms) && is_better(window, best, time_ms)) {
       best = &window;
     }
     if (!window.part.has_log() && window.part.time_ms <= time_ms) {
@@ -110,7 +135,10 @@ Result<RestorePoint> point_at_time(ObjectStore& store, const Catalog& catalog, c
     }
   }
   if (best != nullptr) {
-    return search_log(store, catalog, *best, time_ms);
+    Result<RestorePoint> point = search_log(store, catalog, *best, time_ms);
+    QUORATE_TRY(point);
+    QUORATE_TRY(check_against_other_backups(catalog, *point));
+    return point;
   }
   return fail(ErrorCode::not_found,
               "no backup has " + service + " at " + precise_utc_text(time_ms) + nearest_point(catalog, time_ms));
@@ -144,6 +172,11 @@ std::string nearest_point(const Catalog& catalog, std::int64_t time_ms) {
     auto& [begin_ms, end_ms] = spans.try_emplace(window.part.backup, 0, INT64_MAX).first->second;
     begin_ms = window.part.time_ms;
     end_ms = window.part.has_log() ? std::min(end_ms, window.end_ms) : end_ms;
+  }
+  for (const Window& window : catalog.windows) {
+    if (window.damage) {
+      spans.erase(window.part.backup);
+    }
   }
   std::string text = ". The repository has no other restorable point";
   std::int64_t distance_ms = INT64_MAX;

@@ -165,8 +165,14 @@ void Source::take_report(std::uint64_t number, bool is_root) {
   const Call& call = calls_.at(number);
   const Request& report = call.request;
   hold(report, report.position.index);
-  if (report.time_ms > 0 && (is_root || report.service == service_)) {
-    node_.health().on_backup(report.service, {std::min(report.time_ms, call.arrived_ms), report.max_age_ms});
+  const bool may_report = is_root || report.service == service_;
+  health::BackupStatus* const status = may_report ? node_.health().find_backup(report.service) : nullptr;
+  if (status != nullptr && report.time_ms > 0) {
+    status->on_restorable(std::min(report.time_ms, call.arrived_ms), report.max_age_ms,
+                          clock().majority_time().latest.unix_ms);
+  }
+  if (status != nullptr && !report.reporter.empty()) {
+    status->on_failures(report.reporter, report.failures, report.max_age_ms, call.arrived_ms);
   }
   respond(number, {});
 }

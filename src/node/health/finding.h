@@ -37,6 +37,7 @@ struct Finding {
 /// The kind of the finding that describes a standby of another system. It is the only finding that is not a problem.
 inline constexpr std::string_view kStandbyFinding = "standby";
 inline constexpr std::string_view kBackupFinding = "backup_overdue";
+inline constexpr std::string_view kBackupFailureFinding = "backup_failing";
 
 /// The kinds of the findings in NodeReport::history.
 inline constexpr std::string_view kRollbackFinding = "disk_rolled_back";

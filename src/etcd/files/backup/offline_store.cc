@@ -10,8 +10,6 @@
 namespace quorate::etcd::backup {
 namespace {
 
-constexpr std::int64_t kRevisionBump = 1'000'000'000;
-
 class OfflineStore final : public group::OfflineState, private store::StoreObserver {
  public:
   using OfflineState::OfflineState;

@@ -10,8 +10,6 @@
 namespace quorate::zookeeper::files {
 namespace {
 
-constexpr std::int64_t kZxidBump = std::int64_t{1} << 48;  // 65,536 epochs
-
 std::optional<tree::WriteBatchCommand> batch_in(const Result<group::Command>& command) {
   const bool is_batch = command && command->header.kind == std::to_underlying(tree::CommandKind::write_batch);
   return is_batch ? tree::decode_write_batch(command->request) : std::nullopt;
