@@ -193,6 +193,13 @@ groups:
 
   - name: quorate-backups
     rules:
+      - alert: QuorateBackupFailing # looks back, because a repository that is too small fails and succeeds in turns
+        expr: max by (job, task) (avg_over_time(quorate_backup_failing[10m])) > 0.25
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup of {{ $labels.job }} fails at the task {{ $labels.task }}. quorate doctor has the reason."
+          runbook: docs/operating/backups.md#monitoring
       - alert: QuorateBackupOverdue # looks back a week, because a restarted member knows of no backup
         expr: >
           time() - max by (job, service) (max_over_time(quorate_backup_restorable_timestamp_seconds[7d]))

@@ -36,6 +36,7 @@ CASES = {
     "QuorateLogRepairStalled": (11, N1, [("quorate_groups_in_repair", "", "1x11", "0x8 1x3")]),
     "QuorateRollbackRepairStalled": (11, N1, [("quorate_disk_rolled_back", "", "1x11", "0x8 1x3")]),
     "QuorateHistoryForked": (1, N1, [("quorate_quarantined", "", "0 1", "0 0"), ("quorate_diverged_peers", "", "0 0", "0 0")]),
+    "QuorateBackupFailing": (20, {"task": "retention"}, [("quorate_backup_failing", 'service="etcd",task="retention"', "1x20", "0x9 1 0x10")]),
     "QuorateBackupOverdue": (10, {"service": "etcd"}, [
         ("quorate_backup_restorable_timestamp_seconds", 'service="etcd"', "0 60 0x8", "0+60x10"),
         ("quorate_backup_max_age_seconds", 'service="etcd"', "300 300 0x8", "300x10")]),

@@ -211,7 +211,7 @@ def test_two_histories_are_never_mixed(tmp_path, repository):
         assert "has no backup in the timeline" in repository.run("undo", "--prefix=1", at=old.start(), code=1)
         assert "deleted" not in repository.run("create", "--keep=1", at=old)
         assert repository.run("create", "--keep=1", at=old).count("deleted") == 1
-        with repository.archiver(old, "--keep=1"):
+        with repository.archiver(old, OFTEN, "--keep=1"):
             repository.wait_until_archived()
             repository.run("prune", "--backup", repository.windows()[-1]["backup"])
             repository.wait_until_archived()  # the archiver notices that its backup is gone
