@@ -166,12 +166,24 @@ void WriteRouter::retry_waiting() {
     return;
   }
   const std::vector<Ticket> waiting = std::exchange(waiting_, {});
+  // A busy leader would refuse most writes again. Resending all large ones each time would fill the link to it.
+  constexpr std::size_t kSmallWriteBytes = 4096;
+  const std::size_t max_resent_bytes = context_.config.max_pending_bytes / 8;
+  std::size_t resent_bytes = 0;
   for (const Ticket number : waiting) {
     if (Request* request = context_.requests.find(number); request != nullptr) {
       request->is_queued = false;
-      if (request->stage == Stage::waiting) {
-        route(*request);
+      if (request->stage != Stage::waiting) {
+        continue;
       }
+      const bool is_large_resend =
+          request->was_busy && !context_.leadership.is_leader() && request->bytes.size() > kSmallWriteBytes;
+      if (is_large_resend && resent_bytes > max_resent_bytes) {
+        wait(*request);
+        continue;
+      }
+      resent_bytes += is_large_resend ? request->bytes.size() : 0;
+      route(*request);
     }
   }
 }
