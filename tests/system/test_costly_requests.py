@@ -71,7 +71,8 @@ def error_of(client, operations):
 
 @pytest.fixture(scope="module")
 def filled(tmp_path_factory):
-    flags = [f"--memory-limit-bytes={MEMORY}", "--max-command-work=2000000", "--election-timeout=30000"]  # also raises the request timeout
+    flags = [f"--memory-limit-bytes={MEMORY}", f"--max-client-memory-bytes={MEMORY // 4}", "--max-command-work=2000000",
+             "--election-timeout=30000"]  # also raises the request timeout
     with Cluster(tmp_path_factory.mktemp("costly") / "cluster", 1, flags) as cluster:
         node = started(cluster).nodes[0]
         client = Client(node.endpoint)

@@ -57,7 +57,8 @@ struct ApiConfig {
   NodeId self;
   bool is_initial_member = true;  ///< false if this node joined an existing cluster
   std::size_t max_request_bytes = 1'572'864;
-  std::int64_t quota_bytes = 2LL << 30;  ///< the storage quota that the Status call reports
+  std::size_t max_pending_bytes = 256U << 20;  ///< as in service::ServiceConfig
+  std::int64_t quota_bytes = 2LL << 30;        ///< the storage quota that the Status call reports
   Duration election_timeout = std::chrono::milliseconds(1000);
   std::uint32_t max_learners = 1;     ///< enforced by MemberAdd
   bool learner_serves_reads = false;  ///< as a learner, serve linearizable reads and watches, which etcd does not

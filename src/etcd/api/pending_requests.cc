@@ -65,12 +65,17 @@ bool Requests::admit(Request& request, ByteView user, Continuation then) {
   request.key = estimate.key;
   request.response_bytes = estimate.response_bytes;
   request.permit = queue.try_admit(flow, estimate.cost);
-  if (request.permit && !needs_memory(request)) {
+  request.needs_share = !is_command && !estimate.is_scan && request.message.size() > WriteWindow::kSmallBytes;
+  const bool waits_for_window = request.needs_share && !window_.is_open();
+  if (request.permit && !waits_for_window && !needs_memory(request)) {
+    if (request.needs_share) {
+      request.share = window_.take(request.message.size());
+    }
     return true;
   }
   Slot& slot = occupy(std::move(request), Purpose::response, then);
   if (slot.request->permit) {
-    slot.on_room(0);
+    slot.on_admitted(0, std::move(slot.request->permit));
   } else {
     queue.enqueue(flow, estimate.cost, slot.waiter,
                   Callback<service::FairQueue::Permit>::to<&Slot::on_admitted>(&slot));
@@ -80,6 +85,19 @@ bool Requests::admit(Request& request, ByteView user, Continuation then) {
 
 void Requests::Slot::on_admitted(std::uint64_t, service::FairQueue::Permit permit) {
   request->permit = std::move(permit);
+  WriteWindow& window = request->api.requests.window_;
+  if (!request->needs_share) {
+    on_room(0);
+  } else if (window.is_open()) {
+    on_window_open(0);
+  } else {
+    place = window.wait(Callback<>::to<&Slot::on_window_open>(this));
+  }
+}
+
+void Requests::Slot::on_window_open(std::uint64_t) {
+  place.reset();
+  request->share = request->api.requests.window_.take(request->message.size());
   on_room(0);
 }
 
@@ -147,7 +165,11 @@ void Requests::Slot::on_response(std::uint64_t, const service::Response& respons
 }
 
 void Requests::Slot::on_call_gone(rpc::Call& call) {
-  const bool is_at_service = !waiter.is_waiting() && !room;
+  const bool is_at_service = !waiter.is_waiting() && !place && !room;
+  if (place) {
+    request->api.requests.window_.cancel(*place);
+    place.reset();
+  }
   Request gone = release();
   count_usage(gone, {}, 0);
   gone.permit.abandon();

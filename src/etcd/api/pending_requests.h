@@ -3,7 +3,7 @@
 //
 // Invariants:
 //   1. If the client disconnects, its request is abandoned at the service.
-//   2. Waiting does not allocate, because the slots are reused.
+//   2. Waiting for the service does not allocate, because the slots are reused.
 //   3. A write with a large response waits for memory before it is proposed, and holds it until the response is sent.
 // Owned by the Api, on the loop.
 
@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "etcd/api/responder.h"
+#include "etcd/api/write_window.h"
 #include "net/rpc/client_memory.h"
 
 namespace quorate::etcd {
@@ -32,6 +33,8 @@ struct Request {
   ByteView key{};                    ///< RequestEstimate::key, in `message`
   std::uint64_t response_bytes = 0;  ///< RequestEstimate::response_bytes
   std::unique_ptr<rpc::ClientMemory::Charge> response_charge{};
+  bool needs_share = false;
+  WriteWindow::Share share{};
 
   /// Moves the request into a slot and calls `begin(request, callback)`, which returns the service's ticket. If the
   /// service fails the request, the call ends with that error. Otherwise `then` gets the response.
@@ -64,6 +67,10 @@ class Requests {
     authentication,
   };
 
+  /// Writes leave most of the service's limit to small requests, reads and the node's other groups.
+  Requests(const ApiConfig& config, env::Loop& loop, const env::Clock& clock)
+      : window_(config.max_pending_bytes / 4, loop, clock) {}
+
   template <class Begin>
   void wait(Request&& request, Purpose purpose, Continuation then, Begin begin) {
     Slot& slot = occupy(std::move(request), purpose, then);
@@ -77,7 +84,9 @@ class Requests {
  private:
   struct Slot final : rpc::CallOwner {
     void on_response(std::uint64_t, const service::Response& response);
+    /// A request passes the fair queue, the write window and client memory, in this order.
     void on_admitted(std::uint64_t, service::FairQueue::Permit permit);
+    void on_window_open(std::uint64_t);
     void on_room(std::uint64_t);
     /// Returns false if the request must wait for on_room().
     [[nodiscard]] bool reserve_response();
@@ -89,11 +98,13 @@ class Requests {
     Continuation then = nullptr;
     Ticket ticket = 0;
     service::FairQueue::Waiter waiter;
+    std::optional<WriteWindow::Place> place;
     std::optional<rpc::ClientMemory::Waiter> room;
   };
 
   [[nodiscard]] Slot& occupy(Request&& request, Purpose purpose, Continuation then);
 
+  WriteWindow window_;
   std::vector<std::unique_ptr<Slot>> slots_;
   std::vector<Slot*> free_;
 };

@@ -151,6 +151,7 @@ Result<ApiConfig> EtcdService::api_config() {
   config.self = identity.self;
   config.is_initial_member = identity.bootstrapped;
   config.max_request_bytes = context_.clients.max_request_bytes;
+  config.max_pending_bytes = node_.options().service.max_pending_bytes;
   config.quota_bytes = static_cast<std::int64_t>(options_.quota_bytes());
   config.election_timeout = node_.options().core.election_timeout;
   // --max-learners limits only the learners that are added later, not the ones in the initial membership.

@@ -41,6 +41,7 @@ Api::Api(ApiConfig config, KvService& service, const env::Clock& clock, env::Loo
              .headers = Headers(config_.cluster, config_.self)},
       methods_(method_table()),
       responder_(config_, clock, methods_, service.serving()),
+      requests_(config_, loop, clock),
       context_{config_, clock, loop, methods_, responder_, requests_},
       services_(std::make_unique<Services>(context_, *this)) {
   context_.services = services_.get();

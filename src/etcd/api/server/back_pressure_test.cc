@@ -39,6 +39,7 @@ class BackPressureTest : public ::testing::Test {
  protected:
   using Account = rpc::ClientMemory::Account;
   static constexpr std::size_t kLarge = 100'000;
+  static constexpr std::size_t kMaxPendingBytes = 10 * kLarge;
 
   BackPressureTest() {
     cluster.elect(1);
@@ -72,11 +73,14 @@ class BackPressureTest : public ::testing::Test {
     }
   }
 
-  test::Cluster cluster{1};
+  test::Cluster cluster{1, KvConfig{{.max_pending_bytes = kMaxPendingBytes}}};
   rpc::ClientMemory memory{64U << 20, cluster.loop, cluster.loop, [](std::string_view, std::size_t) {}};
   service::ClientScheduler scheduler{cluster.loop, cluster.loop};
   std::deque<CountingCall> calls;
-  Api api{{.client_memory = &memory, .scheduler = &scheduler}, *cluster[1].service, cluster.loop, cluster.loop};
+  Api api{{.max_pending_bytes = kMaxPendingBytes, .client_memory = &memory, .scheduler = &scheduler},
+          *cluster[1].service,
+          cluster.loop,
+          cluster.loop};
 };
 
 TEST_F(BackPressureTest, LargeResponsesWaitAndSmallOnesPass) {
@@ -106,6 +110,15 @@ TEST_F(BackPressureTest, LargeResponsesWaitAndSmallOnesPass) {
   }
   EXPECT_GT(cluster[1].store->record_bytes("k2"), kLarge);
   EXPECT_EQ(memory.bytes(), memory.bytes(Account::kept));
+}
+
+TEST_F(BackPressureTest, ABurstOfWritesWaitsForTheService) {
+  for (int i = 0; i < 40; ++i) {
+    put({.key = "k", .value = std::string(kLarge, 'v')});
+  }
+  api.on_call_gone(calls[5]);
+  run();
+  EXPECT_EQ(std::ranges::count(calls, std::optional(rpc::Code::ok), &CountingCall::code), 39);
 }
 
 TEST_F(BackPressureTest, ASortWaitsForItsMemoryAndFailsOnlyIfItCannotFit) {
