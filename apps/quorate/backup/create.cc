@@ -71,7 +71,7 @@ class ProcessEnvironment final : public archive::Environment {
       const std::scoped_lock lock(mutex_);
       return *members_;
     };
-    return std::make_unique<LogThread>(latest, store_, part, after, pace_, options_);
+    return std::make_unique<LogThread>(latest, store_, part, after, idle_uploads_, options_);
   }
 
   void print(const std::string& line) override { print_line(line); }
@@ -87,7 +87,7 @@ class ProcessEnvironment final : public archive::Environment {
   const Options& options_;
   archive::ReservingStore directory_;
   archive::ObjectStore& store_;
-  archive::UploadPace pace_{options_.interval, options_.max_age};
+  archive::UploadPace idle_uploads_{options_.interval, options_.max_age};
   std::mutex mutex_;  ///< held to replace `members_`, and to copy it on another thread
   std::optional<MemberClient> members_;
 };

@@ -15,12 +15,13 @@ class LogThread final : public archive::RunningLog {
  public:
   /// `latest` returns the members of the latest discovery, on any thread.
   LogThread(std::function<MemberClient()> latest, archive::ObjectStore& store, const archive::Part& part,
-            archive::LogPoint after, archive::UploadPace& pace, const Options& options)
+            archive::LogPoint after, archive::UploadPace& idle_uploads, const Options& options)
       : latest_(std::move(latest)),
         interval_(options.interval),
-        job_(members_, store, part, after, pace, options.max_age) {}
+        job_(members_, store, part, after, idle_uploads, options.max_age) {}
 
   void set_restorable() override { is_restorable_ = true; }
+  void set_paused(bool is_paused) override { is_paused_ = is_paused; }
   [[nodiscard]] archive::LogState state() const override {
     const std::scoped_lock lock(mutex_);
     return state_;
@@ -35,6 +36,7 @@ class LogThread final : public archive::RunningLog {
   MemberClient listeners_ = latest_();  ///< for reports, which wait for hung members on yet another thread
   archive::LogJob job_;
   std::atomic<bool> is_restorable_ = false;
+  std::atomic<bool> is_paused_ = false;
   mutable std::mutex mutex_;  ///< guards `state_`
   archive::LogState state_;
   std::jthread thread_{std::bind_front(&LogThread::run, this)};

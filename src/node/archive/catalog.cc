@@ -133,21 +133,27 @@ Status Catalog::check_access() const {
 }
 
 Status Catalog::list_logs(ObjectStore& store, std::int64_t since_ms) {
-  std::map<std::string, int> earlier;
+  struct Listed {
+    int earlier = 0;
+    LogIndex last;  ///< of the snapshot of the last listed log
+  };
+  std::map<std::string, Listed> series;
   for (Window& window : std::views::reverse(windows)) {
     const Part& part = window.part;
     if (!part.has_archived_log()) {
       continue;
     }
-    int& count = earlier[part.timeline + part.service];
-    if (count == kEarlierLogs) {
+    Listed& listed = series[part.timeline + part.service];
+    const bool contradicts_later = part.position.index > listed.last;  // clocks or disks went back
+    if (listed.earlier >= kEarlierLogs && !contradicts_later) {
       continue;
     }
     QUORATE_TRY(window.list_log(store));
+    listed.last = part.position.index;
     // A second process may have taken backups whose logs end before that of an earlier one.
     const bool has_time = since_ms == INT64_MAX || (window.covers(since_ms) && window.is_restorable());
-    if (has_time || count > 0) {
-      ++count;
+    if (has_time || listed.earlier > 0) {
+      ++listed.earlier;
     }
   }
   return {};

@@ -264,6 +264,20 @@ TEST_F(Backups, ATimeThatTwoBackupsClaimIsRefused) {
   add_log(add_continuous(1000, 20), 20, {}, 9000);
   EXPECT_TRUE(at(7000).contains("ambiguous"));
   EXPECT_EQ(at(8500), "20");
+  add_continuous(4000, 10);
+  Catalog recent = *Catalog::read(store_);
+  EXPECT_TRUE(recent.list_logs(store_, 7000));
+  EXPECT_TRUE(text(point_at_time(store_, recent, "s", 7000)).contains("ambiguous"));
+}
+
+TEST_F(Backups, ASegmentFromAFastClockFillsNoGap) {
+  const Part part = add_continuous(1000, 10);
+  add_log(part, 10, {2000}, 3000);
+  add_log(part, 11, {}, 90'000);
+  EXPECT_EQ(at(4000), "11");
+  add_continuous(8000, 12);
+  EXPECT_EQ(at(3000), "11");
+  EXPECT_TRUE(at(4000).contains("ambiguous"));
 }
 
 TEST_F(Backups, ATimeSelectsNoClusterAndVersionsPassAllClusters) {

@@ -62,13 +62,30 @@ Result<RestorePoint> search_log(ObjectStore& store, const Catalog& catalog, cons
   return point;
 }
 
-/// After the cluster's clock was ahead, two backups claim the same time. One of them had more writes before it.
+/// True if both backups claim the point's time, and `other` had more writes before it.
+bool had_more_writes(const Window& other, const RestorePoint& point) {
+  const bool overlaps = other.end_ms > point.window->part.time_ms + kClockSkewMs;
+  const bool is_earlier = other.part.time_ms + kClockSkewMs < point.time_ms;
+  return overlaps && is_earlier && other.part.position.index > point.index;
+}
+
+/// True if the segment that reaches the point claims to be later than `other`, but lacks writes of that snapshot.
+bool disproves_segment(const Part& other, const RestorePoint& point) {
+  const Window& own = *point.window;
+  const auto segment =
+      std::ranges::find_if(own.segments, [&](const Segment& one) { return one.time_ms >= point.time_ms; });
+  if (segment == own.segments.end() || other.time_ms <= own.part.time_ms) {
+    return false;
+  }
+  return segment->time_ms > other.time_ms + kClockSkewMs && segment->last < other.position.index;
+}
+
+/// A backup from a time when the cluster's clock was ahead claims times that it does not have.
 Status check_against_other_backups(const Catalog& catalog, const RestorePoint& point) {
   const Part& own = point.window->part;
   for (const Window& other : newest_first(catalog, own.service)) {
-    const bool overlaps = other.end_ms > own.time_ms + kClockSkewMs;
-    const bool is_earlier = other.part.time_ms + kClockSkewMs < point.time_ms;
-    if (overlaps && is_earlier && other.part.position.index > point.index) {
+    const bool contradicts = had_more_writes(other, point) || disproves_segment(other.part, point);
+    if (contradicts && !other.part.lacks_quorum) {
       return fail(ErrorCode::invalid, precise_utc_text(point.time_ms) + " is ambiguous for " + own.service +
                                           ", because the clock went back. Add --backup " + other.part.backup +
                                           " or --backup " + own.backup);

@@ -1,5 +1,5 @@
 #pragma once
-// What an operator wants to restore: its cluster, its point for each service, and the versions of the new cluster.
+// The target of a restore: its cluster, its point for each service, and the versions of the new cluster.
 //
 // Invariant: a target that could mean two clusters is refused. Blocking.
 

@@ -1,5 +1,5 @@
 #pragma once
-// What backup commands have reported to this member about one service, and the findings that follow from it.
+// The reports of backup commands to this member about one service, and the findings that follow from them.
 //
 // Invariant: its size is bounded, whatever the commands send. Value type. Times are Unix times by the majority's
 // clocks.

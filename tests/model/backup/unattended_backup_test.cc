@@ -131,15 +131,18 @@ class Months {
     for (std::int64_t count = draw(1, 3); count > 0; --count) {
       faults_.insert(static_cast<Fault>(draw(0, std::to_underlying(Fault::all_clocks))));
     }
-    if (faults_.contains(Fault::all_clocks)) {
+    if (random_.chance(1, 8)) {  // only alone does it guarantee progress
+      faults_ = {Fault::small_store};
+    } else if (faults_.contains(Fault::all_clocks)) {
       faults_ = {Fault::all_clocks};
     }
     world_.trace("faults " + join(faults_, " ", [](Fault one) { return std::to_string(std::to_underlying(one)); }));
+    world_.retained_entries = random_.chance(1, 2) ? 20 : 200;
     const std::string backup = any_of(*store_.list("manifests"));
     const std::int64_t error_ms = random_.chance(2, 3) ? kClockError : -kClockError;
     for (const Fault fault : faults_) {
       switch (fault) {
-        case Fault::small_store: store_.capacity = bytes_of_others() + 9 * kSnapshotBytes; break;
+        case Fault::small_store: store_.capacity = bytes_of_others() + 9 * kSnapshotBytes + 40 * write_bytes_; break;
         case Fault::full_store: store_.capacity = 0; break;
         case Fault::flaky_store: store_.is_down = [this] { return random_.chance(1, 20); }; break;
         case Fault::unreadable_backup: store_.unreadable = backup; break;
@@ -228,6 +231,9 @@ class Months {
       Process process(world_, settings(false));
       static_cast<void>(take_single_backup(process, store_, process.settings));
       created_ms_ = world_.now_ms;
+      if (first_ == nullptr) {  // the new backup is not overdue, although `run` is down
+        noticed_by_ms_ = std::max(noticed_by_ms_, world_.now_ms + kStep);
+      }
     }
   }
 
@@ -237,7 +243,7 @@ class Months {
     for (const std::int64_t end_ms = world_.now_ms + time_ms; world_.now_ms < end_ms && violation.empty();) {
       world_.now_ms += kStep / 2;
       if (random_.chance(3, 4)) {
-        world_.writes.push_back({world_.now_ms, world_.cluster_ms()});
+        world_.writes.push_back({world_.now_ms, world_.cluster_ms(), write_bytes_});
       }
       world_.now_ms += kStep / 2;
       inject_faults();
@@ -325,6 +331,16 @@ class Months {
     }
     return text;
   }
+  bool has_finding_about_window() {
+    const auto explains = [this](const auto& member) {
+      const auto fails = [&](health::BackupTask task) {
+        return member.second.failure_of(task, world_.cluster_ms()) != nullptr;
+      };
+      const bool cannot_look = faults_.contains(Fault::flaky_store) && fails(health::BackupTask::retention);
+      return fails(health::BackupTask::window) || fails(health::BackupTask::log) || cannot_look;
+    };
+    return is_overdue() || std::ranges::any_of(world_.members, explains);
+  }
   [[nodiscard]] bool has_misdated_backups() const {
     return world_.now_ms < wrong_clock_ms_ + kClockError + 3 * kPeriod;
   }
@@ -341,7 +357,7 @@ class Months {
     if (index) {
       require(*index == LogIndex(expected), utc_text(time_ms) + " restores another state");
       ++restored;
-    } else if (is_ambiguous || !findings().empty()) {
+    } else if (is_ambiguous || has_finding_about_window()) {
       ++explained;
     } else {
       require(has_unverified_rot_ || world_.now_ms < noticed_by_ms_ + kMaxAge,
@@ -381,6 +397,7 @@ class Months {
   Store& store_ = world_.store;
   const std::int64_t began_ms_ = world_.now_ms;
   std::set<Fault> faults_;
+  const std::size_t write_bytes_ = random_.chance(1, 2) ? 0 : kSnapshotBytes / 5;
   std::map<std::string, std::vector<Part>> saved_;  ///< by the name of the manifest
   std::int64_t last_saved_ms_ = 0;
   std::int64_t created_ms_ = 0;

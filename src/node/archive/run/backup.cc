@@ -73,6 +73,12 @@ LogState Backup::log_state() const {
   return worst;
 }
 
+void Backup::set_logs_paused(bool is_paused) {
+  for (const auto& log : logs_) {
+    log->set_paused(is_paused);
+  }
+}
+
 Part Backup::new_part(const KnownService& service) const {
   return {.backup = id_,
           .service = service.name,

@@ -27,6 +27,7 @@ class Backup {
   /// The worst state of its logs.
   [[nodiscard]] LogState log_state() const;
   [[nodiscard]] bool is_archiving() const { return !logs_.empty() && log_state().last_round; }
+  void set_logs_paused(bool is_paused);
   void stop_logs() { logs_.clear(); }
 
  private:

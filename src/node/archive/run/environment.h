@@ -1,5 +1,5 @@
 #pragma once
-// What a command that takes backups needs from its process: clocks, connections, threads and output.
+// The process of a command that takes backups: clocks, connections, threads and output.
 //
 // Blocking. It is called from one thread, and outlives everything that it returns.
 
@@ -54,6 +54,8 @@ class RunningLog {
   virtual ~RunningLog() = default;
   /// Call it once the backup has its manifest.
   virtual void set_restorable() = 0;
+  /// A paused log skips its rounds, except the last one.
+  virtual void set_paused(bool is_paused) = 0;
   [[nodiscard]] virtual LogState state() const = 0;
 };
 
@@ -69,7 +71,7 @@ class Environment {
   [[nodiscard]] virtual std::uint32_t random() = 0;
 
   [[nodiscard]] virtual Result<Discovery> discover(const std::vector<std::string>& endpoints) = 0;
-  /// Those of the last discover() that succeeded. Valid until the next one.
+  /// The members of the last discover() that succeeded. Valid until the next one.
   [[nodiscard]] virtual Members& members() = 0;
   /// `part.time_ms` is the cluster's time now.
   [[nodiscard]] virtual Result<Part> save_key_space(const Part& part, const Part* parent) = 0;

@@ -16,15 +16,15 @@ struct LogState {
 
 class LogJob {
  public:
-  LogJob(Members& members, ObjectStore& store, const Part& part, LogPoint after, UploadPace& pace,
+  LogJob(Members& members, ObjectStore& store, const Part& part, LogPoint after, UploadPace& idle_uploads,
          std::chrono::milliseconds max_age)
-      : archiver_(members, store, part), pace_(pace), max_age_(max_age) {
+      : archiver_(members, store, part), idle_uploads_(idle_uploads), max_age_(max_age) {
     archiver_.begin_log(after);
   }
 
   /// Returns the report for all members, unless the round has failed.
   [[nodiscard]] std::optional<Request> round(bool is_restorable) {
-    state_.last_round = archiver_.save_log(&pace_);
+    state_.last_round = archiver_.save_log(&idle_uploads_);
     state_.has_gap = archiver_.has_gap();
     if (!state_.last_round) {
       return std::nullopt;
@@ -46,7 +46,7 @@ class LogJob {
 
  private:
   Archiver archiver_;
-  UploadPace& pace_;
+  UploadPace& idle_uploads_;
   const std::chrono::milliseconds max_age_;
   LogState state_;
 };

@@ -83,11 +83,10 @@ class Store final : public ObjectStore {
 };
 
 struct World {
-  static constexpr std::uint64_t kRetainedEntries = 20;
-
   struct Write {
     std::int64_t true_ms;
     std::int64_t cluster_ms;
+    std::size_t bytes = 0;
   };
 
   [[nodiscard]] std::int64_t cluster_ms() const { return now_ms + cluster_error_ms; }
@@ -100,11 +99,12 @@ struct World {
       out.sized_bytes(std::string(kSnapshotBytes, 'x'));
       response.is_last = true;
     } else if (request.kind == Request::Kind::log) {
-      if (request.position.index.value() + kRetainedEntries < writes.size()) {
+      if (request.position.index.value() + retained_entries < writes.size()) {
         return fail(ErrorCode::not_found, "the member has discarded the log");
       }
       for (std::uint64_t index = request.position.index.value(); index < writes.size(); ++index) {
-        const Buffer command = group::encode_command({.time = {writes[index].cluster_ms}}, "");
+        const Buffer command =
+            group::encode_command({.time = {writes[index].cluster_ms}}, std::string(writes[index].bytes, 'x'));
         Entry{{LogIndex(index + 1)}, consensus::EntryKind::command, command.view()}.write(out);
       }
     } else if (!request.reporter.empty()) {
@@ -121,6 +121,7 @@ struct World {
   std::int64_t cluster_error_ms = 0;
   std::int64_t local_error_ms = 0;
   int password = 0;
+  std::uint64_t retained_entries = 20;
   std::map<std::string, health::BackupStatus> members{{"a", {}}, {"b", {}}, {"c", {}}};
   std::vector<Write> writes{{now_ms, now_ms}};
   Store store{};
@@ -182,7 +183,8 @@ class Process final : public Environment, private Members {
   class Log final : public RunningLog {
    public:
     Log(Process& process, const Part& part, LogPoint after)
-        : process_(process), job_(process, process.world_.store, part, after, process.pace_, process.settings.max_age) {
+        : process_(process),
+          job_(process, process.world_.store, part, after, process.idle_uploads_, process.settings.max_age) {
       process_.logs_.push_back(this);
       round();
     }
@@ -193,10 +195,11 @@ class Process final : public Environment, private Members {
       }
     }
     void set_restorable() override { is_restorable_ = true; }
+    void set_paused(bool is_paused) override { is_paused_ = is_paused; }
     LogState state() const override { return job_.state(); }
 
     void round() {
-      const std::optional<Request> report = state().has_gap ? std::nullopt : job_.round(is_restorable_);
+      const std::optional<Request> report = state().has_gap || is_paused_ ? std::nullopt : job_.round(is_restorable_);
       for (std::size_t member = 0; report && member < process_.size(); ++member) {
         static_cast<void>(process_.call(member, report->service, *report));
       }
@@ -206,6 +209,7 @@ class Process final : public Environment, private Members {
     Process& process_;
     LogJob job_;
     bool is_restorable_ = false;
+    bool is_paused_ = false;
   };
 
   Status connect(const std::string& endpoint) const {
@@ -222,7 +226,7 @@ class Process final : public Environment, private Members {
 
   World& world_;
   const int password_ = world_.password;
-  UploadPace pace_{settings.interval, settings.max_age};
+  UploadPace idle_uploads_{settings.interval, settings.max_age};
   std::vector<std::string> known_;
   std::list<Log*> logs_;
 };

@@ -19,7 +19,7 @@ constexpr Duration kShortestPause = std::chrono::milliseconds(250);
 constexpr Duration kLongestPauseAfterError = std::chrono::minutes(1);
 constexpr Duration kLongestPause = std::chrono::minutes(15);
 /// A refusal may be brief, for example while an operator changes roles.
-constexpr Duration kRefusalPatience = std::chrono::seconds(10);
+constexpr Duration kRefusalTimeout = std::chrono::seconds(10);
 /// No report is sent while a snapshot is copied.
 constexpr auto kReportTtl = std::chrono::hours(1);
 
@@ -52,7 +52,11 @@ Status Runner::step() {
     note(BackupTask::log, intact_ ? current_->log_state().last_round : intact_);
   }
   if (is_upkeep_due()) {
-    keep_up();
+    if (current_ != nullptr && lacks_space(failures_)) {
+      make_room();
+    } else {
+      keep_up();
+    }
   }
   if (env_.is_interrupted()) {
     return {};
@@ -135,10 +139,22 @@ bool Runner::is_upkeep_due() const {
   return env_.now() >= next_upkeep_ || (is_urgent && env_.now() >= upkeep_backoff_.until);
 }
 
-void Runner::keep_up() {
+/// A new backup gets the freed space first. Otherwise the current log would grow until it alone fills the repository,
+/// and the only backup never expires.
+void Runner::make_room() {
+  current_->set_logs_paused(true);
+  if (keep_up()) {
+    renew_backup();
+  }
+  current_->set_logs_paused(false);
+}
+
+bool Runner::keep_up() {
+  bool has_deleted = false;
   if (Result<Catalog> catalog = Catalog::read(cluster_.store)) {
     const Upkeep upkeep = do_upkeep(cluster_, std::move(*catalog), current_ == nullptr ? "" : current_->id(),
                                     steady_time_.read(cluster_.time_ms(), env_.now()));
+    has_deleted = !upkeep.pruned.deleted.empty();
     note(BackupTask::retention, upkeep.retention);
     note(BackupTask::window, upkeep.window);
     if (upkeep.is_current_damaged) {
@@ -155,6 +171,7 @@ void Runner::keep_up() {
   } else {
     upkeep_backoff_ = {};
   }
+  return has_deleted;
 }
 
 void Runner::note(BackupTask task, const Status& status) {
@@ -200,7 +217,7 @@ Status Runner::reason_to_exit() {
     return {};
   }
   refused_since_ = refused_since_.value_or(env_.now());
-  if (env_.now() - *refused_since_ < std::min<Duration>(settings_.wait, kRefusalPatience)) {
+  if (env_.now() - *refused_since_ < std::min<Duration>(settings_.wait, kRefusalTimeout)) {
     return {};
   }
   return fail(accepted.error().code, accepted.error().text + ". Exiting, so that a restart reads the secrets again");

@@ -39,7 +39,9 @@ class Runner {
   void renew_backup();
   [[nodiscard]] Status replace_current();
   [[nodiscard]] bool is_upkeep_due() const;
-  void keep_up();
+  /// True if it has deleted a backup.
+  bool keep_up();
+  void make_room();
   void note(health::BackupTask task, const Status& status);
   [[nodiscard]] Status find_refusal() const;
   [[nodiscard]] Status reason_to_exit();

@@ -12,14 +12,14 @@ constexpr auto kElectionPollInterval = std::chrono::milliseconds(250);
 
 }  // namespace
 
-Status SourceCluster::refresh(Duration patience) {
+Status SourceCluster::refresh(Duration timeout) {
   // If the discovery fails, the known members can still say why, for example that the password has changed.
   const Status discovered = discover();
   std::string timeline;
   for (const KnownService& service : services_) {
     Archiver probe(env.members(), store,
                    {.service = service.source, .timeline = timeline, .lacks_quorum = settings.lacks_quorum});
-    const Result<Response> head = head_of(probe, discovered ? patience : Duration());
+    const Result<Response> head = head_of(probe, discovered ? timeout : Duration());
     QUORATE_TRY(head);
     timeline_ = timeline = head->timeline;
   }
@@ -56,8 +56,8 @@ Status SourceCluster::select_services(const std::set<std::string>& served) {
   return {};
 }
 
-Result<Response> SourceCluster::head_of(Archiver& archiver, Duration patience) {
-  const Instant deadline = env.now() + patience;
+Result<Response> SourceCluster::head_of(Archiver& archiver, Duration timeout) {
+  const Instant deadline = env.now() + timeout;
   for (bool is_first = true;; is_first = false) {
     Result<Response> head = archiver.head();
     if (head) {

@@ -20,11 +20,11 @@ class SourceCluster {
       : env(its_env), store(its_store), settings(its_settings) {}
 
   /// Finds the members and the services, checks the rights to each service, and reads the timeline and the time.
-  [[nodiscard]] Status refresh(Duration patience);
+  [[nodiscard]] Status refresh(Duration timeout);
   /// Archiver::head(), but it waits for an election.
-  [[nodiscard]] Result<Response> head_of(Archiver& archiver, Duration patience);
+  [[nodiscard]] Result<Response> head_of(Archiver& archiver, Duration timeout);
 
-  /// Those to be saved, in order.
+  /// The services to be saved, in order.
   [[nodiscard]] const std::vector<KnownService>& services() const { return services_; }
   /// Empty until a member has given it. Until then the time is unknown too.
   [[nodiscard]] const std::string& timeline() const { return timeline_; }
