@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "service/engine/write_window.h"
 #include "service/node_groups.h"
 
 namespace quorate::service {
@@ -314,6 +315,9 @@ Request* RequestEngine::on_applied(const group::RequestOrigin& origin) {
   // that it served before that restart.
   note_caught_up();
   Request* waiting = context_.requests.find_waiting(origin.number);
+  if (writes_.has_waiting() && !context_.is_stopped && bytes_in_window(context_.requests.find(origin.number)) > 0) {
+    retry_timer_.arm_no_later_than(context_.clock.now());  // the window has room again
+  }
   return waiting != nullptr && waiting->kind == RequestKind::write ? waiting : nullptr;
 }
 

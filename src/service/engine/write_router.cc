@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "group/state_machine/command.h"
+#include "service/engine/write_window.h"
 
 namespace quorate::service {
 
@@ -31,7 +32,14 @@ Ticket WriteRouter::submit(std::uint8_t kind, Buffer request, Instant deadline, 
   added->operation = kind;
   added->to = to;
   const Ticket ticket = added->number;
-  route(*added);
+  // The window may have room before the writes that wait for it are retried. A new write must not overtake them.
+  const bool may_wait = is_large_write(*added) && needs_window(context_.requests, context_.config, context_.state);
+  if (may_wait && (has_waiting() || used_window_bytes(context_.requests) > write_window_bytes(context_.config))) {
+    added->was_busy = true;
+    wait(*added);
+  } else {
+    route(*added);
+  }
   return ticket;
 }
 
@@ -166,24 +174,20 @@ void WriteRouter::retry_waiting() {
     return;
   }
   const std::vector<Ticket> waiting = std::exchange(waiting_, {});
-  // A busy leader would refuse most writes again. Resending all large ones each time would fill the link to it.
-  constexpr std::size_t kSmallWriteBytes = 4096;
-  const std::size_t max_resent_bytes = context_.config.max_pending_bytes / 8;
-  std::size_t resent_bytes = 0;
+  const bool has_window = !waiting.empty() && needs_window(context_.requests, context_.config, context_.state);
+  std::size_t used_bytes = has_window ? used_window_bytes(context_.requests) : 0;
   for (const Ticket number : waiting) {
     if (Request* request = context_.requests.find(number); request != nullptr) {
       request->is_queued = false;
       if (request->stage != Stage::waiting) {
         continue;
       }
-      const bool is_large_resend =
-          request->was_busy && !context_.leadership.is_leader() && request->bytes.size() > kSmallWriteBytes;
-      if (is_large_resend && resent_bytes > max_resent_bytes) {
+      if (has_window && is_large_write(*request) && used_bytes > write_window_bytes(context_.config)) {
         wait(*request);
         continue;
       }
-      resent_bytes += is_large_resend ? request->bytes.size() : 0;
       route(*request);
+      used_bytes += bytes_in_window(context_.requests.find(number));
     }
   }
 }
