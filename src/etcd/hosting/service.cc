@@ -47,13 +47,17 @@ KvConfig kv_config_of(const EtcdOptions& options, const server::ClientOptions& c
 
 store::StoreOptions store_options_of(const EtcdOptions& options, const server::ClientOptions& clients,
                                      const node::NodeOptions& node, const store::SavedIndexOptions& saved_index) {
+  // A deletion responds sooner if its records are written afterwards.
+  constexpr std::size_t kUnwrittenBytesWithoutLimit = 256U << 20;
+  const std::size_t recent_bytes = node.cache_bytes / 3 * 2;
   return {.version = node.core.version,
           .min_lease_ttl = min_lease_ttl(node.core),
-          .recent_bytes = node.cache_bytes / 3 * 2,
+          .recent_bytes = recent_bytes,
           .cache_bytes = node.cache_bytes / 3,
           .slow_command = options.warning_apply,
           .saved_index = saved_index,
           .reply_budget = {clients.command_budget.work, group::StreamedReply::kMaxBytes},
+          .max_unwritten_bytes = node.host.max_data_memory_bytes == 0 ? kUnwrittenBytesWithoutLimit : recent_bytes,
           .last_compaction_bytes = node.cache_bytes / 4};
 }
 

@@ -97,6 +97,16 @@ TEST_F(LargeDeletion, TheChargeFollowsTheAllocator) {
   }
 }
 
+TEST_F(LargeDeletion, ACompactionFreesTheOldVersionsOfABusyKey) {
+  for (int i = 0; i < 2000; ++i) {
+    world.put("k", "v");
+  }
+  world.compact(world.store->revision() - 2);
+  while (world.step(1000)) {
+  }
+  EXPECT_LT(world.store->memory_bytes(), 3000U);
+}
+
 TEST_F(LargeDeletion, IsAtomicWhereverACrashCutsIt) {
   fill(500);
   const std::size_t filled = world.records.batches.size();

@@ -174,7 +174,7 @@ void KeyEntry::drop_oldest(std::size_t count) {
   if (history.older.empty()) {
     history_.reset();
   } else if (history.older.capacity() > 2 * history.older.size() + 8) {
-    history.older.shrink_to_fit();
+    history = History(history);  // without exceptions, shrink_to_fit() does nothing
   }
 }
 
