@@ -20,8 +20,11 @@ from processes import BINARY, ROOT
 from trial import run_trial
 
 NAMED_LOADS = FIXED_LOADS | CAPACITY_LOADS
-#: The listed differences: refusals that name one of these flags. The load must pass once the flag is raised.
-LIFTING_FLAGS = ("--max-client-memory-bytes", "--max-command-bytes", "--max-command-work")
+#: A refusal, the flag that lifts it, and its value as a multiple of the memory. With it, the load must pass in the same cgroup.
+LISTED_DIFFERENCES = [
+    (r"--max-client-memory-bytes|watch: .* -125", "--max-client-memory-bytes", 1),
+    (r"(create|set): .* -125", "--memory-limit-bytes", 1.5),  # ZooKeeper can fill more of its memory with large znodes
+]
 #: A busy machine causes these in any system, so they count only if they happen twice.
 TIMEOUTS = re.compile(r"request timed out|leader changed|no leader")
 
@@ -58,7 +61,8 @@ class Comparison:
         return "listed" if self.is_lifted_by_flag(ours) else "FAILED"
 
     def is_lifted_by_flag(self, refusal):
-        flags = [f"{flag}={self.load.memory_mib << 20}" for flag in LIFTING_FLAGS if flag in refusal.failure]
+        flags = [f"{flag}={int(factor * self.load.memory_mib) << 20}"
+                 for text, flag, factor in LISTED_DIFFERENCES if re.search(text, refusal.failure)]
         return flags and not self.run("quorate with the flag", QUORATE, *flags).failure
 
     def judge(self):

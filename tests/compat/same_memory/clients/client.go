@@ -39,7 +39,18 @@ func (l *link) dial(address string) (net.Conn, error) {
 	socket, err := net.Dial("tcp", address)
 	check("connect", err)
 	l.socket.Store(socket.(*net.TCPConn))
-	return socket, nil
+	return observedSocket{socket}, nil
+}
+
+// An observedSocket counts the parts of a long response as progress. Renewals and pings are too short to count.
+type observedSocket struct{ net.Conn }
+
+func (s observedSocket) Read(bytes []byte) (int, error) {
+	count, err := s.Conn.Read(bytes)
+	if count > 4096 {
+		noteProgress()
+	}
+	return count, err
 }
 
 // connect spreads the step's clients over the members.

@@ -40,7 +40,11 @@ func fill(s step, f *folder) {
 	if s.UntilFull {
 		s.Keys = 100_000_000
 	}
-	batch := max(1, min(100, 200_000/(s.KeyBytes+s.ValueBytes+1), s.Keys/len(clients)))
+	batchBytes := 200_000
+	if usesZnodes {
+		batchBytes = 20_000 // ZooKeeper keeps its last 500 writes in memory, so large ones would lower its capacity
+	}
+	batch := max(1, min(100, batchBytes/(s.KeyBytes+s.ValueBytes+1), s.Keys/len(clients)))
 	var next atomic.Int64
 	inParallel(4, 4, func(int) {
 		for number := int(next.Add(1) - 1); number*batch < s.Keys; number = int(next.Add(1) - 1) {
