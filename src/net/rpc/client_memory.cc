@@ -22,6 +22,11 @@ std::size_t excess_of(std::size_t bytes, std::size_t limit) { return bytes - std
 /// Hahne, "Dynamic Queue Length Thresholds for Shared-Memory Packet Switches", section II).
 bool is_below_threshold(std::size_t own_bytes, std::size_t free_bytes) { return own_bytes / 8 < free_bytes; }
 
+/// True if memory is scarce even though nobody waits. ZooKeeper's events, for example, cannot wait.
+bool is_overfull(const ClientMemory& memory) {
+  return memory.is_short(ClientMemory::Account::kept) || memory.bytes() > memory.limit_bytes();
+}
+
 }  // namespace
 
 ClientMemory::ClientMemory(std::size_t limit_bytes, env::Loop& loop, const env::Clock& clock, Report report)
@@ -155,7 +160,7 @@ ClientMemory::Holder::~Holder() {
 
 void ClientMemory::update() {
   schedule_waiters();
-  if (is_short(Account::kept)) {
+  if (is_overfull(*this)) {
     schedule_stall_check();
   }
   stop_flood();
@@ -168,7 +173,7 @@ void ClientMemory::schedule_stall_check() {
 }
 
 void ClientMemory::close_stalled(std::uint64_t) {
-  const bool is_contended = waiter_count() > 0 || is_short(Account::kept);
+  const bool is_contended = waiter_count() > 0 || is_overfull(*this);
   if (!is_contended) {
     return;
   }

@@ -94,6 +94,15 @@ TEST_F(ClientMemoryTest, AStalledClientIsClosedOnlyIfItBlocksOthers) {
   EXPECT_GT(producer.charge.bytes(), 0U);
 }
 
+TEST_F(ClientMemoryTest, AStalledClientIsClosedAboveTheLimitEvenIfNobodyWaits) {
+  const Client reading(memory_, Account::responses, 900'000, false);
+  const Client stalled(memory_, Account::responses, 800'000, true);
+  memory_.update();
+  loop_.pass(std::chrono::seconds(1));
+  EXPECT_EQ(stalled.held_bytes(), 0U);
+  EXPECT_EQ(memory_.cut_off_count(), 1U);
+}
+
 TEST_F(ClientMemoryTest, AFloodClosesTheLargestAndNeverASmallClient) {
   const Client small(memory_, Account::kept, kGuaranteedBytes, false);
   const Client large(memory_, Account::kept, kLimitBytes / 2, false);
