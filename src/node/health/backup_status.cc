@@ -38,6 +38,9 @@ void BackupStatus::on_restorable(std::int64_t time_ms, std::int64_t limit_ms, st
 void BackupStatus::on_failures(const std::string& reporter, std::vector<BackupFailure> failures, std::int64_t ttl_ms,
                                std::int64_t now_ms) {
   reports_.erase(reporter);
+  for (auto& [other, report] : reports_) {  // a clock that was ahead must not delay the expiry
+    report.arrived_ms = std::min(report.arrived_ms, now_ms);
+  }
   if (failures.empty()) {
     return;
   }

@@ -16,6 +16,13 @@ TEST(BackupStatus, AFailureLastsUntilItsReporterSucceedsOrItExpires) {
   EXPECT_TRUE(status.failure_findings(1001).empty());
 }
 
+TEST(BackupStatus, AReportFromAFastClockExpires) {
+  BackupStatus status;
+  status.on_failures("a", {{BackupTask::log, "down"}}, 100, 9000);
+  status.on_failures("b", {}, 100, 1000);
+  EXPECT_TRUE(status.failure_findings(1100).empty());
+}
+
 TEST(BackupStatus, TheOldestReporterIsDroppedAndUnknownTasksAreIgnored) {
   BackupStatus status;
   status.on_failures("oldest", {{BackupTask::log, "down"}}, 100, 0);
