@@ -130,3 +130,11 @@ def test_verify_skips_a_backup_that_is_pruned_meanwhile(tmp_path, repository):
         wait_for(lambda: scratch.stat().st_mtime > 0, 120, "verify has read the catalog")
         repository.run("prune", "--keep=1")
         assert f"{oldest} etcd: skipped" in output.read() and verify.wait() == 0
+
+
+def test_prune_follows_no_link_out_of_the_repository(tmp_path, repository):
+    (tmp_path / "precious").touch()
+    (repository.location / "data").mkdir(parents=True)
+    (repository.location / "data" / "20200101T000000Z-00000000").symlink_to(tmp_path)
+    assert "Not a directory" in repository.run("prune", "--keep=1", code=1)
+    assert (tmp_path / "precious").exists()

@@ -144,7 +144,12 @@ class DirectoryStore final : public archive::ObjectStore {
 
   Status remove(const std::string& name) override {
     const std::filesystem::path path = root_ / name;
-    QUORATE_TRY(check_file_call(::unlink(path.c_str()) == 0 || errno == ENOENT, "delete", path));
+    // Pruning deletes all files in a backup's folder. With a link there, the owner could make root empty any directory.
+    const bool is_in_backup_folder = std::filesystem::path(name).parent_path().has_parent_path();
+    const int flags = O_PATH | O_DIRECTORY | O_CLOEXEC | (is_in_backup_folder ? O_NOFOLLOW : 0);
+    const posix::Descriptor folder(::open(path.parent_path().c_str(), flags));
+    const bool is_removed = folder.is_open() && ::unlinkat(folder.get(), path.filename().c_str(), 0) == 0;
+    QUORATE_TRY(check_file_call(is_removed || errno == ENOENT, "delete", path));
     ::rmdir(path.parent_path().c_str());  // if it is empty now
     return {};
   }
