@@ -7,7 +7,7 @@
 // Invariants:
 //   1. From kMinPlannedBytes on, the fixed parts and the pool add up to the limit.
 //   2. Data cannot take the clients' minimum, and clients alone cannot stop data from growing.
-//   3. What clients keep is never taken back. Data stops growing instead.
+//   3. Memory that clients keep is never taken back. Data stops growing instead.
 // Value types and pure functions.
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 #pragma once
-// What the clients of S3 and of AWS's credentials services share. Blocking and thread-safe.
+// HTTP calls to S3 and to the credentials services of AWS. Blocking and thread-safe.
 
 #include <string>
 #include <string_view>

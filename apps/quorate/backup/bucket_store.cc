@@ -43,8 +43,8 @@ std::string checksum_header_of(ByteView bytes) {
 class BucketStore final : public archive::ObjectStore {
  public:
   /// `bucket` has what all requests share. `prefix` is empty, or ends with a slash.
-  BucketStore(HttpCall bucket, std::string prefix, AwsCredentials::Source source, std::chrono::seconds patience)
-      : bucket_(std::move(bucket)), prefix_(std::move(prefix)), patience_(patience), credentials_(source) {}
+  BucketStore(HttpCall bucket, std::string prefix, AwsCredentials::Source source, std::chrono::seconds retry_timeout)
+      : bucket_(std::move(bucket)), prefix_(std::move(prefix)), retry_timeout_(retry_timeout), credentials_(source) {}
 
   Status put(const std::string& name, ByteView bytes) override {
     QUORATE_TRY(send("PUT", prefix_ + name, bytes));
@@ -122,7 +122,7 @@ class BucketStore final : public archive::ObjectStore {
   /// All requests are idempotent, so even one without a response can be repeated.
   Result<std::string> send(const std::string& method, const std::string& path, std::optional<ByteView> body = {}) {
     const HttpCall call = request(method, path, body);
-    const auto deadline = std::chrono::steady_clock::now() + (is_down_ ? std::chrono::seconds() : patience_);
+    const auto deadline = std::chrono::steady_clock::now() + (is_down_ ? std::chrono::seconds() : retry_timeout_);
     range_cli::Progress progress;
     bool was_refused = false;
     for (int attempts = 1;; ++attempts) {
@@ -143,7 +143,7 @@ class BucketStore final : public archive::ObjectStore {
 
   const HttpCall bucket_;
   const std::string prefix_;
-  const std::chrono::seconds patience_;
+  const std::chrono::seconds retry_timeout_;
   AwsCredentials credentials_;
   /// The last request has given up. Later ones, such as those that clean up, do not wait for the same outage again.
   std::atomic<bool> is_down_ = false;
@@ -151,7 +151,7 @@ class BucketStore final : public archive::ObjectStore {
 
 }  // namespace
 
-Result<StorePointer> open_bucket(std::string_view bucket_and_prefix, std::chrono::seconds patience) {
+Result<StorePointer> open_bucket(std::string_view bucket_and_prefix, std::chrono::seconds retry_timeout) {
   const std::vector<std::string_view> words = split_items(bucket_and_prefix, '/');
   if (words.empty() || percent_encoded(join(words, "")).contains('%')) {
     return fail(ErrorCode::invalid, "s3://BUCKET/PREFIX needs a bucket, and may have only letters, digits and -._~/");
@@ -171,7 +171,7 @@ Result<StorePointer> open_bucket(std::string_view bucket_and_prefix, std::chrono
       .ca_file = variable_or("AWS_CA_BUNDLE"),
       .aws_scope = aws_region() + ":s3"};
   return std::make_unique<BucketStore>(
-      std::move(call), join(std::span(words).subspan(1), "/") + (words.size() > 1 ? "/" : ""), *source, patience);
+      std::move(call), join(std::span(words).subspan(1), "/") + (words.size() > 1 ? "/" : ""), *source, retry_timeout);
 }
 
 }  // namespace quorate::backup_cli

@@ -176,7 +176,7 @@ Result<std::string> read_key(const std::string& path) {
 }  // namespace
 
 Result<StorePointer> open_repository(const std::string& location, const std::string& key_file,
-                                     std::chrono::seconds patience) {
+                                     std::chrono::seconds retry_timeout) {
   constexpr std::string_view kS3 = "s3://";
   if (location.empty() || (location.contains("://") && !location.starts_with(kS3))) {
     return fail(ErrorCode::invalid, "the repository '" + location + "' is neither a directory nor s3://BUCKET/PREFIX");
@@ -184,7 +184,7 @@ Result<StorePointer> open_repository(const std::string& location, const std::str
   const Result<std::string> key = key_file.empty() ? Result<std::string>() : read_key(key_file);
   QUORATE_TRY(key);
   Result<StorePointer> base =
-      location.starts_with(kS3) ? open_bucket(location.substr(kS3.size()), patience) : open_directory(location);
+      location.starts_with(kS3) ? open_bucket(location.substr(kS3.size()), retry_timeout) : open_directory(location);
   QUORATE_TRY(base);
   return std::make_unique<Repository>(std::move(*base), *key);
 }

@@ -15,12 +15,12 @@ using StorePointer = std::unique_ptr<archive::ObjectStore>;
 
 /// `location` is a directory or s3://BUCKET/PREFIX. Objects are compressed, checksummed and bound to their names. With
 /// a `key_file` they are encrypted, and no others are accepted. Reports progress, and fails after an interruption.
-/// A bucket retries each request for up to `patience`.
+/// A bucket retries each request for up to `retry_timeout`.
 [[nodiscard]] Result<StorePointer> open_repository(const std::string& location, const std::string& key_file,
-                                                   std::chrono::seconds patience);
+                                                   std::chrono::seconds retry_timeout);
 
 // These store the bytes as they are.
 [[nodiscard]] StorePointer open_directory(const std::string& path);
-[[nodiscard]] Result<StorePointer> open_bucket(std::string_view bucket_and_prefix, std::chrono::seconds patience);
+[[nodiscard]] Result<StorePointer> open_bucket(std::string_view bucket_and_prefix, std::chrono::seconds retry_timeout);
 
 }  // namespace quorate::backup_cli

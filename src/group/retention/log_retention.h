@@ -25,7 +25,7 @@ struct LogHold {
   enum class Reader : std::uint8_t { connected_follower, absent_follower, backup };
   Reader reader = Reader::connected_follower;
   LogIndex after{};    ///< the reader has at least the entries up to here
-  Duration absence{};  ///< the time since the last contact
+  Duration absence{};  ///< the time since the last message
 };
 
 /// One group's part of the limits in HostConfig.

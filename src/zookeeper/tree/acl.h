@@ -51,7 +51,7 @@ class AclTable {
   [[nodiscard]] std::size_t bytes(AclId id) const { return lists_[id].bytes; }
   /// An estimate for all lists, each of which is held both encoded and decoded.
   [[nodiscard]] std::uint64_t memory_bytes() const { return kCopies * encoded_bytes_ + kListBytes * ids_.size(); }
-  /// What use() would add to memory_bytes().
+  /// The bytes that use() would add to memory_bytes().
   [[nodiscard]] std::size_t added_bytes(const Acl& list) const;
 
   /// The key of the list's own record; empty if it has none.

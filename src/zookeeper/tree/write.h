@@ -43,7 +43,7 @@ enum class Growth : std::uint8_t {
   adds,
 };
 
-/// What the write would do to the size of `tree`. This is an estimate for admission: earlier writes may be in flight.
+/// The effect of the write on the size of `tree`. This is an estimate for admission: earlier writes may be in flight.
 [[nodiscard]] Growth growth_of(const Tree& tree, Operation operation, ByteView body, const Caller& caller);
 
 }  // namespace quorate::zookeeper::tree

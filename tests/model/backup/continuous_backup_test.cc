@@ -173,7 +173,7 @@ class BackupWorkload final : public Workload, private archive::Members {
 
   Status continue_backup(Subject& subject) {
     const LogIndex applied_before = subject.states.rbegin()->first;
-    const Status saved = subject.archiver->save_log(&pace_);
+    const Status saved = subject.archiver->save_log(&uploads_);
     if (subject.archiver->has_gap()) {
       cluster_.check(expects_no_gap_ && subject.is_held() ? "a backup: " + saved.error().text : "");
       subject.reports_to_all = 0;
@@ -234,7 +234,7 @@ class BackupWorkload final : public Workload, private archive::Members {
   Cluster& cluster_;
   Random random_;
   const bool expects_no_gap_;
-  archive::UploadPace pace_{milliseconds(10), {}};
+  archive::UploadPace uploads_{milliseconds(10), {}};
   archive::MemoryStore store_;
   Subject subjects_[2] = {{"etcd", etcd::backup::revision_in, etcd::backup::make_offline_store},
                           {"zookeeper", zookeeper::files::zxid_in, zookeeper::files::make_offline_tree}};
