@@ -4,6 +4,7 @@ import os
 import random
 import shutil
 import subprocess
+import time
 
 import pytest
 
@@ -16,6 +17,7 @@ from small_disks import fill, small_disks
 from test_auth import auth, enable
 from test_backup_repository import OFTEN, ROOT_USER, client_of, keys_of, output_of
 from test_clock import CLOCK_SOURCE, WallClock
+from zookeeper_tree import Tree
 
 FOR_EVERY_PROTOCOL = False
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
@@ -138,3 +140,22 @@ def test_prune_follows_no_link_out_of_the_repository(tmp_path, repository):
     (repository.location / "data" / "20200101T000000Z-00000000").symlink_to(tmp_path)
     assert "Not a directory" in repository.run("prune", "--keep=1", code=1)
     assert (tmp_path / "precious").exists()
+
+
+def test_members_with_other_logins_are_reported_and_do_not_end_run(tmp_path, repository):
+    (login := tmp_path / "login").write_text("backup:one\n")
+    with Cluster(tmp_path / "c", 3) as cluster:
+        tree, local = Tree(cluster, None), cluster.nodes[0]
+        local.environment["ETCD_ZOOKEEPER_BACKUP_USERS"] = f"file:{login}"
+        cluster.start()
+        with tree.client(0) as client:
+            client.create("/ready")
+        with repository.archiver(cluster, OFTEN, f"--zookeeper-login-file={login}", "--wait=2") as archiver:
+            wait_for(lambda: "not every member accepts its login" in output_of(cluster, "status"), 60, "the finding")
+            local.stop()
+            time.sleep(4)  # longer than --wait
+            assert archiver.process.poll() is None
+            repository.wait_until_archived()
+            login.write_text("backup:two\n")
+            local.start()
+            assert archiver.process.wait(120) == 1

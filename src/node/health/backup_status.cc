@@ -16,7 +16,8 @@ struct BackupTaskTexts {
 constexpr std::array<BackupTaskTexts, kBackupTasks.size()> kBackupTaskTexts{{
     {"snapshot", "the backup's snapshots fail", "a restore needs more and more log, or lacks recent writes",
      "the backup's snapshots no longer fail"},
-    {"log", "the backup cannot archive the log", "recent writes are in no backup", "archiving the log no longer fails"},
+    {"log", "the backup cannot archive the log", "recent writes may be in no backup",
+     "archiving the log no longer fails"},
     {"retention", "the backup's retention fails", "the repository may fill up",
      "the backup's retention no longer fails"},
     {"window", "the backups have a gap", "some of the retention period cannot be restored",

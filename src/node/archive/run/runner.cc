@@ -39,8 +39,7 @@ void Runner::Backoff::extend(Instant now, Duration longest) {
 
 Status Runner::step() {
   if (env_.now() >= next_contact_) {
-    contact_ = cluster_.refresh(Duration());
-    next_contact_ = env_.now() + kContactInterval;
+    contact_members();
   }
   if (current_ != nullptr && env_.now() >= next_manifest_check_) {
     check_manifest();
@@ -49,7 +48,7 @@ Status Runner::step() {
     renew_backup();
   }
   if (current_ != nullptr) {
-    note(BackupTask::log, intact_ ? current_->log_state().last_round : intact_);
+    note(BackupTask::log, log_status());
   }
   if (is_upkeep_due()) {
     if (current_ != nullptr && lacks_space(failures_)) {
@@ -66,6 +65,28 @@ Status Runner::step() {
     next_report_ = env_.now() + kContactInterval;
   }
   return reason_to_exit();
+}
+
+void Runner::contact_members() {
+  contact_ = cluster_.refresh(Duration());
+  access_ = cluster_.check_access();
+  if (access_.has_accepting_member) {
+    known_refusals_ = access_.refusals.size();
+  }
+  next_contact_ = env_.now() + kContactInterval;
+}
+
+/// No refusal is new, so the secrets have not changed. An exit would only stop the logs of the other services.
+bool Runner::awaits_accepting_member() const {
+  const bool has_only_known_refusals = !access_.refusals.empty() && access_.refusals.size() <= known_refusals_;
+  return has_only_known_refusals && access_.has_absent_member && !access_.has_accepting_member;
+}
+
+/// A member that refuses keeps no log for the backup, and cannot take over from another.
+Status Runner::log_status() const {
+  QUORATE_TRY(intact_);
+  const LogState state = current_->log_state();
+  return state.last_round ? access_.status() : state.last_round;
 }
 
 void Runner::check_manifest() {
@@ -212,11 +233,14 @@ Status Runner::reason_to_exit() {
     return gives_up ? std::unexpected(error) : Status();
   }
   const Status accepted = find_refusal();
-  if (accepted) {
+  if (accepted || awaits_accepting_member()) {
     refused_since_.reset();
     return {};
   }
-  refused_since_ = refused_since_.value_or(env_.now());
+  if (!refused_since_) {
+    refused_since_ = next_contact_ = env_.now();
+    return {};
+  }
   if (env_.now() - *refused_since_ < std::min<Duration>(settings_.wait, kRefusalTimeout)) {
     return {};
   }

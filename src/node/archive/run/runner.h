@@ -33,6 +33,9 @@ class Runner {
     void extend(Instant now, Duration longest);
   };
 
+  void contact_members();
+  [[nodiscard]] bool awaits_accepting_member() const;
+  [[nodiscard]] Status log_status() const;
   void check_manifest();
   [[nodiscard]] bool can_continue() const;
   [[nodiscard]] bool is_backup_due() const;
@@ -55,6 +58,8 @@ class Runner {
   std::unique_ptr<Backup> current_;  ///< null until the first backup is taken or resumed
   Status intact_;                    ///< fails once `current_` is found damaged or deleted
   Status contact_;                   ///< of the last SourceCluster::refresh()
+  Access access_;
+  std::size_t known_refusals_ = 0;  ///< their number when a member last accepted
   Failures failures_;
   std::optional<Instant> refused_since_;
 

@@ -12,6 +12,13 @@ constexpr auto kElectionPollInterval = std::chrono::milliseconds(250);
 
 }  // namespace
 
+Status Access::status() const {
+  if (refusals.empty()) {
+    return {};
+  }
+  return fail(refusals.front().code, "not every member accepts its login: " + refusals.front().text);
+}
+
 Status SourceCluster::refresh(Duration timeout) {
   // If the discovery fails, the known members can still say why, for example that the password has changed.
   const Status discovered = discover();
@@ -74,6 +81,30 @@ Result<Response> SourceCluster::head_of(Archiver& archiver, Duration timeout) {
     }
     env.sleep(kElectionPollInterval);
   }
+}
+
+Access SourceCluster::check_access() {
+  std::set<std::string> sources;
+  for (const KnownService& service : services_) {
+    sources.insert(service.source);
+  }
+  Access access;
+  for (std::size_t member = 0; !sources.empty() && member < env.members().size(); ++member) {
+    std::size_t accepted = 0;
+    for (const std::string& source : sources) {
+      const Result<Response> head = env.members().call(member, source, {.kind = Request::Kind::head});
+      if (head) {
+        ++accepted;
+      } else if (head.error().lacks_rights()) {
+        access.refusals.push_back(head.error());
+      } else {
+        access.has_absent_member = true;
+        break;
+      }
+    }
+    access.has_accepting_member = access.has_accepting_member || accepted == sources.size();
+  }
+  return access;
 }
 
 std::int64_t SourceCluster::time_ms() const {

@@ -14,6 +14,16 @@ namespace quorate::archive {
 /// The tasks of a command that fail now.
 using Failures = std::map<health::BackupTask, Error>;
 
+/// How the members respond to the command's credentials. Each member has its own list of logins.
+struct Access {
+  std::vector<Error> refusals{};  ///< one for each member and service
+  bool has_accepting_member = false;
+  bool has_absent_member = false;
+
+  /// Fails if any member refuses.
+  [[nodiscard]] Status status() const;
+};
+
 class SourceCluster {
  public:
   SourceCluster(Environment& its_env, ObjectStore& its_store, const BackupSettings& its_settings)
@@ -23,6 +33,8 @@ class SourceCluster {
   [[nodiscard]] Status refresh(Duration timeout);
   /// Archiver::head(), but it waits for an election.
   [[nodiscard]] Result<Response> head_of(Archiver& archiver, Duration timeout);
+  /// Asks every member, whereas refresh() needs only one.
+  [[nodiscard]] Access check_access();
 
   /// The services to be saved, in order.
   [[nodiscard]] const std::vector<KnownService>& services() const { return services_; }
