@@ -433,5 +433,27 @@ TEST(UnattendedBackup, ThePeriodCanBeRestoredOrAFindingSaysWhyNot) {
             << " not yet noticed\n";
 }
 
+TEST(UnattendedBackup, AJumpOfAllClocksCostsAFullRepositoryOnlyItsOldestBackup) {
+  World world{.on_saved = [](const Part&) {}, .trace = [](const std::string&) {}};
+  const auto version_in = [](ByteView key, ByteView) { return parse_number<std::int64_t>(key); };
+  Process process(world, {.known_services = {{"etcd", "etcd", version_in}},
+                          .services = {"etcd"},
+                          .endpoints = {"a"},
+                          .retention = Retention{.period_ms = kPeriod}});
+  world.store.before_removal = [](const std::string&) {};
+  const auto backups_after_create = [&] {
+    world.now_ms += kHour;
+    static_cast<void>(take_single_backup(process, world.store, process.settings));
+    return world.store.list("manifests")->size();
+  };
+  for (std::size_t count = 1; count <= 5; ++count) {
+    EXPECT_EQ(backups_after_create(), count);
+  }
+  world.store.capacity = 0;
+  EXPECT_EQ(backups_after_create(), 5U);
+  world.local_error_ms = world.cluster_error_ms = kClockError;
+  EXPECT_EQ(backups_after_create(), 4U);
+}
+
 }  // namespace
 }  // namespace quorate::archive::model

@@ -53,9 +53,8 @@ class SingleBackup {
       failures_[health::BackupTask::retention] = catalog.error();
       return std::unexpected(catalog.error());
     }
-    // A full repository gets no new backup, so its own time stands still.
     const std::int64_t confirmed_ms =
-        taken.empty() ? INT64_MAX : confirmed_time_ms(*catalog, own_retention(cluster_, taken));
+        taken.empty() ? first_expiry_ms(*catalog) : confirmed_time_ms(*catalog, own_retention(cluster_, taken));
     const Upkeep upkeep = do_upkeep(cluster_, *catalog, taken, confirmed_ms);
     has_deleted_ = !upkeep.pruned.deleted.empty();
     for (const auto& [backup, reason] : upkeep.pruned.kept) {
@@ -66,6 +65,26 @@ class SingleBackup {
     note(health::BackupTask::retention, upkeep.retention);
     note(health::BackupTask::window, upkeep.window);
     return upkeep.pruned.status;
+  }
+
+  /// A full repository gets no new backup, so it cannot confirm the clocks. They are believed only up to the first time
+  /// at which a backup expires. A schedule then deletes no faster than it would with the right time.
+  std::int64_t first_expiry_ms(const Catalog& catalog) {
+    const Retention keep = own_retention(cluster_, {});
+    for (const Window& window : catalog.windows) {
+      const Present then{window.part.time_ms + keep.period_ms, cluster_.time_ms()};
+      if (keep.period_ms == 0 || then.earliest_ms >= then.latest_ms) {
+        break;
+      }
+      if (plan_retention(catalog, keep, then).expired.empty()) {
+        continue;
+      }
+      Catalog trial = catalog;  // damage may change the plan
+      if (!prune(cluster_.store, trial, keep, then, /*is_dry_run=*/true).deleted.empty()) {
+        return std::max(then.earliest_ms, confirmed_time_ms(catalog, keep));
+      }
+    }
+    return cluster_.time_ms();
   }
 
   void note(health::BackupTask task, const Status& status) {
