@@ -82,7 +82,7 @@ def test_an_idle_cluster_rarely_uploads(aws, cluster):
     bucket, times = aws.repository(), []
     with bucket.archiver(cluster, "--interval=20ms"):
         bucket.wait_until_archived()
-        aws.fault = lambda request: times.append(int(request.path.split("-")[-1])) if request.command == "PUT" and "/log/" in request.path else None
+        aws.fault = lambda request: times.append(int(request.path.split("-")[-1])) if request.command == "PUT" and "/etcd-" in request.path and "/log/" in request.path else None
         wait_for(lambda: len(times) >= 3 and times[-1] - times[-2] >= 600 <= times[-2] - times[-3], 60, "30 intervals between segments")
 
 

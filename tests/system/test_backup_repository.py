@@ -167,7 +167,7 @@ def test_each_error_names_a_point_that_can_be_restored(tmp_path, repository):
 
     for target in ("--to-time=2020-01-01T00:00:00Z", "--to-time=2100-01-01T00:00:00+02:00", "--to-revision=99"):
         assert "no backup has" in refused(target)
-    segments = sorted((list(map(int, path.name.split("-")[1:3])), path) for path in (folder / "log" / last).iterdir() if not path.suffix)
+    segments = sorted((list(map(int, path.name.split("-")[1:3])), path) for path in (folder / "log" / last).glob("etcd-*") if not path.suffix)
     segment = [path for (after, end), path in segments if after < end][-2]
     for path in (folder / "data" / last / "etcd-0", segment):
         whole = path.read_bytes()

@@ -159,3 +159,13 @@ def test_members_with_other_logins_are_reported_and_do_not_end_run(tmp_path, rep
             login.write_text("backup:two\n")
             local.start()
             assert archiver.process.wait(120) == 1
+
+
+def test_a_deleted_log_is_reported_and_replaced(tmp_path, repository):
+    with Cluster(tmp_path / "c", 1) as cluster, repository.archiver(cluster.start(), "--interval=50ms"):
+        wait_for(lambda: list(repository.location.glob("log/*/marker")), 120, "a backup")
+        client_of(cluster).put(b"key", b"")
+        repository.wait_until_archived()
+        (repository.location / "log").rename(tmp_path / "lost")
+        wait_for(lambda: "the backups have a gap" in output_of(cluster, "status"), 60, "the finding")
+        repository.wait_until_archived()

@@ -73,6 +73,19 @@ LogState Backup::log_state() const {
   return worst;
 }
 
+Status Backup::check_log_marker() {
+  const std::string name = "log/" + id_ + "/marker";
+  if (!has_log_marker_) {
+    has_log_marker_ = !logs_.empty() && cluster_.store.put(name, {}).has_value();
+    return {};
+  }
+  const Result<std::string> marker = cluster_.store.get(name);
+  if (!marker && marker.error().code == ErrorCode::not_found) {
+    return fail(ErrorCode::not_found, "the log of backup " + id_ + " was deleted");
+  }
+  return {};
+}
+
 void Backup::set_logs_paused(bool is_paused) {
   for (const auto& log : logs_) {
     log->set_paused(is_paused);

@@ -27,6 +27,8 @@ class Backup {
   /// The worst state of its logs.
   [[nodiscard]] LogState log_state() const;
   [[nodiscard]] bool is_archiving() const { return !logs_.empty() && log_state().last_round; }
+  /// Fails if the folder of its logs was emptied. It takes one request, however long the logs are.
+  [[nodiscard]] Status check_log_marker();
   void set_logs_paused(bool is_paused);
   void stop_logs() { logs_.clear(); }
 
@@ -42,6 +44,7 @@ class Backup {
   std::string id_;
   Instant began_ = cluster_.env.now();
   std::int64_t began_ms_ = cluster_.time_ms();
+  bool has_log_marker_ = false;
   std::vector<Part> parts_;
   std::vector<std::unique_ptr<RunningLog>> logs_;
 };

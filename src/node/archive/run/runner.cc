@@ -11,8 +11,8 @@ using health::BackupTask;
 
 /// For following the membership, and for repeating the report to members that have restarted.
 constexpr Duration kContactInterval = std::chrono::seconds(10);
-constexpr int kIntervalsPerManifestCheck = 60;
-constexpr Duration kMaxManifestCheckInterval = std::chrono::minutes(1);
+constexpr int kIntervalsPerPresenceCheck = 60;
+constexpr Duration kMaxPresenceCheckInterval = std::chrono::minutes(1);
 /// A little more than the default interval of snapshots, each of which is followed by an upkeep anyway.
 constexpr Duration kUpkeepInterval = std::chrono::minutes(70);
 constexpr Duration kShortestPause = std::chrono::milliseconds(250);
@@ -41,8 +41,8 @@ Status Runner::step() {
   if (env_.now() >= next_contact_) {
     contact_members();
   }
-  if (current_ != nullptr && env_.now() >= next_manifest_check_) {
-    check_manifest();
+  if (current_ != nullptr && env_.now() >= next_presence_check_) {
+    check_presence();
   }
   if (is_backup_due()) {
     renew_backup();
@@ -89,14 +89,16 @@ Status Runner::log_status() const {
   return state.last_round ? access_.status() : state.last_round;
 }
 
-void Runner::check_manifest() {
+void Runner::check_presence() {
   const Result<std::string> manifest = cluster_.store.get("manifests/" + current_->id());
   if (!manifest && is_damage(manifest.error())) {
     intact_ = std::unexpected(manifest.error());
     current_->stop_logs();
+  } else if (intact_) {
+    intact_ = current_->check_log_marker();
   }
-  next_manifest_check_ =
-      env_.now() + std::min<Duration>(kIntervalsPerManifestCheck * settings_.interval, kMaxManifestCheckInterval);
+  next_presence_check_ =
+      env_.now() + std::min<Duration>(kIntervalsPerPresenceCheck * settings_.interval, kMaxPresenceCheckInterval);
 }
 
 bool Runner::can_continue() const {
@@ -121,7 +123,7 @@ void Runner::renew_backup() {
     backup_backoff_.extend(env_.now(), std::min<Duration>(settings_.snapshot_interval, kLongestPauseAfterError));
     return;
   }
-  intact_ = {};
+  intact_ = current_->check_log_marker();
   next_upkeep_ = env_.now();
   if (is_regular) {
     backup_backoff_ = {};

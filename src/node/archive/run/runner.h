@@ -36,7 +36,7 @@ class Runner {
   void contact_members();
   [[nodiscard]] bool awaits_accepting_member() const;
   [[nodiscard]] Status log_status() const;
-  void check_manifest();
+  void check_presence();
   [[nodiscard]] bool can_continue() const;
   [[nodiscard]] bool is_backup_due() const;
   void renew_backup();
@@ -64,7 +64,7 @@ class Runner {
   std::optional<Instant> refused_since_;
 
   Instant next_contact_ = started_;
-  Instant next_manifest_check_ = started_;
+  Instant next_presence_check_ = started_;
   Instant next_upkeep_ = started_;
   Instant next_report_ = started_;
   Backoff backup_backoff_;
