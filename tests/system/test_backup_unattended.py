@@ -169,3 +169,14 @@ def test_a_deleted_log_is_reported_and_replaced(tmp_path, repository):
         (repository.location / "log").rename(tmp_path / "lost")
         wait_for(lambda: "the backups have a gap" in output_of(cluster, "status"), 60, "the finding")
         repository.wait_until_archived()
+
+
+def test_another_spelling_of_the_repository_ends_its_finding(tmp_path, repository):
+    with Cluster(tmp_path / "c", 1) as cluster:
+        repository.location.touch()
+        repository.run("create", "--keep=1", at=cluster.start(), code=1)
+        wait_for(lambda: "snapshots fail" in output_of(cluster, "status"), 60, "the finding")
+        repository.location.unlink()
+        (tmp_path / "link").symlink_to(tmp_path)
+        Repository(f"{tmp_path}/link/./repository/").create(cluster, "--keep=1")
+        wait_for(lambda: "snapshots fail" not in output_of(cluster, "status"), 60, "no finding")

@@ -6,6 +6,7 @@
 
 #include "backup/key_spaces.h"
 #include "backup/log_thread.h"
+#include "backup/repository.h"
 #include "backup/services.h"
 #include "base/utc_text.h"
 #include "cluster/status.h"
@@ -95,7 +96,7 @@ class ProcessEnvironment final : public archive::Environment {
 archive::BackupSettings backup_settings_of(const Options& options) {
   archive::BackupSettings settings{.services = options.services,
                                    .endpoints = copies_of(split_items(options.endpoints)),
-                                   .repository = options.repository,
+                                   .repository = repository_identity(options.repository),
                                    .retention = options.retention(),
                                    .interval = options.interval,
                                    .snapshot_interval = options.snapshot_interval,

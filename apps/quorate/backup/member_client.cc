@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "backup/repository.h"
 #include "backup/services.h"
 #include "cluster/health_evaluation.h"
 #include "codec/crc32c.h"
@@ -23,7 +24,7 @@ Result<MemberClient> MemberClient::discover(const Options& options, const std::s
   });
   Cluster cluster{.security = client.security(),
                   .zookeeper_login = options.zookeeper_login,
-                  .repository = codec::crc32c(options.repository)};
+                  .repository = codec::crc32c(repository_identity(options.repository))};
   if (cluster.zookeeper_login.empty() && options.security.login != nullptr) {
     cluster.zookeeper_login = options.security.login->user_and_password();
   }

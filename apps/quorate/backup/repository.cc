@@ -1,5 +1,7 @@
 #include "backup/repository.h"
 
+#include <cstdlib>
+#include <filesystem>
 #include <fstream>
 #include <mutex>
 #include <utility>
@@ -174,6 +176,26 @@ Result<std::string> read_key(const std::string& path) {
 }
 
 }  // namespace
+
+std::string repository_identity(const std::string& location) {
+  std::string host;
+  std::filesystem::path path = location;
+  if (location.contains("://")) {
+    for (const char* variable : {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}) {
+      if (const char* const url = std::getenv(variable); url != nullptr && host.empty()) {
+        host = trim(url, "/");
+      }
+    }
+  } else {
+    std::ifstream("/etc/machine-id") >> host;  // not the host name, which each new pod changes
+    std::error_code error;
+    path = std::filesystem::absolute(path, error);
+    if (const std::filesystem::path resolved = std::filesystem::weakly_canonical(path, error); !error) {
+      path = resolved;
+    }
+  }
+  return host + " " + (path / "").string();
+}
 
 Result<StorePointer> open_repository(const std::string& location, const std::string& key_file,
                                      std::chrono::seconds retry_timeout) {
