@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "service/engine/patient_requests.h"
 #include "service/engine/service_transport.h"
 
 namespace quorate::service {
@@ -61,7 +62,8 @@ void EngineContext::refuse_query(NodeId from, Incarnation from_incarnation, cons
 }
 
 Instant EngineContext::response_deadline(Instant deadline, bool waits_for_catch_up) const {
-  const Instant latest = std::min(deadline, clock.now() + config.request_timeout);
+  const Duration extra = deadline == Instant::max() && state.slows_clients() ? recheck_interval(config) : Duration();
+  const Instant latest = std::min(deadline, clock.now() + config.request_timeout + extra);
   return waits_for_catch_up ? std::min(latest, serving().waits_until()) : latest;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "service/engine/patient_requests.h"
 #include "service/engine/write_window.h"
 #include "service/node_groups.h"
 
@@ -481,11 +482,19 @@ void RequestEngine::arm_timers() {
 }
 
 void RequestEngine::on_deadline_timer(std::uint64_t) {
+  const Instant now = context_.clock.now();
+  std::vector<Ticket> overdue = std::exchange(due_, {});  // the patient requests that the last call has left
+  context_.requests.take_due(now, due_);
+  overdue.insert(overdue.end(), due_.begin(), due_.end());
   due_.clear();
-  context_.requests.take_due(context_.clock.now(), due_);
-  for (const Ticket number : due_) {
+  for (const Ticket number : overdue) {
     Request* request = context_.requests.find_waiting(number);
     if (request == nullptr) {
+      continue;
+    }
+    if (extend_if_patient(context_, *request, now)) {
+      due_.push_back(number);
+      deadline_timer_.arm_no_later_than(now + recheck_interval(context_.config));
       continue;
     }
     switch (request->kind) {

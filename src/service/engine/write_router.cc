@@ -22,7 +22,7 @@ Ticket WriteRouter::submit(std::uint8_t kind, Buffer request, Instant deadline, 
   Request* added = nullptr;
   if (refused == Outcome::ok) {
     added = context_.requests.add(RequestKind::write, std::move(request), now,
-                                  std::min(deadline, now + context_.config.request_timeout), false);
+                                  context_.response_deadline(deadline, /*waits_for_catch_up=*/false), false);
     refused = added == nullptr ? Outcome::too_many_requests : Outcome::ok;
   }
   if (added == nullptr) {

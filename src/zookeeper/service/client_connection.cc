@@ -44,7 +44,7 @@ ClientConnection::ClientConnection(const ConnectionContext& node, std::uint64_t 
       requested_session_(request.session) {
   timeout_ = negotiate_session_timeout(node.tree.config(), request.timeout_ms);
   heard_ = requested_ = confirmed_ = node.tree.now();
-  if (last_zxid_seen_ <= node_.tree.store().zxid()) {
+  if (last_zxid_seen_ <= node_.tree.store().zxid() && !node_.refused_restores.is_barred(requested_session_, heard_)) {
     propose_connect();
     return;
   }
@@ -56,7 +56,8 @@ ClientConnection::ClientConnection(const ConnectionContext& node, std::uint64_t 
 
 void ClientConnection::on_caught_up(const service::Response& response) {
   connecting_ = 0;
-  if (response.outcome != service::Outcome::ok) {
+  if (response.outcome != service::Outcome::ok ||
+      node_.refused_restores.is_barred(requested_session_, node_.tree.now())) {
     end(DisconnectReason::unavailable);
   } else if (requested_session_ != 0 && node_.tree.store().find_session(requested_session_) == nullptr) {
     end(DisconnectReason::session_expired);
@@ -443,8 +444,11 @@ void ClientConnection::renew_if_due() {
 void ClientConnection::renew() {
   if (renewal_ == 0 && session_ != 0) {
     requested_ = node_.tree.now();
+    // Without a deadline, the engine's timeout applies, except behind a long apply.
+    const Instant deadline =
+        timeout_ / 2 > node_.tree.config().request_timeout ? Instant::max() : requested_ + timeout_ / 2;
     renewal_ = node_.tree.engine().query_expiry(
-        service::RequestKind::renew, Buffer::adopt(tree::session_key(session_)), node_.tree.now() + timeout_ / 2,
+        service::RequestKind::renew, Buffer::adopt(tree::session_key(session_)), deadline,
         node_.table.callback<&ClientConnection::on_renewed, const service::Response&>(number_));
   }
 }

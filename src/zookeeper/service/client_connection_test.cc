@@ -166,6 +166,47 @@ TEST(znode_sessions, a_client_is_not_told_of_a_session_that_may_have_expired_mea
   EXPECT_EQ(client.closed, DisconnectReason::unavailable);
 }
 
+TEST(znode_sessions, one_whose_watches_never_fit_expires_unless_another_server_has_room) {
+  for (const bool moves : {false, true}) {
+    test::Cluster cluster;
+    const ZnodeSession session = test::TestClient(cluster, 2).session;
+    const ZnodeConnect again{.timeout_ms = 6000, .session = session.id, .password = session.password};
+    for (int second = 0; second < (moves ? 9 : 20); ++second) {
+      test::TestClient client(cluster, 2, again);
+      ASSERT_EQ(client.closed.has_value(), second > 6) << second;
+      if (!client.closed) {
+        client.has_room_for_watches = false;
+        client.submit(tree::Operation::set_watches, std::string(20, '\0'));
+      }
+      cluster.pass(std::chrono::seconds(1));
+    }
+    const test::TestClient last(cluster, moves ? 3 : 2, again);
+    EXPECT_EQ(last.closed, moves ? std::nullopt : std::optional(DisconnectReason::session_expired));
+  }
+}
+
+TEST(znode_writes, wait_behind_a_long_apply_but_not_without_a_leader) {
+  test::Cluster cluster;
+  cluster.applies_before_reads = false;
+  test::TestClient client(cluster, 2, {.timeout_ms = 40'000});
+  cluster[2].applies = false;
+  client.set("/", "1");
+  client.read(tree::Operation::sync, "/");
+  cluster.pass(std::chrono::seconds(15));
+  cluster[2].applies = true;
+  cluster[2].apply_committed();
+  cluster.pass(std::chrono::seconds(1));
+  ASSERT_EQ(client.hear(), (std::vector<std::string>{"ok 1", "ok 2"}));
+
+  cluster[2].applies = false;
+  client.set("/", "2");
+  cluster.pass(std::chrono::seconds(8));
+  EXPECT_EQ(client.closed, std::nullopt);
+  cluster.lose_leader();
+  cluster.pass(std::chrono::milliseconds(200));
+  EXPECT_EQ(client.closed, DisconnectReason::unavailable);
+}
+
 // The engine reports a timeout at the end of the loop iteration. Entries may be applied before that.
 TEST(znode_writes, a_later_write_does_not_complete_after_an_earlier_one_has_timed_out) {
   test::Cluster cluster;
@@ -184,7 +225,7 @@ TEST(znode_writes, a_later_write_does_not_complete_after_an_earlier_one_has_time
   client.set("/", "1");
   cluster.pass(std::chrono::seconds(1));
   client.set("/", "2");
-  cluster.pass(ZnodeConfig().request_timeout);
+  cluster.pass(6 * ZnodeConfig().request_timeout);
   EXPECT_EQ(client.closed, DisconnectReason::unavailable);
   EXPECT_TRUE(client.heard.empty());
 }

@@ -131,6 +131,7 @@ void ClientConnection::check_or_remove_watches(const ClientRequest& request) {
 
 void ClientConnection::set_watches(const ClientRequest& request) {
   if (!client_->admit_watches(/*are_restored=*/true)) {
+    node_.refused_restores.add(session_, timeout_, node_.tree.now());
     end(DisconnectReason::unavailable);  // clients ignore an error here, and would miss their events
     return;
   }

@@ -129,6 +129,7 @@ class TestClient final : public ZnodeClient {
 
   void on_connected(const ZnodeSession& opened) override { session = opened; }
   [[nodiscard]] bool accepts_responses() const override { return reads; }
+  [[nodiscard]] bool admit_watches(bool) override { return has_room_for_watches; }
   void on_response(const ZnodeResponse& response) override {
     const std::string error =
         response.error == tree::ErrorCode::ok ? "ok" : std::to_string(std::to_underlying(response.error));
@@ -178,6 +179,7 @@ class TestClient final : public ZnodeClient {
   std::optional<DisconnectReason> closed;
   std::int32_t last_xid = 0;
   bool reads = true;  ///< see accepts_responses()
+  bool has_room_for_watches = true;
   bool closes_on_event = false;
   ZnodeConnection* connection;
 };

@@ -4,6 +4,7 @@
 #include "zookeeper/service/client_writes.h"
 #include "zookeeper/service/config_node.h"
 #include "zookeeper/service/connection_table.h"
+#include "zookeeper/service/missed_events.h"
 #include "zookeeper/service/read_scheduler.h"
 #include "zookeeper/service/reconfiguration.h"
 #include "zookeeper/service/replicated_tree.h"
@@ -23,6 +24,7 @@ struct ConnectionContext {
   WatchRemoval& watch_removal;
   ConfigNode& config_node;
   Reconfiguration& reconfiguration;
+  RefusedRestores& refused_restores;
 };
 
 }  // namespace quorate::zookeeper

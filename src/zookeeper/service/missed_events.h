@@ -6,9 +6,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 
 #include "base/bytes.h"
+#include "base/time.h"
 #include "zookeeper/service/watch_table.h"
 #include "zookeeper/tree/jute.h"
 #include "zookeeper/tree/tree.h"
@@ -60,5 +62,40 @@ template <class Missed, class Watch>
   }
   return in.ok();
 }
+
+/// Ends the reconnects of a client whose watches do not fit. Clients ignore an error of setWatches, so the server can
+/// only close the connection, and each reconnect renews the session. If that goes on for a session timeout, the server
+/// bars the session for a while. Unless another server has room, it expires, which every client notices.
+class RefusedRestores {
+ public:
+  void add(std::int64_t session, Duration timeout, Instant now) {
+    Series& series = by_session_[session];
+    if (series.refusals == 0 || now >= series.ends) {
+      series = {.began = now};
+    }
+    series.ends = now + kTimeoutsToForget * timeout;
+    series.is_barred = ++series.refusals >= kMinRefusals && now - series.began >= timeout;
+  }
+  [[nodiscard]] bool is_barred(std::int64_t session, Instant now) const {
+    const auto found = by_session_.find(session);
+    return found != by_session_.end() && found->second.is_barred && now < found->second.ends;
+  }
+  void forget(std::int64_t session) { by_session_.erase(session); }
+  void clear() { by_session_.clear(); }
+
+ private:
+  static constexpr int kMinRefusals = 3;
+  /// Long enough for the other servers to bar the session too, and for it to expire.
+  static constexpr int kTimeoutsToForget = 4;
+
+  struct Series {
+    Instant began{};
+    Instant ends{};
+    int refusals = 0;
+    bool is_barred = false;
+  };
+
+  std::map<std::int64_t, Series> by_session_;
+};
 
 }  // namespace quorate::zookeeper

@@ -106,8 +106,9 @@ class ZnodeServiceImpl final : public ZnodeService, private tree::StoreObserver 
   service::NextVersionMark mark_{tree_.context(), tree_.engine(),
                                  std::to_underlying(tree::CommandKind::next_version_mark)};
   WatchRemoval watch_removal_{watches_, tree_.context().clock, tree_.context().loop};
-  const ConnectionContext shared_{tree_,    table_,         writes_,      reads_,          renewals_,
-                                  watches_, watch_removal_, config_node_, reconfiguration_};
+  RefusedRestores refused_restores_;
+  const ConnectionContext shared_{tree_,    table_,         writes_,      reads_,           renewals_,
+                                  watches_, watch_removal_, config_node_, reconfiguration_, refused_restores_};
   /// The watch events that the current change fires; kept here to avoid reallocating.
   std::vector<WatchTable::Event> fired_;
   std::size_t event_bytes_ = 0;  ///< since must_send_events() was last true
@@ -290,6 +291,7 @@ void ZnodeServiceImpl::on_session_connected(std::int64_t id, const tree::Session
 
 void ZnodeServiceImpl::on_session_ended(std::int64_t id) {
   tree_.engine().expiry().on_removed(id);
+  refused_restores_.forget(id);
   if (ClientConnection* const connection = table_.find_session(id);
       connection != nullptr && !connection->is_closing_session()) {
     connection->end(DisconnectReason::session_expired);
@@ -309,6 +311,7 @@ void ZnodeServiceImpl::on_reply(const group::RequestOrigin& origin, tree::Reply 
 /// disconnected. When they reconnect, setWatches delivers the missed events.
 void ZnodeServiceImpl::on_replaced() {
   tree_.engine().on_state_replaced();
+  refused_restores_.clear();
   table_.end_all(DisconnectReason::unavailable);
   reads_.resume();
   tree_.resume_queries();
