@@ -6,6 +6,7 @@ import os
 import shutil
 
 import grpc
+import pytest
 
 from etcd_client import Client
 from floods import grpc_call, sent
@@ -49,6 +50,25 @@ def test_memory(tmp_path):
         assert any(is_refused(client, key) for key in keys)
         assert gauge(node, "full", "memory")
         assert "MiB of 13.0 MiB" in run(node, "status").stdout
+
+
+@pytest.mark.parametrize("overfull", [1, 3])
+def test_members_that_start_far_above_their_data_limit_delete_and_compact(tmp_path, overfull):
+    with Cluster(tmp_path / "cluster", 3) as cluster:
+        nodes = cluster.start().nodes[:overfull]
+        client = Client(nodes[0].endpoint)
+        for i in range(16):
+            client.put(b"k%d" % i + bytes(250_000), b"")
+        for node in nodes:
+            node.stop()
+            node.extra_flags = [f"--memory-limit-bytes={5 << 20}"]
+            node.start()
+            cluster.wait_healthy()
+        wait_for(lambda: all(gauge(node, "full", "memory") for node in nodes), 30, "full members")
+        client = Client(nodes[0].endpoint)
+        client.compact(client.delete(b"k", range_end=b"l").header.revision, physical=True)
+        wait_for(lambda: not any(gauge(node, "full", "memory") for node in nodes), 30, "room on all members")
+        wait_for(lambda: not is_refused(client, b"new"), 30, "a write")
 
 
 @needs_root
