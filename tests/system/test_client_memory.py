@@ -19,6 +19,7 @@ FOR_EVERY_PROTOCOL = False
 
 LIMIT = 4 << 20
 PART = 900_000
+FIRST_WINDOW = 60_000  # an HTTP/2 client may send this much before the server has reserved its message
 HOLDERS = 6  # each is within the limits of a connection; together they are above LIMIT
 
 
@@ -39,11 +40,11 @@ def node(tmp_path_factory):
 
 
 def incomplete_grpc(node):
-    return sent(node.client_port, grpc_call("/etcdserverpb.KV/Put", struct.pack(">BI", 0, PART + 1) + bytes(PART), False))
+    return sent(node.client_port, grpc_call("/etcdserverpb.KV/Put", struct.pack(">BI", 0, PART + 1) + bytes(FIRST_WINDOW), False))
 
 
 def incomplete_tikv(node):
-    return sent(node.tikv_port, grpc_call("/tikvpb.Tikv/RawPut", struct.pack(">BI", 0, PART + 1) + bytes(PART), False))
+    return sent(node.tikv_port, grpc_call("/tikvpb.Tikv/RawPut", struct.pack(">BI", 0, PART + 1) + bytes(FIRST_WINDOW), False))
 
 
 def unread_grpc(node):

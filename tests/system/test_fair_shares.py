@@ -105,10 +105,10 @@ def test_watches_are_client_memory(tmp_path):
         tree = Tree(cluster)
         client, requests = Client(cluster.start().nodes[0].endpoint), queue.SimpleQueue()
         watch = client.watch(iter(requests.get, None))
-        with pytest.raises(grpc.RpcError, match="--max-client-memory-bytes"):
-            for i in range(40):
-                requests.put(pb.WatchRequest(create_request=pb.WatchCreateRequest(key=b"%d" % i + bytes(500_000))))
-                next(watch)
+        for i in range(40):
+            requests.put(pb.WatchRequest(create_request=pb.WatchCreateRequest(key=b"%d" % i + bytes(500_000))))
+            response = next(watch)
+        assert response.canceled and "--max-client-memory-bytes" in response.cancel_reason
         requests.put(None)
         link = connect(tree)
         assert any(link.ask(3, text(f"/{i}" + "x" * 500_000) + b"\1", "")[2] == QUOTA_EXCEEDED for i in range(40))
