@@ -28,7 +28,8 @@ rocksdb::BlockBasedTableOptions table_options(const EngineOptions& options) {
   table.block_cache = rocksdb::NewLRUCache(options.block_cache_bytes);
   table.block_size = 16U << 10;
   table.format_version = 5;
-  // The index is in memory. Without this it has whole keys, however long a prefix they share, as the paths of znodes do.
+  // The index is in memory. Without this it has whole keys, however long a prefix they share, as the paths of znodes
+  // do.
   table.index_block_restart_interval = 16;
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   // Indexes and filters of open tables stay in memory. Then a lookup on the loop needs only the data block.
