@@ -181,8 +181,9 @@ std::size_t Connection::outstanding_requests() const {
 }
 
 bool Connection::may_read() const {
-  if (is_draining_ || kerberos_xid_ || waiter_.is_waiting() || throttled_ || awaits_reservation_ ||
-      (state_ != State::fresh && state_ != State::open)) {
+  const bool takes_requests = !is_draining_ && (state_ == State::fresh || state_ == State::open);
+  const bool has_waiting_request = kerberos_xid_ || waiter_.is_waiting() || throttled_ || awaits_reservation_;
+  if (!takes_requests || has_waiting_request) {
     return false;
   }
   return state_ == State::fresh || (!service_->is_full() && in_flight_bytes_ < kMaxInFlightBytes &&
