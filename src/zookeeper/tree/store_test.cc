@@ -506,8 +506,9 @@ TEST(znode_store, a_command_of_the_next_version_needs_that_version) {
 
 TEST(znode_store_death, an_older_program_stops_at_a_newer_command) {
   World world(kNextVersion - 1);
-  EXPECT_DEATH((void)world.apply(CommandKind::next_version_mark, {}),
-               "unknown kind 5, which a newer version has added; this node runs as version 4");
+  EXPECT_DEATH(
+      (void)world.apply(CommandKind::next_version_mark, {}),
+      "unknown kind 5, which a newer version has added; this node runs as version " + std::to_string(kNextVersion - 1));
   EXPECT_DEATH((void)world.apply(static_cast<CommandKind>(200), {}), "unknown kind 200");
 }
 
