@@ -411,7 +411,10 @@ TEST_F(LimitsTest, ABandwidthProbeIsAcknowledgedAfterEnoughOutputOrTime) {
   };
   EXPECT_EQ(probe(), 1);
   EXPECT_EQ(probe(), 1) << "too soon after the first";
-  EXPECT_EQ(echo(BandwidthProbes::kOutputBytes), 2);
+  for (int i = 0; i < 10; ++i) {
+    EXPECT_EQ(echo(20'000), 1) << "the window is large enough for these";
+  }
+  EXPECT_EQ(echo(BandwidthProbes::kBacklogBytes), 2);
   EXPECT_EQ(probe(), 2);
   client().ping();
   EXPECT_EQ(echo(1), 3) << "a keepalive does not wait";

@@ -242,7 +242,7 @@ void Http2Session::acknowledge_ping(std::span<const std::uint8_t, 8> payload) {
 }
 
 void Http2Session::acknowledge_due_probe() {
-  if (probes_.take_due(now_, written_bytes_ + queued_total_)) {
+  if (probes_.take_due(now_, queued_total_)) {
     acknowledge_ping(BandwidthProbes::kPayload);
   }
 }
