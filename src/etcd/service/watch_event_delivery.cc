@@ -582,7 +582,7 @@ std::shared_ptr<Watchers::Slice> Watchers::read_slice(Watcher& watcher) {
 bool Watchers::fetch_previous(Watcher& watcher, Slice& slice) {
   store::Store& store = *context_.store;
   const std::int64_t compacted = slice.query.compacted.value_or(store.compact_revision());
-  // Request all records at once, and then wait for the last one. The engine reads them in order.
+  // Request all records at once, and then wait for the last one that is missing. It tends to arrive last.
   const bool requests = !std::exchange(slice.has_requested_previous, true);
   std::size_t bytes = slice.bytes + slice.events.size() * sizeof(SharedEvent);
   for (SharedEvent& event : slice.events) {
@@ -684,7 +684,17 @@ void Watchers::on_fetched(std::uint64_t id) {
     if (!std::exchange(watcher->is_queued, true)) {
       queue_.push_front(id);
     }
+    if (!context_.is_stopped && !std::exchange(has_fetched_, true)) {
+      context_.loop.defer(Callback<>::to<&Watchers::serve_fetched>(this));
+    }
   }
+}
+
+/// In a large store, nearly every prev_kv comes from the engine. The timer would add a loop iteration to each slice.
+void Watchers::serve_fetched(std::uint64_t) {
+  has_fetched_ = false;
+  sync_timer_.cancel();
+  sync_watchers(0);
 }
 
 // ---- progress notifications ---------------------------------------------------------------------------------

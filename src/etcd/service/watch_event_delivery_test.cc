@@ -424,6 +424,27 @@ TEST(Watchers, PreviousVersionsAndFilters) {
   EXPECT_EQ(node.sink.reported[deletes][0].revision, 4);
 }
 
+TEST(Watchers, AnEventIsSentInTheIterationInWhichItsPreviousVersionArrives) {
+  OneNode node;
+  node.put("a", "1");
+  node.cluster[1].reopen();
+  node.cluster.announce(node.cluster[1], NodeId(1));
+  node.cluster.wait_for_catch_up(1);
+  const Instant arrival = node.cluster.loop.now() + 7777us;
+  node.cluster[1].records->behaviour = {.pending_per_million = 1'000'000, .reads_hang_until = arrival};
+  WatchSpec spec = spec_of("a", 0);
+  spec.prev_kv = true;
+  const WatcherId watcher = node.hub().create(spec, node.sink);
+  node.put("a", "2");
+  while (node.cluster.loop.now() < arrival) {
+    EXPECT_EQ(node.sink.calls, 0);
+    ASSERT_TRUE(node.cluster.loop.fire_next(arrival));
+  }
+  ASSERT_EQ(node.sink.reported[watcher].size(), 1U);
+  EXPECT_EQ(node.sink.reported[watcher][0].previous, 2);
+  EXPECT_EQ(node.hub().slow_watcher_count(), 0U);
+}
+
 TEST(Watchers, EventsDelayProgressNotifications) {
   KvConfig config;
   config.progress_interval = 1s;
