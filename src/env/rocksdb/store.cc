@@ -38,6 +38,10 @@ namespace quorate::env {
 namespace {
 
 constexpr std::size_t kMaxFetchedRecords = 1024;
+/// The threads that fetch records for get(). With one, a disk that takes 1 ms would allow 1,000 lookups per second.
+constexpr std::size_t kLookupReaders = 4;
+/// Each thread gets this many fetches in a row. They share a wakeup, and often a block.
+constexpr std::size_t kFetchesInARow = 8;
 /// The maximum number of concurrent disk reads for clients.
 constexpr std::size_t kClientReaders = 4;
 /// Prefetching has dedicated threads, so it does not delay client reads. Prefetch hints are dropped once
@@ -195,7 +199,7 @@ class RocksDbStore final : public RecordStore {
     scanner_.reset();
     client_readers_.clear();
     prefetchers_.clear();
-    reader_.reset();
+    readers_.clear();
   }
   RocksDbStore(const RocksDbStore&) = delete;
   RocksDbStore& operator=(const RocksDbStore&) = delete;
@@ -221,7 +225,6 @@ class RocksDbStore final : public RecordStore {
     db_ = std::move(*db);
     inode_wait_.set_enabled(true);  // only now, so that a start without inodes fails and gives the reason
     watcher_->look(db_.get());
-    reader_ = std::make_unique<posix::WorkerThread>("engine-read");
     scanner_ = std::make_unique<posix::WorkerThread>("engine-scan");
     flusher_ = std::make_unique<posix::WorkerThread>("engine-flush");
     verifier_ = std::make_unique<posix::WorkerThread>("engine-verify");
@@ -291,7 +294,8 @@ class RocksDbStore final : public RecordStore {
   std::unique_ptr<rocksdb::DB> db_;
   std::map<std::string, Fetch, std::less<>> fetches_;
   std::uint64_t unflushed_bytes_ = 0;
-  std::unique_ptr<posix::WorkerThread> reader_;
+  std::vector<std::unique_ptr<posix::WorkerThread>> readers_;  ///< for get(); started lazily
+  std::size_t started_fetches_ = 0;
   std::unique_ptr<posix::WorkerThread> scanner_;
   std::vector<std::unique_ptr<posix::WorkerThread>> client_readers_;  ///< threads for client reads; started lazily
   std::size_t client_pages_ = 0;
@@ -308,24 +312,21 @@ class RocksDbStore final : public RecordStore {
 
 Lookup RocksDbStore::get(ByteView key, Callback<> ready) {
   QUORATE_ASSERT(static_cast<bool>(ready), "a lookup may be pending: it needs a callback");
+  if (const auto fetch = fetches_.find(key); fetch != fetches_.end() && fetch->second.waiting.empty()) {
+    std::optional<Buffer> found = std::move(fetch->second.value);  // still current: a write would have dropped it
+    fetches_.erase(fetch);
+    return found.has_value() ? Lookup{Lookup::State::value, std::move(*found)} : Lookup{Lookup::State::absent, {}};
+  }
   rocksdb::PinnableSlice value;
   const rocksdb::Status status = db_->Get(cached_only_, db_->DefaultColumnFamily(), slice_of(key), &value);
   if (status.ok()) {
-    if (const auto fetch = fetches_.find(key); fetch != fetches_.end() && fetch->second.waiting.empty()) {
-      fetches_.erase(fetch);  // the block cache has the record too
-    }
     return {Lookup::State::value, Buffer::copy_of(view_of(value))};
   }
   if (status.IsNotFound()) {
     return {Lookup::State::absent, {}};
   }
-  // The record is not in memory, or cannot be read. The reader thread finds out which is the case.
+  // The record is not in memory, or cannot be read. A reader thread finds out which is the case.
   const auto [fetch, inserted] = fetches_.try_emplace(std::string(key));
-  if (!inserted && fetch->second.waiting.empty() && !fetch->second.stale) {
-    std::optional<Buffer> found = std::move(fetch->second.value);
-    fetches_.erase(fetch);
-    return found.has_value() ? Lookup{Lookup::State::value, std::move(*found)} : Lookup{Lookup::State::absent, {}};
-  }
   fetch->second.waiting.push_back(ready);
   if (inserted) {
     start_fetch(fetch->first);
@@ -334,7 +335,11 @@ Lookup RocksDbStore::get(ByteView key, Callback<> ready) {
 }
 
 void RocksDbStore::start_fetch(const std::string& key) {
-  reader_->add([this, key, alive = alive_] {
+  const std::size_t reader = started_fetches_++ / kFetchesInARow % kLookupReaders;
+  if (reader == readers_.size()) {
+    readers_.push_back(std::make_unique<posix::WorkerThread>("engine-read"));
+  }
+  readers_[reader]->add([this, key, alive = alive_] {
     Result<std::optional<Buffer>> value = get_blocking(key);
     hooks_.post([this, key, alive, value = std::move(value)] {
       if (*alive) {
@@ -578,7 +583,10 @@ void RocksDbStore::flush(Callback<Status> done) {
 /// Adds a marker job to each worker thread. A thread posts its callbacks in order, so when the marker completes, all
 /// earlier callbacks of that thread have run.
 void RocksDbStore::drain(Callback<> done) {
-  std::vector threads = {reader_.get(), scanner_.get(), flusher_.get()};
+  std::vector threads = {scanner_.get(), flusher_.get()};
+  for (const auto& thread : readers_) {
+    threads.push_back(thread.get());
+  }
   for (const auto& thread : client_readers_) {
     threads.push_back(thread.get());
   }

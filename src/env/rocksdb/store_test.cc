@@ -452,6 +452,23 @@ TEST_F(RocksDbLargeValues, AreNotReadFromTheDiskOnTheLoop) {
   EXPECT_EQ(store_->get(key_of(2), ready).value.view(), value_of(2));
 }
 
+TEST_F(RocksDbLargeValues, DrainWaitsForTheLookupsOfAllReaderThreads) {
+  append(2, 40);
+  CompletionRecorder fetched;
+  const auto ready = Callback<>::to<&CompletionRecorder::on_ready>(&fetched);
+  int pending = 0;
+  for (unsigned i = 0; i < 80; ++i) {
+    pending += store_->get(key_of(i), ready).state == Lookup::State::pending ? 1 : 0;
+  }
+  CompletionRecorder drained;
+  store_->drain(Callback<>::to<&CompletionRecorder::on_ready>(&drained));
+  ASSERT_TRUE(run_until([&] { return drained.ready == 1; }));
+  EXPECT_EQ(fetched.ready, pending);
+  for (unsigned i = 0; i < 80; ++i) {
+    EXPECT_EQ(store_->get(key_of(i), ready).value.view(), value_of(i));
+  }
+}
+
 TEST_F(RocksDbLargeValues, ReturnTheirSpaceWhenReplacedOrInAnErasedRange) {
   append(12, 40);
   defragment();
