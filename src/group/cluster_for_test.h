@@ -12,6 +12,7 @@
 #include "codec/reader.h"
 #include "codec/writer.h"
 #include "env/memory/record_store.h"
+#include "env/memory/run_length_compressor.h"
 #include "group/fakes_for_test.h"
 #include "group/host/host.h"
 #include "testing/fakes/cluster_for_test.h"
@@ -158,6 +159,7 @@ struct HostProcess final : fakes::TestProcess, HostEvents {
   void on_peer_rejected(NodeId, std::string_view) override {}
   void on_removed(std::string_view) override {}
 
+  env::RunLengthCompressor compressor{loop, loop};
   std::unique_ptr<env::MemoryRecordStore> records;
   std::vector<std::unique_ptr<JournalStateMachine>> state_machines;
   std::vector<std::unique_ptr<CountingService>> services;
@@ -190,6 +192,7 @@ class Cluster : public fakes::TestCluster<HostNode> {
     std::uint64_t catch_up_entries = 1'000'000;
     Duration log_retention{};
     std::function<void(HostConfig&)> configure{};
+    bool has_compressor = true;
     bool records_quarantined = false;
     bool keeps_unflushed = true;  ///< a killed engine keeps some of the records that it had not flushed
     Duration scrub_interval{};
@@ -291,8 +294,9 @@ inline Status Cluster::start(std::uint64_t index) {
   if (options.configure) {
     options.configure(config);
   }
-  const Environment environment{process.loop,    process.loop,     process.entropy, process.files,
-                                process.network, *process.records, traces};
+  const Environment environment{
+      process.loop,    process.loop,     process.entropy, process.files,
+      process.network, *process.records, traces,          options.has_compressor ? &process.compressor : nullptr};
   Result<std::unique_ptr<Host>> host = Host::open(config, environment, process);
   QUORATE_TRY(host);
   process.host = std::move(*host);

@@ -559,6 +559,51 @@ TEST_P(SnapshotTest, TheSenderGivesUpOnASilentReceiver) {
   expect_all_there();
 }
 
+TEST_P(SnapshotTest, IsCompressedOnlyIfTheClusterVersionAndTheReceiverAllowIt) {
+  start_all();
+  const struct {
+    Version cluster_version;
+    bool receiver_has_compressor;
+    bool is_compressed;
+  } rows[] = {{4, true, false}, {5, false, false}, {5, true, true}};
+  for (const auto& row : rows) {
+    cluster_.kill(3);
+    ASSERT_TRUE(cluster_.run_until([this] { return cluster_.all_led(); }));
+    for (const std::uint64_t node : {1U, 2U}) {
+      cluster_.process(node).host->replica(GroupId(1)).set_cluster_version(row.cluster_version);
+    }
+    propose(400, std::string(50, 'x'));
+    cluster_.run(2s);
+    cluster_.options.has_compressor = row.receiver_has_compressor;
+    ASSERT_TRUE(cluster_.start(3));
+    expect_all_there();
+    cluster_.run(100ms);
+    const std::vector<SnapshotEvent>& events = cluster_.process(3).services[0]->snapshot_events;
+    ASSERT_FALSE(events.empty());
+    EXPECT_EQ(events.back().what, SnapshotEvent::What::received);
+    EXPECT_EQ(events.back().wire_bytes < events.back().bytes, row.is_compressed);
+  }
+  EXPECT_EQ(count("group.snapshot_refused"), 0);
+}
+
+TEST_P(SnapshotTest, OutlastsAStallOfTheReceiversEngineAndContinuesAtOnce) {
+  start_all();
+  bool& is_stalled = cluster_.process(leave_one_behind()).records->behaviour.stalled;
+  is_stalled = true;
+  ASSERT_TRUE(cluster_.run_until([this] { return count("group.snapshot_begun") == 3; }));
+  cluster_.run(2 * cluster_.options.snapshots.stall_timeout + 50ms);
+  is_stalled = false;
+  cluster_.run(cluster_.options.snapshots.repeat_after / 2);
+  EXPECT_EQ(count("group.snapshot_installed"), 3) << history();
+  EXPECT_EQ(count("group.snapshot_begun"), 3);
+}
+
+TEST_P(SnapshotTest, EndsIfTheReceiversEngineHangs) {
+  start_all();
+  cluster_.process(leave_one_behind()).records->behaviour.stalled = true;
+  EXPECT_TRUE(cluster_.run_until([this] { return count("group.snapshot_refused") > 0; }, 20s)) << history();
+}
+
 TEST_P(SnapshotTest, TheSnapshotIsNoFasterThanAllowed) {
   cluster_.options.snapshot_bytes_per_second = 10'000;
   start_all();

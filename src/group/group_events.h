@@ -17,6 +17,7 @@ struct SnapshotEvent {
   LogIndex index;
   std::uint64_t records = 0;
   std::uint64_t bytes = 0;
+  std::uint64_t wire_bytes = 0;  ///< after compression
   Duration took{};
   std::string_view reason;  ///< set only for not_received
 };

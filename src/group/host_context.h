@@ -16,6 +16,7 @@
 #include "consensus/contract/effect.h"
 #include "consensus/contract/input.h"
 #include "env/clock.h"
+#include "env/compressor.h"
 #include "env/entropy.h"
 #include "env/loop.h"
 #include "env/record_store.h"
@@ -97,7 +98,8 @@ struct HostContext {
   env::RecordStore& records;
   TransferPacer& pacer;
   ReplicaOwner& owner;
-  Version version = kNewestVersion;  ///< the version that this node runs
+  env::Compressor* compressor = nullptr;  ///< see Environment
+  Version version = kNewestVersion;       ///< the version that this node runs
   Version cluster_version = 0;
   peer::Mesh* mesh = nullptr;
   std::size_t proposed_bytes = 0;          ///< total size of all replicas' proposals that are not applied yet

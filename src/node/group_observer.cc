@@ -100,6 +100,7 @@ void GroupObserver::on_snapshot_event(const group::SnapshotEvent& event) {
                {"index", std::to_string(event.index.value())},
                {"records", std::to_string(event.records)},
                {"bytes", std::to_string(event.bytes)},
+               {"wire_bytes", std::to_string(event.wire_bytes)},
                {"ms", std::to_string(event.took / std::chrono::milliseconds(1))},
                {"why", std::string(event.reason)}},
               Notice::Topic::snapshot);

@@ -211,7 +211,8 @@ Status Daemon::open_node() {
     faults_ = std::make_unique<FaultFile>(path, resources_, *peers_, log_);
   }
   env::Transport& links = faults_ == nullptr ? *peers_ : faults_->transport();
-  const group::Environment environment{loop_, loop_, entropy_, *resources_.files, links, *records_, *this};
+  const group::Environment environment{loop_, loop_,     entropy_, *resources_.files,
+                                       links, *records_, *this,    compressor_.get()};
   node_ = std::make_unique<node::Node>(std::move(*options), environment, static_cast<node::NodeEvents&>(*this));
   node_->history().add(history::EventKind::start, "started, version " QUORATE_VERSION);
   return open_services();

@@ -14,6 +14,7 @@
 #include "env/memory/record_store.h"
 #include "env/posix/entropy.h"
 #include "env/posix/tcp_transport.h"
+#include "env/zstd/compressor.h"
 #include "net/tls/transport.h"
 #include "server/faults/fault_file.h"
 #include "server/metrics/trace_counts.h"
@@ -105,6 +106,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   posix::EventLoop& loop_;
   CrashRecord crash_record_{resources_, log_};
   posix::SystemEntropy entropy_;
+  const std::unique_ptr<env::Compressor> compressor_ = env::make_zstd_compressor(loop_.shared_task_runner());
   TraceCounts traces_;
   rpc::ClientMemory client_memory_{
       options_.clients.max_memory_bytes, loop_, loop_,

@@ -220,6 +220,7 @@ HostImpl::HostImpl(HostConfig config, Environment environment, HostEvents& event
             .records = environment.records,
             .pacer = pacer_,
             .owner = *this,
+            .compressor = environment.compressor,
             .version = config_.mesh.version,
             .engine = &engine_,
             .slices = &slices_,

@@ -23,6 +23,7 @@
 #include "base/trace.h"
 #include "consensus/contract/core.h"
 #include "env/clock.h"
+#include "env/compressor.h"
 #include "env/entropy.h"
 #include "env/files.h"
 #include "env/loop.h"
@@ -53,6 +54,7 @@ struct Environment {
   env::Transport& transport;
   env::RecordStore& records;
   TraceSink& traces;
+  env::Compressor* compressor = nullptr;  ///< null: the snapshots from and to this node travel uncompressed
 };
 
 /// One group that this node takes part in.

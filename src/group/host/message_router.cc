@@ -15,6 +15,16 @@ constexpr std::size_t kMaxHeldBytes = 64U << 20;
 /// Such messages pass a full log, so that one busy group does not delay the sessions and locks of another.
 constexpr std::size_t kSmallAppendBytes = 4096;
 
+/// The bytes that a snapshot message counts against the free disk space and memory; 0 if it brings no data.
+std::size_t data_bytes_of(const SnapshotMessage& message, std::size_t wire_bytes) {
+  if (const auto* const compressed = std::get_if<CompressedChunk>(&message)) {
+    return compressed->plain_bytes;
+  }
+  const bool has_data =
+      std::holds_alternative<SnapshotOffer>(message) || std::holds_alternative<SnapshotChunk>(message);
+  return has_data ? wire_bytes : 0;
+}
+
 }  // namespace
 
 MessageRouter::MessageRouter(peer::KnownIncarnations& known_incarnations, HistoryGuard& history, HostContext& node,
@@ -169,9 +179,8 @@ void MessageRouter::on_message(NodeId from, peer::Channel channel, GroupId group
       break;
     case peer::Channel::snapshot:
       if (const auto decoded = decode_snapshot_message(message, &unknown); decoded && hosted->replica != nullptr) {
-        const bool has_data =
-            std::holds_alternative<SnapshotOffer>(*decoded) || std::holds_alternative<SnapshotChunk>(*decoded);
-        if (!has_data || !drops_data(*hosted->runtime, message.size())) {
+        const std::size_t data_bytes = data_bytes_of(*decoded, message.size());
+        if (data_bytes == 0 || !drops_data(*hosted->runtime, data_bytes)) {
           hosted->replica->on_snapshot_message(from, *decoded);
         }
         return;

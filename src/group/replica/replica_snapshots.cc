@@ -23,7 +23,8 @@ void ReplicaImpl::on_snapshot_message(NodeId from, const SnapshotMessage& messag
     return;
   }
   std::visit(Match{[&](const SnapshotOffer& one) { on_offer(from, one); },
-                   [&](const SnapshotChunk& one) { receiver_.on_chunk(from, one); },
+                   [&](const SnapshotChunk& one) { receiver_.on_chunk(from, one.session, one); },
+                   [&](const CompressedChunk& one) { receiver_.on_chunk(from, one.session, one); },
                    [&](const SnapshotChunkRequest& one) { sender_.on_chunk_request(from, one); },
                    [&](const SnapshotEnd& one) {
                      // The message may end an incoming or an outgoing transfer, and the session numbers of two nodes

@@ -12,8 +12,16 @@ namespace {
 
 using Sizes = env::RecordPage::Sizes;
 
-enum class SnapshotKind : std::uint8_t { offer = 1, want = 2, chunk = 3, end = 4, offer_for_payloads = 5 };
+enum class SnapshotKind : std::uint8_t {
+  offer = 1,
+  want = 2,
+  chunk = 3,
+  end = 4,
+  offer_for_payloads = 5,
+  compressed_chunk = 6
+};
 
+constexpr std::uint64_t kAcceptsCompressedField = 1;
 constexpr std::size_t kMinRecordBytes = 2;  // the sizes of key and value
 
 struct Encoder {
@@ -23,6 +31,11 @@ struct Encoder {
   void begin(SnapshotKind kind, SnapshotSession session) {
     writer.u8(static_cast<std::uint8_t>(kind));
     writer.varint(session);
+  }
+  void end_with_checked(const Buffer& bytes) {
+    writer.u32(codec::crc32c(bytes.view(), codec::crc32c(writer.view())));
+    parts.push_back(writer.take_buffer());
+    parts.push_back(bytes);
   }
   void operator()(const SnapshotOffer& one) {
     begin(one.replaces_payloads ? SnapshotKind::offer_for_payloads : SnapshotKind::offer, one.session);
@@ -36,6 +49,9 @@ struct Encoder {
     writer.varint(one.next);
     writer.varint(one.end);
     writer.u8(one.again ? 1 : 0);
+    if (one.accepts_compressed) {
+      codec::write_added_field(writer, kAcceptsCompressedField, {});
+    }
     parts.push_back(writer.take_buffer());
   }
   void operator()(const SnapshotChunk& one) {
@@ -51,10 +67,14 @@ struct Encoder {
       writer.varint(sizes.key);
       writer.varint(sizes.value);
     }
-    const std::uint32_t checksum = codec::crc32c(one.bytes.view(), codec::crc32c(writer.view()));
-    writer.u32(checksum);
-    parts.push_back(writer.take_buffer());
-    parts.push_back(one.bytes);
+    end_with_checked(one.bytes);
+  }
+  void operator()(const CompressedChunk& one) {
+    begin(SnapshotKind::compressed_chunk, one.session);
+    writer.varint(one.number);
+    writer.varint(one.plain_bytes);
+    writer.varint(one.bytes.size());
+    end_with_checked(one.bytes);
   }
   void operator()(const SnapshotEnd& one) {
     begin(SnapshotKind::end, one.session);
@@ -62,6 +82,18 @@ struct Encoder {
     parts.push_back(writer.take_buffer());
   }
 };
+
+/// Reads a checksum of the whole message, and then `size` bytes.
+std::optional<Buffer> read_checked_bytes(codec::Reader& reader, std::uint64_t size, const Buffer& message) {
+  const ByteView before = message.view().substr(0, reader.offset());
+  const std::uint32_t checksum = reader.u32();
+  const ByteView after = message.view().substr(reader.offset());  // includes the added fields
+  const ByteView bytes = reader.bytes(size);
+  if (!reader.ok() || checksum != codec::crc32c(after, codec::crc32c(before))) {
+    return std::nullopt;
+  }
+  return message.slice_of(bytes);
+}
 
 // Each of the following functions decodes one message type, but not the trailing fields that later versions may add
 // (codec/added_fields.h).
@@ -112,16 +144,25 @@ std::optional<SnapshotMessage> decode_chunk(codec::Reader& reader, SnapshotSessi
     chunk.sizes.push_back({static_cast<std::uint32_t>(key), static_cast<std::uint32_t>(value)});
     total += key + value;
   }
-  const ByteView checked = message.view().substr(0, reader.offset());
-  const std::uint32_t checksum = reader.u32();
-  const ByteView summed = message.view().substr(reader.offset());  // includes the added fields
-  const ByteView bytes = reader.bytes(total);
-  if (!reader.ok() || checksum != codec::crc32c(summed, codec::crc32c(checked))) {
+  std::optional<Buffer> bytes = read_checked_bytes(reader, total, message);
+  if (!bytes) {
     return std::nullopt;
   }
-  chunk.bytes = message.slice_of(bytes);
-  chunk.sum = chunk_checksum(chunk.sizes, bytes);
+  chunk.bytes = std::move(*bytes);
+  chunk.sum = chunk_checksum(chunk.sizes, chunk.bytes.view());
   return chunk;
+}
+
+std::optional<SnapshotMessage> decode_compressed_chunk(codec::Reader& reader, SnapshotSession session,
+                                                       const Buffer& message) {
+  const std::uint64_t number = reader.varint();
+  const std::uint64_t plain_bytes = reader.varint();
+  const std::uint64_t size = reader.varint();
+  std::optional<Buffer> bytes = read_checked_bytes(reader, size, message);
+  if (!bytes || plain_bytes > kMaxExpandedChunkBytes) {
+    return std::nullopt;
+  }
+  return CompressedChunk{session, number, static_cast<std::size_t>(plain_bytes), std::move(*bytes)};
 }
 
 std::optional<SnapshotMessage> decode_end(codec::Reader& reader, SnapshotSession session) {
@@ -140,6 +181,7 @@ std::optional<SnapshotMessage> decode_kind(SnapshotKind kind, codec::Reader& rea
       return decode_offer(reader, {.session = session, .replaces_payloads = true}, unknown);
     case SnapshotKind::want: return decode_want(reader, session);
     case SnapshotKind::chunk: return decode_chunk(reader, session, message);
+    case SnapshotKind::compressed_chunk: return decode_compressed_chunk(reader, session, message);
     case SnapshotKind::end: return decode_end(reader, session);
   }
   return std::nullopt;
@@ -161,10 +203,20 @@ std::optional<SnapshotMessage> decode_snapshot_message(const Buffer& bytes, code
     return std::nullopt;
   }
   std::optional<SnapshotMessage> message = decode_kind(kind, reader, session, bytes, unknown);
-  if (message && !codec::skip_added_fields(reader, unknown)) {
+  if (!message) {
     return std::nullopt;
   }
-  return message;
+  codec::AddedFields added;
+  if (auto* const want = std::get_if<SnapshotChunkRequest>(&*message)) {
+    want->accepts_compressed = added.find(reader, kAcceptsCompressedField).has_value();
+  }
+  if (added.finish(reader)) {
+    return message;
+  }
+  if (unknown != nullptr) {
+    *unknown = added.unknown();
+  }
+  return std::nullopt;
 }
 
 std::uint32_t chunk_checksum(std::span<const Sizes> sizes, ByteView bytes) {

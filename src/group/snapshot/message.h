@@ -9,6 +9,8 @@
 //  last chunk: checksum of all    -------->  makes everything durable, then uses it as its state
 //                                 <--------  SnapshotEnd{succeeded}
 //
+// A chunk may travel inside a CompressedChunk.
+//
 // Invariants:
 // 1. A damaged chunk, or one of another session or number, does not decode: its checksum covers session, number and
 //    content.
@@ -22,12 +24,17 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/version.h"
 #include "codec/added_fields.h"
 #include "consensus/contract/entry.h"
 #include "env/record_store.h"
 #include "group/lineage/lineage.h"
 
 namespace quorate::group {
+
+inline constexpr Version kFirstVersionWithCompressedChunks = 5;
+/// The largest size that a CompressedChunk may announce. A larger chunk travels uncompressed.
+inline constexpr std::size_t kMaxExpandedChunkBytes = 4U << 20;
 
 /// Identifies one attempt to send a snapshot to one receiver; increases with each attempt and each incarnation of the
 /// sender.
@@ -50,6 +57,7 @@ struct SnapshotChunkRequest {
   std::uint64_t next = 0;
   std::uint64_t end = 0;
   bool again = false;  ///< chunks from `next` on seem to be lost: send them again
+  bool accepts_compressed = false;
 };
 
 /// To the receiver: consecutive records. Their keys omit group and generation.
@@ -67,6 +75,14 @@ struct SnapshotChunk {
   std::optional<Trailer> whole;
 };
 
+/// To the receiver: an encoded SnapshotChunk with the same session and number, compressed by env::Compressor.
+struct CompressedChunk {
+  SnapshotSession session = 0;
+  std::uint64_t number = 0;
+  std::size_t plain_bytes = 0;
+  Buffer bytes;
+};
+
 /// In both directions: the session has ended.
 struct SnapshotEnd {
   enum class Outcome : std::uint8_t { succeeded = 1, failed = 2 };
@@ -74,7 +90,7 @@ struct SnapshotEnd {
   Outcome outcome = Outcome::failed;
 };
 
-using SnapshotMessage = std::variant<SnapshotOffer, SnapshotChunkRequest, SnapshotChunk, SnapshotEnd>;
+using SnapshotMessage = std::variant<SnapshotOffer, SnapshotChunkRequest, SnapshotChunk, CompressedChunk, SnapshotEnd>;
 
 /// Encodes the message as the list of buffers to send. A chunk's `sum` is not encoded; see chunk_checksum().
 [[nodiscard]] std::vector<Buffer> encode_snapshot_message(const SnapshotMessage& message);

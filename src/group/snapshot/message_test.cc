@@ -124,6 +124,21 @@ TEST(SnapshotMessage, AChunkWithAnyByteChangedDoesNotDecode) {
   }
 }
 
+TEST(SnapshotMessage, ACompressedChunkIsCheckedBeforeItIsExpanded) {
+  CompressedChunk chunk{
+      .session = 3, .number = 5, .plain_bytes = kMaxExpandedChunkBytes, .bytes = Buffer::copy_of("z")};
+  const Buffer whole = joined(chunk);
+  EXPECT_EQ(joined(decode_snapshot_message(whole).value()).view(), whole.view());
+  for (std::size_t at = 0; at < whole.size(); ++at) {
+    std::string bytes(whole.view());
+    bytes[at] = static_cast<char>(bytes[at] ^ 1);
+    EXPECT_FALSE(decode_snapshot_message(Buffer::adopt(bytes))) << at;
+    EXPECT_FALSE(decode_snapshot_message(whole.slice(0, at))) << at;
+  }
+  ++chunk.plain_bytes;
+  EXPECT_FALSE(decode_snapshot_message(joined(chunk)));
+}
+
 TEST(SnapshotMessage, TheChecksumOfAllChunksDependsOnTheirOrder) {
   const std::uint32_t ab = extend_checksum(extend_checksum(0, 1), 2);
   const std::uint32_t ba = extend_checksum(extend_checksum(0, 2), 1);

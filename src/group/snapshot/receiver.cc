@@ -4,10 +4,26 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "group/conditions/condition_monitor.h"
 #include "group/engine_writer.h"
 #include "group/range_groups.h"
 
 namespace quorate::group {
+namespace {
+
+/// A large transfer waits for each flush of the engine, so it must continue soon after one.
+constexpr Duration kEnginePollInterval = std::chrono::milliseconds(5);
+/// A long compaction must not waste a large transfer. But the sender cannot keep its log for an engine that hangs.
+constexpr int kTimeoutsForOwnEngine = 6;
+
+}  // namespace
+
+SnapshotReceiver::Incoming::Incoming(SnapshotReceiver& receiver, Generation number)
+    : generation(number),
+      window(receiver.node_.compressor, receiver.limits_.window_chunks,
+             Callback<>::to<&SnapshotReceiver::store_ready_chunks>(&receiver)),
+      timer(receiver.node_.loop, Callback<>::to<&SnapshotReceiver::on_timer>(&receiver, number.value())),
+      engine_poll(receiver.node_.loop, Callback<>::to<&SnapshotReceiver::poll_engine>(&receiver)) {}
 
 // ---- messages -----------------------------------------------------------------------------------------------
 
@@ -86,11 +102,9 @@ void SnapshotReceiver::on_peer_down(NodeId node) {
 void SnapshotReceiver::begin(NodeId from, const SnapshotOffer& offer) {
   last_used_ = last_used_.next();
   const Instant now = node_.clock.now();
-  incoming_ =
-      std::make_unique<Incoming>(node_.loop, Callback<>::to<&SnapshotReceiver::on_timer>(this, last_used_.value()));
+  incoming_ = std::make_unique<Incoming>(*this, last_used_);
   incoming_->from = from;
   incoming_->offer = offer;
-  incoming_->generation = last_used_;
   incoming_->began = now;
   incoming_->heard = now;
   state_machine_.begin_restore(last_used_);
@@ -100,46 +114,85 @@ void SnapshotReceiver::begin(NodeId from, const SnapshotOffer& offer) {
   incoming_->timer.arm(node_.clock.now() + limits_.repeat_after);
 }
 
-/// Requests the next window of chunks. While the storage engine cannot keep up, the window is empty; the timer requests
-/// more later.
+/// Requests the next window of chunks. While the storage engine cannot keep up, the window is empty.
 void SnapshotReceiver::want(bool again) {
   incoming_->requested_at = node_.clock.now();
-  const std::uint64_t window = node_.records.stalled() || are_files_behind() ? 0 : limits_.window_chunks;
+  const bool is_engine_behind = is_engine_stalled();
+  if (is_engine_behind) {
+    incoming_->engine_poll.arm_no_later_than(node_.clock.now() + kEnginePollInterval);
+  }
+  const std::uint64_t next = incoming_->window.next();
+  const std::uint64_t room = is_engine_behind || are_files_behind() ? 0 : limits_.window_chunks;
+  const bool can_decompress = node_.compressor != nullptr && node_.version >= kFirstVersionWithCompressedChunks;
   send(incoming_->from, SnapshotChunkRequest{.session = incoming_->offer.session,
-                                             .next = incoming_->next,
-                                             .end = incoming_->next + window,
-                                             .again = again});
+                                             .next = next,
+                                             .end = next + room,
+                                             .again = again,
+                                             .accepts_compressed = can_decompress});
 }
 
-void SnapshotReceiver::on_files_caught_up() {
-  if (incoming_ && incoming_->stage == Stage::arriving) {
+/// A fast transfer keeps the engine stalled most of the time. The monitor must see the gaps, or it would conclude that
+/// the engine hangs, and drop the chunks.
+bool SnapshotReceiver::is_engine_stalled() {
+  return node_.conditions != nullptr ? node_.conditions->poll_engine_stalled() : node_.records.stalled();
+}
+
+void SnapshotReceiver::poll_engine(std::uint64_t) {
+  if (is_engine_stalled()) {
+    incoming_->engine_poll.arm(node_.clock.now() + kEnginePollInterval);
+  } else {
+    resume();
+  }
+}
+
+/// Ends a pause that this receiver has caused.
+void SnapshotReceiver::resume() {
+  if (is_arriving()) {
     incoming_->heard = node_.clock.now();
     want(false);
   }
 }
 
-void SnapshotReceiver::on_chunk(NodeId from, const SnapshotChunk& chunk) {
-  if (!incoming_ || incoming_->from != from || incoming_->offer.session != chunk.session) {
+void SnapshotReceiver::on_chunk(NodeId from, SnapshotSession session, ReceiveWindow::Arrival chunk) {
+  if (!incoming_ || incoming_->from != from || incoming_->offer.session != session) {
     node_.traces.trace({"group.snapshot_chunk_of_no_session", group_.value(), from.value()});
-    send(from, SnapshotEnd{.session = chunk.session});
+    send(from, SnapshotEnd{.session = session});
     return;
   }
-  if (incoming_->stage != Stage::arriving || chunk.number != incoming_->next) {
-    node_.traces.trace({"group.snapshot_chunk_out_of_place", group_.value(), chunk.number});
+  if (std::holds_alternative<CompressedChunk>(chunk)) {
+    node_.traces.trace({"group.snapshot_chunk_compressed", group_.value(), from.value()});
+  }
+  if (!is_arriving() || !incoming_->window.add(std::move(chunk))) {
+    node_.traces.trace({"group.snapshot_chunk_out_of_place", group_.value(), incoming_->window.next()});
     return;  // a duplicate, or an earlier chunk was lost; the timer will request the missing chunks
   }
   incoming_->heard = node_.clock.now();
-  if (const Status taken = store_chunk(chunk); !taken) {
-    refuse(taken.error().text);
-    return;
-  }
-  if (stopped_) {
-    return;
-  }
-  if (chunk.whole.has_value()) {
-    settle(chunk);
-  } else {
-    want(false);
+  store_ready_chunks(0);
+}
+
+void SnapshotReceiver::store_ready_chunks(std::uint64_t) {
+  while (is_arriving()) {
+    const Result<std::optional<SnapshotChunk>> ready = incoming_->window.take();
+    if (!ready) {
+      refuse(ready.error().text);
+      return;
+    }
+    if (!ready->has_value()) {
+      return;
+    }
+    const SnapshotChunk& chunk = **ready;
+    if (const Status stored = store_chunk(chunk); !stored) {
+      refuse(stored.error().text);
+      return;
+    }
+    if (stopped_) {
+      return;
+    }
+    if (chunk.whole.has_value()) {
+      settle(chunk);
+    } else {
+      want(false);
+    }
   }
 }
 
@@ -178,7 +231,6 @@ Status SnapshotReceiver::store_chunk(const SnapshotChunk& chunk) {
   incoming_->sum = extend_checksum(incoming_->sum, chunk.sum);
   incoming_->records += chunk.sizes.size();
   incoming_->bytes += chunk.bytes.size();
-  ++incoming_->next;
   if (files_ != nullptr) {
     return {};
   }
@@ -276,6 +328,11 @@ void SnapshotReceiver::on_adopted_durable() {
 
 // ---- failures -----------------------------------------------------------------------------------------------
 
+bool SnapshotReceiver::has_timed_out(Instant now) const {
+  const int timeouts = incoming_->engine_poll.is_armed() ? kTimeoutsForOwnEngine : 1;
+  return now - incoming_->heard > timeouts * limits_.stall_timeout && !are_files_behind();
+}
+
 void SnapshotReceiver::on_timer(std::uint64_t generation) {
   if (stopped_ || incoming_->stage == Stage::adopted) {
     return;
@@ -285,8 +342,8 @@ void SnapshotReceiver::on_timer(std::uint64_t generation) {
     notify(SnapshotEvent::What::receiving);
   }
   if (incoming_->stage == Stage::arriving) {
-    if (now - incoming_->heard > limits_.stall_timeout && !are_files_behind()) {
-      refuse("no more chunks arrived");
+    if (has_timed_out(now)) {
+      refuse(incoming_->engine_poll.is_armed() ? "the storage engine takes no more records" : "no more chunks arrived");
       return;
     }
     if (now - std::max(incoming_->heard, incoming_->requested_at) >= limits_.repeat_after / 2) {
@@ -343,6 +400,7 @@ void SnapshotReceiver::notify(SnapshotEvent::What what, std::string_view reason)
              .index = incoming_->offer.id.index,
              .records = incoming_->records,
              .bytes = incoming_->bytes,
+             .wire_bytes = incoming_->window.wire_bytes(),
              .took = incoming_->reported_at - incoming_->began,
              .reason = reason});
 }

@@ -28,6 +28,7 @@
 #include "group/concurrency_limit.h"
 #include "group/host_context.h"
 #include "group/snapshot/message.h"
+#include "group/snapshot/receive_window.h"
 #include "group/snapshot/sender.h"
 #include "group/state_machine/file_state_machine.h"
 #include "group/state_machine/state_machine.h"
@@ -67,11 +68,11 @@ class SnapshotReceiver {
   SnapshotReceiver& operator=(const SnapshotReceiver&) = delete;
 
   void on_offer(NodeId from, const SnapshotOffer& offer);
-  void on_chunk(NodeId from, const SnapshotChunk& chunk);
+  void on_chunk(NodeId from, SnapshotSession session, ReceiveWindow::Arrival chunk);
   void on_end(NodeId from, const SnapshotEnd& end);
   void on_peer_down(NodeId node);
   /// Called when a file-based state machine is no longer behind in restoring the received data.
-  void on_files_caught_up();
+  void on_files_caught_up() { resume(); }
   /// Called when the log frame that adopts the snapshot is durable.
   void on_adopted_durable();
   /// Ends the current transfer, if there is one. Must not be called once the replica has switched to that snapshot.
@@ -94,12 +95,12 @@ class SnapshotReceiver {
  private:
   enum class Stage : std::uint8_t { arriving, settling, settled, adopted };
   struct Incoming {
-    Incoming(env::Loop& loop, Callback<> fired) : timer(loop, fired) {}
+    Incoming(SnapshotReceiver& receiver, Generation number);
     NodeId from;
     SnapshotOffer offer;
     Generation generation;
     Stage stage = Stage::arriving;
-    std::uint64_t next = 0;
+    ReceiveWindow window;
     std::uint32_t sum = 0;
     std::uint64_t records = 0;
     std::uint64_t bytes = 0;
@@ -108,6 +109,7 @@ class SnapshotReceiver {
     Instant requested_at;
     Instant reported_at;
     env::Timer timer;
+    env::Timer engine_poll;  ///< armed while the transfer is paused for the storage engine
   };
 
   struct Waiting {
@@ -124,7 +126,13 @@ class SnapshotReceiver {
   void stop_waiting();
   void begin(NodeId from, const SnapshotOffer& offer);
   [[nodiscard]] bool are_files_behind() const { return files_ != nullptr && files_->is_restore_behind(); }
+  [[nodiscard]] bool is_arriving() const { return incoming_ && incoming_->stage == Stage::arriving; }
+  [[nodiscard]] bool has_timed_out(Instant now) const;
   void want(bool again);
+  [[nodiscard]] bool is_engine_stalled();
+  void poll_engine(std::uint64_t);
+  void resume();
+  void store_ready_chunks(std::uint64_t);
   [[nodiscard]] Status store_chunk(const SnapshotChunk& chunk);
   void settle(const SnapshotChunk& last);
   void on_files_settled(std::uint64_t generation, Status settled);

@@ -55,8 +55,7 @@ void SnapshotSender::begin(NodeId to, SnapshotOffer content, Source records) {
   replace_session(to);
   const Instant now = node_.clock.now();
   const SnapshotSession number = first_session_ + ++(is_range(group_) ? node_.snapshot_sessions : sessions_begun_);
-  auto session = std::make_unique<Session>(node_.loop, Callback<>::to<&SnapshotSender::on_timer>(this, number));
-  session->number = number;
+  auto session = std::make_unique<Session>(*this, number);
   if (!content.replaces_payloads && claims_.contains(to)) {
     session->slot = std::move(claims_.extract(to).mapped());
   }
@@ -115,7 +114,7 @@ void SnapshotSender::on_chunk_request(NodeId from, const SnapshotChunkRequest& w
     send(from, SnapshotEnd{.session = want.session});
     return;
   }
-  if (want.next < session->first_held) {
+  if (want.next < session->window.first()) {
     // The receiver has restarted the transfer. A cursor cannot go back, so end this session; a new snapshot is needed.
     send(from, SnapshotEnd{.session = want.session});
     end(*session, false);
@@ -124,19 +123,13 @@ void SnapshotSender::on_chunk_request(NodeId from, const SnapshotChunkRequest& w
   if (want.next > session->next) {
     return;  // ignore a request that acknowledges chunks which were never sent
   }
-  while (session->first_held < want.next) {
-    session->held.pop_front();
-    ++session->first_held;
-  }
-  if (session->is_read && session->held.empty()) {
+  session->window.acknowledge(want.next);
+  if (session->is_read && session->window.size() == 0) {
     session->slot.reset();  // all chunks have arrived, and the receiver is only waiting for its disk
   }
   if (!session->has_response) {
-    const std::chrono::duration<double> round_trip = node_.clock.now() - session->offered;
-    session->is_far = round_trip.count() * limits_.pacing.min_bytes_per_second >
-                      static_cast<double>(limits_.window_chunks * limits_.pacing.slice_bytes);
+    on_first_response(*session, want);
   }
-  session->has_response = true;
   session->progressed = node_.clock.now();
   session->wanted_end = std::max(session->wanted_end, want.end);
   if (want.again && session->next > want.next) {
@@ -144,6 +137,17 @@ void SnapshotSender::on_chunk_request(NodeId from, const SnapshotChunkRequest& w
     session->next = want.next;
   }
   pump(*session);
+}
+
+void SnapshotSender::on_first_response(Session& session, const SnapshotChunkRequest& want) {
+  session.has_response = true;
+  const std::chrono::duration<double> round_trip = node_.clock.now() - session.offered;
+  session.is_far = round_trip.count() * limits_.pacing.min_bytes_per_second >
+                   static_cast<double>(limits_.window_chunks * limits_.pacing.slice_bytes);
+  const bool both_can_compress = want.accepts_compressed && node_.compressor != nullptr;
+  if (both_can_compress && node_.cluster_version >= kFirstVersionWithCompressedChunks) {
+    session.window.compress_with(*node_.compressor);
+  }
 }
 
 void SnapshotSender::on_end(NodeId from, const SnapshotEnd& message) {
@@ -159,32 +163,42 @@ bool SnapshotSender::is_paced(const Session& session) const {
 }
 
 void SnapshotSender::pump(Session& session) {
-  while (session.next < session.wanted_end && session.next - session.first_held < session.held.size()) {
+  while (session.next < session.wanted_end && session.window.find_ready(session.next) != nullptr) {
     if (const Instant due = std::max(session.resume_at, node_.pacer.next_chunk_at()); due > node_.clock.now()) {
       session.timer.arm(due);
       break;
     }
-    const Chunk& chunk = session.held[static_cast<std::size_t>(session.next - session.first_held)];
+    const SendWindow::Chunk& chunk = *session.window.find_ready(session.next);
     if (node_.mesh == nullptr || !node_.mesh->send(session.to, peer::Channel::snapshot, group_, chunk.parts)) {
       break;  // the link is down or its queue is full; the receiver will request the chunk again
     }
-    node_.pacer.on_chunk_sent(chunk.bytes);
+    session.wire_bytes += chunk.wire_bytes;
+    // Rates count the uncompressed size, because the work of both nodes depends on it.
+    node_.pacer.on_chunk_sent(chunk.plain_bytes);
     if (is_paced(session)) {
-      session.resume_at = node_.pacer.on_slice_sent(chunk.bytes);
+      session.resume_at = node_.pacer.on_slice_sent(chunk.plain_bytes);
     }
     ++session.next;
   }
   read_ahead(session);
 }
 
+/// A paced chunk takes about one slice on the wire, so that appends never queue behind more.
+std::size_t SnapshotSender::next_chunk_bytes(const Session& session) const {
+  if (!is_paced(session) || session.is_far) {
+    return limits_.chunk_bytes;
+  }
+  const std::uint64_t slice_bytes = limits_.pacing.slice_bytes;
+  return static_cast<std::size_t>(
+      std::min<std::uint64_t>(limits_.chunk_bytes, slice_bytes * session.window.compression_ratio()));
+}
+
 void SnapshotSender::read_ahead(Session& session) {
-  if (session.is_reading || session.is_read || session.held.size() >= limits_.window_chunks) {
+  if (session.is_reading || session.is_read || session.window.size() >= limits_.window_chunks) {
     return;
   }
   session.is_reading = true;
-  const std::size_t bytes = is_paced(session) && !session.is_far
-                                ? std::min(limits_.chunk_bytes, limits_.pacing.slice_bytes)
-                                : limits_.chunk_bytes;
+  const std::size_t bytes = next_chunk_bytes(session);
   const auto done = Callback<Result<env::RecordPage>>::to<&SnapshotSender::on_page>(this, session.number);
   if (is_file(session.records)) {
     std::get<std::shared_ptr<SnapshotFile>>(session.records)->read_page(bytes, done);
@@ -229,18 +243,14 @@ void SnapshotSender::add_chunk(Session& session, env::RecordPage page) {
   session.is_read = page.is_last;
   session.sum = extend_checksum(session.sum, chunk_checksum(page.sizes, bytes));
   SnapshotChunk chunk{.session = session.number,
-                      .number = session.first_held + session.held.size(),
+                      .number = session.window.end(),
                       .sizes = std::move(page.sizes),
                       .bytes = Buffer::adopt(std::move(bytes))};
   if (page.is_last) {
     chunk.whole = SnapshotChunk::Trailer{.sum = session.sum, .records = session.sent_records};
     session.records = {};
   }
-  Chunk held{.parts = encode_snapshot_message(chunk)};
-  for (const Buffer& part : held.parts) {
-    held.bytes += part.size();
-  }
-  session.held.push_back(std::move(held));
+  session.window.add(chunk);
 }
 
 void SnapshotSender::on_timer(std::uint64_t number) {
@@ -282,6 +292,7 @@ void SnapshotSender::notify(Session& session, SnapshotEvent::What what) {
              .index = session.id.index,
              .records = session.sent_records,
              .bytes = session.sent_bytes,
+             .wire_bytes = session.wire_bytes,
              .took = session.reported_at - session.began});
 }
 

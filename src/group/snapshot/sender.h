@@ -12,7 +12,6 @@
 //    begins until all chunks have arrived.
 // Owned by the replica's runtime, on the node's loop.
 
-#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -26,6 +25,7 @@
 #include "group/group_events.h"
 #include "group/host_context.h"
 #include "group/snapshot/message.h"
+#include "group/snapshot/send_window.h"
 #include "group/snapshot_limits.h"
 #include "group/state_machine/file_state_machine.h"
 #include "group/state_machine/state_machine.h"
@@ -72,21 +72,19 @@ class SnapshotSender {
   [[nodiscard]] std::optional<LogIndex> index_for(NodeId node) const;
 
  private:
-  struct Chunk {
-    std::vector<Buffer> parts;
-    std::size_t bytes = 0;
-  };
   struct Session {
-    Session(env::Loop& loop, Callback<> fired) : timer(loop, fired) {}
-    SnapshotSession number = 0;
+    Session(SnapshotSender& sender, SnapshotSession session)
+        : number(session),
+          window(session, Callback<>::to<&SnapshotSender::on_chunk_ready>(&sender, session)),
+          timer(sender.node_.loop, Callback<>::to<&SnapshotSender::on_timer>(&sender, session)) {}
+    const SnapshotSession number;
     NodeId to;
     EntryId id;
     consensus::Membership membership;
     bool replaces_payloads = false;  ///< the snapshot is sent in response to a PayloadRequest
     Lineage lineage;
     Source records;
-    std::deque<Chunk> held;  ///< chunks that were read, but that the receiver has not acknowledged
-    std::uint64_t first_held = 0;
+    SendWindow window;
     std::uint64_t next = 0;  ///< the next chunk to send
     std::uint64_t wanted_end = 0;
     std::unique_ptr<SnapshotSlots::Claim> slot;
@@ -97,6 +95,7 @@ class SnapshotSender {
     std::uint32_t sum = 0;
     std::uint64_t sent_records = 0;
     std::uint64_t sent_bytes = 0;
+    std::uint64_t wire_bytes = 0;
     Instant began;
     Instant progressed;  ///< when the receiver last asked for a further chunk
     Instant offered;
@@ -109,6 +108,9 @@ class SnapshotSender {
   void replace_session(NodeId to);
   void offer(Session& session);
   [[nodiscard]] bool is_paced(const Session& session) const;
+  void on_first_response(Session& session, const SnapshotChunkRequest& want);
+  void on_chunk_ready(std::uint64_t number) { pump(*find(number)); }
+  [[nodiscard]] std::size_t next_chunk_bytes(const Session& session) const;
   void pump(Session& session);
   void read_ahead(Session& session);
   void on_page(std::uint64_t number, Result<env::RecordPage> page);

@@ -41,6 +41,7 @@ void Server::begin_process() {
   ++incarnations_;
   active_directory().disk->set_owner(process());
   env_ = std::make_unique<NodeEnv>(cluster_.queue(), process(), random_.split("process"), clock);
+  compressor_.emplace(*env_, *env_);
   transport_ = cluster_.network().transport(process());
 }
 
@@ -62,6 +63,7 @@ void Server::end(bool loses_power) {
   close();
   has_stopped = false;
   transport_.reset();
+  compressor_.reset();
   env_.reset();
   if (loses_power) {
     active_directory().disk->on_power_loss();
@@ -85,7 +87,7 @@ peer::ProcessInstance Server::next_instance() {
 }
 
 group::Environment Server::environment(env::RecordStore& records) {
-  return {*env_, *env_, *env_, *active_directory().disk, *transport_, records, *this};
+  return {*env_, *env_, *env_, *active_directory().disk, *transport_, records, *this, &*compressor_};
 }
 
 // ---- directories ----------------------------------------------------------------------------------------

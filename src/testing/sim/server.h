@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "env/memory/record_store.h"
+#include "env/memory/run_length_compressor.h"
 #include "node/node.h"
 #include "testing/world/node_directory.h"
 #include "testing/world/node_env.h"
@@ -141,6 +142,7 @@ class Server : public node::NodeEvents, public TraceSink {
   std::unique_ptr<NodeDirectory> impostor_;
   std::vector<std::unique_ptr<NodeDirectory>> former_directories_;  ///< events may still refer to them
   peer::ProcessInstance instance_;
+  std::optional<env::RunLengthCompressor> compressor_;  ///< lives as long as env_
 };
 
 /// The peer URL of the host with this number.

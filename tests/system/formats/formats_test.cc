@@ -221,6 +221,8 @@ void add_groups(std::vector<Format>& formats) {
   add_snapshot("chunk", chunk);
   chunk.whole = SnapshotChunk::Trailer{.sum = 0xDEADBEEF, .records = 1000};
   add_snapshot("last_chunk", chunk);
+  add_snapshot("want_compressed", SnapshotChunkRequest{.session = 2, .next = 3, .end = 19, .accepts_compressed = true});
+  add_snapshot("compressed_chunk", CompressedChunk{3, 5, 300, Buffer::copy_of("frame")});
   add_snapshot("end", SnapshotEnd{.session = 4, .outcome = SnapshotEnd::Outcome::succeeded});
 
   const auto repair_again =
