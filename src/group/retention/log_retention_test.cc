@@ -30,6 +30,8 @@ TEST(LogRetention, LimitsEachReaderByAgeSizeAndSpace) {
       {"low space", backup, 0, {.has_low_space = true}, 2700, {kAny, 10}},
       {"a snapshot would need more space", connected_follower, 0, {.has_low_space = true}, 1, {kAny, kAny}},
       {"full", connected_follower, 0, {.is_full = true}, 2700, {100, 2000}},
+      {"a large snapshot takes long", connected_follower, 0, {.is_full = true}, 250 << 10, {250, 2000}},
+      {"but memory is bounded", connected_follower, 0, {.is_full = true}, 900 << 10, {300, 2000}},
       {"full", absent_follower, 0, {.is_full = true}, 2700, {100, 2000}},
       {"full", backup, 0, {.is_full = true}, 2700, {100, 2000}},
   };
