@@ -8,8 +8,9 @@ namespace {
 // A follower's lag is measured with a precision of near_bytes / kMarksPerNear.
 constexpr std::uint64_t kMarksPerNear = 256;
 // Writes wait while a follower's lag exceeds its limit (Known::goal). As the follower catches up, that limit is lowered
-// to its current lag + near_bytes / kSparePart, but never below near_bytes.
-constexpr std::uint64_t kSparePart = 8;
+// to its current lag + near_bytes / kSparePart, but never below near_bytes. It also starts there. The spare bytes
+// let writes pass while the follower pauses for its disk.
+constexpr std::uint64_t kSparePart = 2;
 
 }  // namespace
 
@@ -61,14 +62,16 @@ bool WriteThrottle::must_wait_for(Instant now, const Follower& follower, std::ui
     followers_.erase(follower.node);
     return lag > limits_.snapshot_bytes;
   }
-  Known& known = followers_.try_emplace(follower.node, Known{.taken = taken, .goal = lag, .moved = {}}).first->second;
+  const std::uint64_t highest_goal = lag + limits_.near_bytes / kSparePart;
+  Known& known =
+      followers_.try_emplace(follower.node, Known{.taken = taken, .goal = highest_goal, .moved = {}}).first->second;
   const auto moves = [&] { return known.moved && now - *known.moved <= limits_.stall_timeout; };
   if (taken > known.taken) {
-    known.goal = moves() ? known.goal - std::min(known.goal, (taken - known.taken) / 2) : lag;
+    known.goal = moves() ? known.goal - std::min(known.goal, (taken - known.taken) / 2) : highest_goal;
     known.moved = now;
   }
   known.taken = taken;
-  known.goal = std::max(limits_.near_bytes, std::min(known.goal, lag + limits_.near_bytes / kSparePart));
+  known.goal = std::max(limits_.near_bytes, std::min(known.goal, highest_goal));
   return lag > known.goal && moves();
 }
 

@@ -61,6 +61,13 @@ TEST_F(WriteThrottleTest, AFollowerThatIsFarBehindCatchesUpUnderAnyLoad) {
   EXPECT_GE(written, 10'000U) << "writers go on at half of its speed";
 }
 
+TEST_F(WriteThrottleTest, AFollowerThatCatchesUpInBurstsDelaysNoWrites) {
+  write(10'000);
+  for (int burst = 0; burst < 10; ++burst) {
+    EXPECT_EQ(run(1ms, 1, 200) + run(39ms, 1, 0), 40U);
+  }
+}
+
 TEST_F(WriteThrottleTest, APausedFollowerDelaysNoWrites) {
   run(100ms, 10, 10);
   run(100ms, 10, 0);
