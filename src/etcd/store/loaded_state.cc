@@ -26,9 +26,6 @@ Status LoadedState::add(ByteView key, ByteView value) {
     return fail(ErrorCode::corrupt, "the records are not in the order of their keys");
   }
   last_key_.assign(key);
-  if (!is_loading_) {
-    release(4);
-  }
   const auto kind = static_cast<RecordKind>(static_cast<unsigned char>(key.front()));
   key.remove_prefix(1);
   if (kind != RecordKind::meta && !has_meta_) {
@@ -161,7 +158,7 @@ Status LoadedState::add_revision(ByteView key, ByteView value) {
     }
     expected_ = view->last ? Revision{at.main + 1, 0} : Revision{at.main, at.sub + 1};
   }
-  if (!is_loading_) {
+  if (!is_loading()) {
     return {};
   }
   const Version version{.main = at.main,
@@ -229,6 +226,21 @@ void LoadedState::add_saved(const IndexRow& row) {
     entry.drop_oldest(erased);
     history_bytes += entry.history_bytes();
   }
+}
+
+void LoadedState::pause_loading() {
+  // Records before the revisions are loaded even during the pause.
+  const std::string before_revisions(1, static_cast<char>(RecordKind::revision));
+  if (has_meta_ && is_loading()) {
+    pause_ = Pause{.last_key = std::max(last_key_, before_revisions), .expected = expected_};
+  }
+}
+
+std::string LoadedState::resume_loading() {
+  last_key_ = pause_->last_key;
+  expected_ = pause_->expected;
+  pause_.reset();
+  return last_key_ + '\0';
 }
 
 Status LoadedState::finish() const {

@@ -42,9 +42,11 @@ class LoadedState {
   /// Fails if the records of the latest revisions are missing. Call it after all records were added.
   [[nodiscard]] Status finish() const;
 
-  /// From now on, add() only checks the records. It also frees the keys that were loaded, a few in each call.
-  void stop_loading() { is_loading_ = false; }
-  [[nodiscard]] bool is_loading() const { return is_loading_; }
+  /// From now on, add() only checks the records of revisions, so the key index stops growing.
+  void pause_loading();
+  /// Ends the pause. Returns the key from which the records must be added again.
+  [[nodiscard]] std::string resume_loading();
+  [[nodiscard]] bool is_loading() const { return !pause_; }
   [[nodiscard]] std::uint64_t memory_bytes() const {
     return index.memory_bytes() + history_bytes + leases.memory_bytes();
   }
@@ -72,6 +74,12 @@ class LoadedState {
   std::uint64_t read_bytes = 0;          ///< total size of the revision records passed to add()
 
  private:
+  /// The state of add() after the last revision that it loaded.
+  struct Pause {
+    std::string last_key;
+    Revision expected;
+  };
+
   [[nodiscard]] Status add_meta(ByteView key, ByteView value);
   [[nodiscard]] Status add_lease(ByteView key, ByteView value);
   [[nodiscard]] Status add_alarm(ByteView key, ByteView value);
@@ -85,7 +93,7 @@ class LoadedState {
 
   quorate::Version runs_as_;
   std::uint64_t large_deletion_bytes_;
-  bool is_loading_ = true;
+  std::optional<Pause> pause_;
   bool has_meta_ = false;
   std::optional<IndexHead> named_index_;
   std::string last_key_;

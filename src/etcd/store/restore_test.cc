@@ -78,10 +78,36 @@ TEST(StoreRestore, a_deferred_one_is_checked_first_and_loaded_from_the_engine) {
   EXPECT_FALSE(transfer(source, behind, Generation(2), "v45", 10).has_value());
   behind.store->abandon_restore();
   ASSERT_TRUE(transfer(source, behind, Generation(3), "", 10).has_value());
-  EXPECT_EQ(behind.store->restored_memory_bytes(), 0U);
+  EXPECT_LT(behind.store->restored_memory_bytes(), source.store->memory_bytes());
   EXPECT_EQ(behind.store->key_count(), 1U);
   behind.store->adopt_restored();
   EXPECT_EQ(behind.state_hash(), source.state_hash());
+  EXPECT_EQ(behind.store->size_bytes(), source.store->size_bytes());
+}
+
+TEST(StoreRestore, may_be_deferred_after_any_record) {
+  World source;
+  fill(source);
+  for (std::size_t records = 0; records < 70; ++records) {
+    World behind;
+    behind.put("old", "state");
+    ASSERT_TRUE(transfer(source, behind, Generation(2), "", records).has_value());
+    behind.store->adopt_restored();
+    EXPECT_EQ(behind.state_hash(), source.state_hash()) << records;
+    EXPECT_EQ(behind.store->size_bytes(), source.store->size_bytes()) << records;
+  }
+}
+
+TEST(StoreRestore, a_deferred_one_does_not_read_the_loaded_records_again) {
+  World source;
+  fill(source);
+  World behind;
+  ASSERT_TRUE(transfer(source, behind, Generation(2), "", 40).has_value());
+  const RevisionKey loaded = RecordKeys({GroupId(3), Generation(2)}).revision({25, 0});
+  env::RecordBatch batch;
+  batch.erase(Buffer::copy_of({loaded.data(), loaded.size()}));
+  ASSERT_TRUE(behind.records.write(std::move(batch)));
+  behind.store->adopt_restored();
   EXPECT_EQ(behind.store->size_bytes(), source.store->size_bytes());
 }
 

@@ -118,9 +118,9 @@ class StateMachine {
   [[nodiscard]] virtual Status restore(ByteView key, ByteView value) = 0;
   /// The memory of the state that is being built; see memory_bytes().
   [[nodiscard]] virtual std::uint64_t restored_memory_bytes() const { return 0; }
-  /// Called between two records if memory is too short for two states. The state machine may then free what it has
-  /// built. In that case adopt_restored() first frees the current state, and then blocks while it reads the new one
-  /// from the engine.
+  /// Called between two records if memory is too short for two states. The state machine may then stop building
+  /// the new one. In that case adopt_restored() first frees the current state, and then blocks while it reads the
+  /// missing part from the engine. May be called repeatedly.
   virtual void defer_restore() {}
   /// Called after the last record. Returns the applied index of the new state.
   [[nodiscard]] virtual Result<LogIndex> finish_restore() = 0;

@@ -72,6 +72,12 @@ Result<std::unique_ptr<LoadedState>> recover_state(env::RecordStore& records, gr
   return loaded;
 }
 
+Status load_remainder(env::RecordStore& records, group::RecordSpace space, LoadedState& loaded) {
+  const std::string from = std::string(space.first().view()) + loaded.resume_loading();
+  QUORATE_TRY(add_records(records, from, space.end_key().view(), loaded));
+  return loaded.finish();
+}
+
 Status erase_partial_revision(env::RecordStore& records, group::RecordSpace space, std::int64_t revision) {
   const auto key_of = [space](std::int64_t main) {
     const RevisionKey key = RecordKeys(space).revision({main, 0});

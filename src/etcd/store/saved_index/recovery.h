@@ -16,6 +16,9 @@ namespace quorate::etcd::store {
 [[nodiscard]] Result<std::unique_ptr<LoadedState>> recover_state(env::RecordStore& records, group::RecordSpace space,
                                                                  const StoreOptions& limits);
 
+/// Loads the records that `loaded` only checked after LoadedState::pause_loading().
+[[nodiscard]] Status load_remainder(env::RecordStore& records, group::RecordSpace space, LoadedState& loaded);
+
 /// Erases the records after `revision`. Their command was only partly written, and may be skipped instead of replayed.
 [[nodiscard]] Status erase_partial_revision(env::RecordStore& records, group::RecordSpace space, std::int64_t revision);
 

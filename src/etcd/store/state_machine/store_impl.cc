@@ -52,9 +52,9 @@ class StoreImpl final : public Store {
   [[nodiscard]] Status restore(ByteView key, ByteView value) override;
   [[nodiscard]] Result<LogIndex> finish_restore() override;
   [[nodiscard]] std::uint64_t restored_memory_bytes() const override {
-    return restoring_ != nullptr && restoring_->is_loading() ? restoring_->memory_bytes() : 0;
+    return restoring_ != nullptr ? restoring_->memory_bytes() : 0;
   }
-  void defer_restore() override { restoring_->stop_loading(); }
+  void defer_restore() override { restoring_->pause_loading(); }
   void adopt_restored() override;
   void abandon_restore() override { retire_loaded(); }
   void hash_into(Hasher& hasher) const override;
@@ -402,19 +402,14 @@ void StoreImpl::adopt_loaded() {
   retire_loaded();
 }
 
-/// Frees all keys, and then loads the snapshot's state from the engine. A failure leaves no state to go on with.
+/// Frees the old keys, and then loads the rest of the snapshot from the engine. A failure leaves no state to go on
+/// with.
 void StoreImpl::load_deferred() {
-  const LogIndex index = restoring_->meta.applied;
-  restoring_ = std::make_unique<LoadedState>(limits_.version);
-  mvcc_.adopt(*restoring_);  // swaps the keys
-  restoring_.reset();
+  retired_.push_back(std::make_unique<LoadedState>(limits_.version));
+  mvcc_.adopt(*retired_.back());  // swaps the keys
   retired_.clear();
-  StoreOptions options = limits_;
-  options.saved_index.files = nullptr;  // the meta record names the sender's file
-  Result<std::unique_ptr<LoadedState>> loaded = recover_state(records_, {group_, restoring_generation_}, options);
+  const Status loaded = load_remainder(records_, {group_, restoring_generation_}, *restoring_);
   QUORATE_ASSERT(loaded.has_value(), "a received snapshot can be read back", loaded.error().text);
-  QUORATE_ASSERT((*loaded)->meta.applied == index, "the engine has the snapshot", index);
-  restoring_ = std::move(*loaded);
 }
 
 void StoreImpl::adopt_restored() {
