@@ -149,6 +149,7 @@ typedef struct quorate_options {
   uint64_t close_timeout_ms;
   uint32_t (*max_version)(void* context, uint32_t group);
   const uint64_t* compare_interval_ms;
+  const char* max_cluster_version;
 } quorate_options;
 
 typedef struct quorate_node quorate_node;

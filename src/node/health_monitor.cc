@@ -106,7 +106,9 @@ health::NodeReport HealthMonitor::report() {
                .reserve_bytes = own.disk.reserve_bytes,
                .is_below_reserve = node_.host().conditions().is_below_reserve(),
                .is_memory_full = node_.host().conditions().data_memory().pressure != group::DiskPressure::none},
-      .responds_slowly = own.is_slow};
+      .responds_slowly = own.is_slow,
+      .version = node_.options().core.version,
+      .max_cluster_version = node_.options().service.max_cluster_version};
   report.disk.has_hung_engine = node_.host().conditions().has_hung_engine();
   report.resources = data_resources(node_.host().conditions());
   std::ranges::copy(owner_.client_resources(), std::back_inserter(report.resources));

@@ -41,8 +41,8 @@ Ticket MemberGroup::confirm(Instant deadline, service::ResponseCallback to) {
 Ticket MemberGroup::publish(const service::PublishedMember& member, Instant deadline, service::ResponseCallback to) {
   const ClusterIdentity& identity = node_.identity();
   const auto initial_members = identity.bootstrapped ? identity.member_urls() : std::vector<consensus::MemberUrls>();
-  return engine_.write(kPublishCommand,
-                       MemberTable::publication(context_.self, context_.replica->version(), member, initial_members),
+  const Version allowed = context_.config.allowed_version(context_.replica->version());
+  return engine_.write(kPublishCommand, MemberTable::publication(context_.self, allowed, member, initial_members),
                        deadline, to,
                        /*while_behind=*/true);
 }

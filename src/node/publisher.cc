@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/release.h"
 #include "base/text.h"
 #include "node/damage_report.h"
 #include "node/health/cluster_summary.h"
@@ -54,11 +55,25 @@ void Publisher::on_response(std::uint64_t, const service::Response& response) {
     explain_timer_.cancel();
     probes_.end();
     if (published_) {
+      warn_of_late_limit();
       std::exchange(published_, {})();
     }
   } else if (response.outcome != service::Outcome::stopped) {
     // Publishing is idempotent, so it is retried after an unknown outcome.
     retry_timer_.arm(context_.clock.now() + kPublishRetryPause);
+  }
+}
+
+/// The node keeps running: an exit would not bring the old version back, and would cost the cluster a member.
+void Publisher::warn_of_late_limit() const {
+  const Version limit = node_.options().service.max_cluster_version;
+  const Version present = node_.host().replica(group_).cluster_version();
+  if (limit != 0 && limit < present) {
+    context_.notify({Severity::warning,
+                     "the cluster version has already risen above this member's limit",
+                     {{"limit", release_of(limit)},
+                      {"cluster", release_of(present)},
+                      {"means", "no member can be rolled back to that release"}}});
   }
 }
 

@@ -27,6 +27,7 @@ class Publisher {
  private:
   void publish(std::uint64_t);
   void on_response(std::uint64_t, const service::Response& response);
+  void warn_of_late_limit() const;
   void probe_absent_peers(std::uint64_t);
   void explain(std::uint64_t);
   [[nodiscard]] std::string missing_majority() const;

@@ -581,6 +581,7 @@ std::string Daemon::metrics_text() const {
                 static_cast<double>(scheduler_.waiting()));
   add_node_metrics(metrics, {.self = identity_.self,
                              .version = core.version,
+                             .max_cluster_version = options_.replication.max_cluster_version,
                              .links = host.links(),
                              .log = host.log_stats(),
                              .files = resources_.files->stats(),

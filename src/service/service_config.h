@@ -46,6 +46,13 @@ struct ServiceConfig {
   Duration max_lag = std::chrono::seconds(3);
   /// Where the service registers with its node. If null, the member never notices a lag.
   ServedGroups* served_groups = nullptr;
+  /// The highest cluster version that the operator allows; 0: any. It never lowers the cluster version.
+  Version max_cluster_version = 0;
+
+  /// The version that a member publishes if it runs `running`. The cluster version rises to the lowest published one.
+  [[nodiscard]] Version allowed_version(Version running) const {
+    return max_cluster_version == 0 ? running : std::min(running, max_cluster_version);
+  }
 
   /// A long election timeout means a slow network, where a longer lag is normal.
   [[nodiscard]] Duration effective_max_lag() const { return std::max(max_lag, election_timeout); }

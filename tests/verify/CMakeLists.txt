@@ -83,7 +83,7 @@ simulate(library      100 ${log_protocols})
 step(model-checker gate NEEDS build/server RUN build/release/quorate sim explore zab --bounds small)
 
 set(injected NEEDS build/injected-bugs RUN)
-# Only this build has a second version, so that nodes can be upgraded and downgraded during a run. No bug is active here.
+# This build mixes the newest version with a made-up next one, which adds a field and a command. No bug is active here.
 step(simulator/mixed-versions    gate ${injected} build/injected-bugs/quorate-sim sim run --runs 100)
 step(injected-bugs/quick         gate LONG ${injected} tests/model/sim/injected_bugs build/injected-bugs --only quick)
 step(injected-bugs/rare          all  ALONE LIMIT 45 ${injected} tests/model/sim/injected_bugs build/injected-bugs --only rare)

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "cluster/health_evaluation.h"
 #include "codec/json.h"
+#include "node/health/version_hold.h"
 
 namespace quorate {
 namespace {
@@ -113,6 +114,7 @@ std::string cluster_as_json(const std::vector<NodeResponse>& responses) {
       .number("voters", view.voters.size())
       .number("reachable", health.summary.services().front().working.size())
       .number("needed", view.quorum_sizes.larger_of(view.voters.size()))
+      .text("version_summary", health::describe_cluster_version(health.summary, view.node.cluster_version()))
       .add("services", services_as_json(health.summary))
       .add("problems", findings_as_json(health.findings))
       .add("members", json::list(members))

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "base/release.h"
 #include "base/text.h"
 #include "cluster/cluster_json.h"
 #include "codec/json.h"
+#include "node/health/version_hold.h"
 #include "server/config/flag_values.h"
 
 namespace quorate {
@@ -160,8 +162,8 @@ std::string describe_status(const ClusterStatus& status) {
          node.disk_bytes() == 0 ? "-" : size_text(node.disk_free_bytes()) + " of " + size_text(node.disk_bytes()),
          node.version(), member.response->endpoint});
   }
-  std::string text = table_of(std::move(rows)) + "\n" + describe_services(*status.summary) + "\ncluster version " +
-                     std::to_string(status.view->node.cluster_version()) + "\n";
+  std::string text = table_of(std::move(rows)) + "\n" + describe_services(*status.summary) + "\n";
+  text += health::describe_cluster_version(*status.summary, status.view->node.cluster_version()) + "\n";
   text += describe_memory(*status.summary);
   text += describe_lost_quorums(*status.summary);
   text += describe_backups(*status.summary);
@@ -200,10 +202,20 @@ std::string status_as_json(const ClusterStatus& status) {
     }
     members.push_back(out.done());
   }
+  health::VersionHold hold;
+  if (status.view != nullptr) {
+    hold = health::find_version_hold(*status.summary, status.view->node.cluster_version());
+  }
+  std::vector<std::string> holders;
+  for (const NodeId member : hold.members) {
+    holders.push_back(status.summary->name_of(member));
+  }
   const bool has_leader = status.view != nullptr && status.view->leader != 0;
   return json::Object()
       .flag("well", status.problems.empty())
       .number("cluster_version", status.view == nullptr ? 0 : status.view->node.cluster_version())
+      .text("max_cluster_version", release_of(hold.limit))
+      .add("cluster_version_held_by", json::texts(holders))
       .text("leader", has_leader ? status.view->label(status.view->leader) : "")
       .add("members", json::list(members))
       .add("services", status.summary ? services_as_json(*status.summary) : "[]")

@@ -11,6 +11,7 @@
 #include "cluster/metrics_text.h"
 #include "env/address.h"
 #include "net/client/tcp_connect.h"
+#include "node/health/version_hold.h"
 #include "server/command_line/output.h"
 
 namespace quorate {
@@ -38,7 +39,9 @@ class ClusterChecker {
   ClusterChecker(const ClusterObservations& observed, const MembershipView& view) : observed_(observed), view_(view) {}
 
   [[nodiscard]] std::vector<Finding> run() {
-    findings_ = evaluate_health(observed_.responses).findings;
+    ClusterHealth cluster = evaluate_health(observed_.responses);
+    findings_ = std::move(cluster.findings);
+    health::evaluate_version_hold(cluster.summary, view_.node.cluster_version(), findings_);
     check_peer_urls();
     check_client_urls();
     check_voters();

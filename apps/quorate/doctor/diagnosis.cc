@@ -12,6 +12,7 @@
 #include "cluster/status.h"
 #include "doctor/cluster_findings.h"
 #include "etcd/service/standby_calls.h"
+#include "node/health/version_hold.h"
 
 namespace quorate {
 namespace {
@@ -122,6 +123,10 @@ Diagnosis examine_responses(const ClusterClient& cluster, std::vector<NodeRespon
   diagnosis.findings = examine_cluster(observed);
   examine_replaced_etcd(cluster, observed.responses, diagnosis.findings);
   const ClusterHealth health = evaluate_health(observed.responses);
+  if (const Version version = view->node.cluster_version();
+      health::find_version_hold(health.summary, version).limit != 0) {
+    diagnosis.summary += health::describe_cluster_version(health.summary, version) + "\n";
+  }
   diagnosis.summary += describe_backups(health.summary);
   diagnosis.checked = health.summary.scope();
   diagnosis.not_checked = health.summary.gaps();

@@ -229,8 +229,9 @@ Ticket KvServiceImpl::hash_kv(Buffer request, const Client& client, service::Res
 /// Replicates this member's name and URLs. Unlike other writes, it is accepted while the member is far behind, because
 /// startup waits for it.
 Ticket KvServiceImpl::publish_member(Buffer member, Instant deadline, service::ResponseCallback to) {
-  return engine_.write(std::to_underlying(CommandKind::publish_member),
-                       store::with_version(std::move(member), context_.replica->version()), deadline, to,
+  const Version allowed = context_.config.allowed_version(context_.replica->version());
+  return engine_.write(std::to_underlying(CommandKind::publish_member), store::with_version(std::move(member), allowed),
+                       deadline, to,
                        /*while_behind=*/true);
 }
 

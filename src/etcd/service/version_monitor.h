@@ -1,5 +1,5 @@
 #pragma once
-// Raises the cluster version (base/version.h) when all members have published a newer running version.
+// Raises the cluster version (base/version.h) when all members have published that they allow a newer one.
 // The version is stored in the replicated state of the key-value store (group 1). The leader checks whether it can be
 // raised after its election, and whenever a member joins, leaves or publishes its attributes. Every replica reports a
 // new version to its node, which from then on refuses to start with an older program.

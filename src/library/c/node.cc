@@ -60,6 +60,7 @@ v1::Options options_of(const quorate_options& given) {
   options.apply_on_loop = given.apply_on_loop;
   options.protocol = static_cast<v1::Protocol>(given.protocol);
   options.listen = text_of(given.listen);
+  options.max_cluster_version = text_of(given.max_cluster_version);
   if (given.tls_certificate != nullptr || given.tls_key != nullptr || given.tls_authority != nullptr) {
     options.tls = {text_of(given.tls_certificate), text_of(given.tls_key), text_of(given.tls_authority)};
   }

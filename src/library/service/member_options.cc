@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/release.h"
 #include "base/text.h"
 #include "codec/reader.h"
 #include "codec/sha256.h"
@@ -147,6 +148,10 @@ Status check_options(const v1::Options& options) {
   if (options.tls && (options.tls->certificate.empty() || options.tls->key.empty() || options.tls->authority.empty())) {
     return wrong_option("Options::tls", "incomplete", "a certificate, a key and a CA certificate");
   }
+  if (const Result<Version> limit = version_of_release(options.max_cluster_version);
+      !limit && !options.max_cluster_version.empty()) {
+    return wrong_option("Options::max_cluster_version", "'" + options.max_cluster_version + "'", limit.error().text);
+  }
   QUORATE_TRY(check_between<std::int64_t>("timeout", options.timeout.count(), 1, 1000 * kDaySeconds, " ms"));
   QUORATE_TRY(check_between<std::int64_t>("election_timeout", options.election_timeout.count(), 50, 50'000, " ms"));
   QUORATE_TRY(
@@ -210,6 +215,7 @@ MemberConfig member_config(const v1::Options& options, node::ClusterIdentity ide
   node.advice_for_lost_voter = "If a member is lost, call Node::remove_member, or without a majority Node::recover";
   node.host.leader_priority = options.leader_priority;
   node.host.disk_reserve_bytes = options.disk_reserve_bytes;
+  node.service.max_cluster_version = version_of_release(options.max_cluster_version).value_or(0);
   node.host.mesh.cluster_version = 1;  // the library did not exist before version 1
   node.host.mesh.listen_addresses = {options.listen.empty() ? own_member(options).address : options.listen};
   set_times(options, node);

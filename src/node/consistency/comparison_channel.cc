@@ -30,7 +30,12 @@ ComparisonChannel::ComparisonChannel(const NodeView& node, GroupId carrier, std:
 
 bool ComparisonChannel::is_open() const {
   const group::Replica& carrier = node_.host().replica(carrier_);
-  return carrier.version() >= kFirstComparingVersion && carrier.version() == carrier.cluster_version();
+  if (carrier.cluster_version() < kFirstComparingVersion) {
+    return false;
+  }
+  // An operator may hold the cluster version for weeks after all members were upgraded. Only the links show that.
+  const Version own = carrier.version();
+  return own == carrier.cluster_version() || own == peer::lowest_version(own, node_.host().links());
 }
 
 Duration ComparisonChannel::timeout() const { return 5 * node_.context().election_timeout; }

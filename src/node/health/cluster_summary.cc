@@ -146,6 +146,16 @@ void ClusterSummary::count_members(ServiceSummary& service) const {
                              });
 }
 
+std::vector<NodeId> ClusterSummary::members_that(const std::function<bool(const NodeReport&)>& condition) const {
+  std::vector<NodeId> found;
+  for (const NodeId member : members_) {
+    if (const NodeReport* const report = report_of(member); report != nullptr && condition(*report)) {
+      found.push_back(member);
+    }
+  }
+  return found;
+}
+
 const NodeReport* ClusterSummary::report_of(NodeId member) const {
   const auto found = std::ranges::find(reports_, member, &NodeReport::self);
   return found == reports_.end() ? nullptr : &*found;

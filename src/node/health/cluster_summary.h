@@ -7,6 +7,7 @@
 //   2. A member that is up counts for a service, unless its own report says that it does not run the service.
 // A pure value. It points into its own reports, so it can be moved but not copied.
 
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -46,6 +47,8 @@ class ClusterSummary {
   [[nodiscard]] const std::vector<ServiceSummary>& services() const { return services_; }
   /// All nodes that are a member of at least one service, ordered by name.
   [[nodiscard]] const std::vector<NodeId>& members() const { return members_; }
+  /// The members whose own report fulfills the condition, in the same order.
+  [[nodiscard]] std::vector<NodeId> members_that(const std::function<bool(const NodeReport&)>& condition) const;
 
   /// The member's own report; null if it has not reported.
   [[nodiscard]] const NodeReport* report_of(NodeId member) const;

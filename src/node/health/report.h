@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/time.h"
+#include "base/version.h"
 #include "consensus/contract/entry.h"
 #include "consensus/quorum/phase_sizes.h"
 #include "net/peer/handshake.h"
@@ -139,6 +140,8 @@ struct NodeReport {
   std::vector<ServiceReport> services{};   ///< the first one owns the cluster's membership
   std::vector<Finding> history{};          ///< rollbacks, forks and quarantines, of this node and of its peers
   std::vector<ResourceUsage> resources{};  ///< only those that have a limit
+  Version version = 0;                     ///< the version that the node runs; 0.5 does not report it
+  Version max_cluster_version = 0;         ///< see service::ServiceConfig
 
   // The CLI fills in the next two fields; they are not serialized.
   std::string endpoint{};

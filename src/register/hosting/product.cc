@@ -76,7 +76,8 @@ class HostedRegister final : public server::HostedService {
   /// Without a log, the members cannot agree on a cluster version. Instead, this is the lowest version of this node and
   /// its connected peers.
   [[nodiscard]] Version cluster_version() const {
-    return peer::lowest_version(node_.options().core.version, node_.host().links());
+    const node::NodeOptions& options = node_.options();
+    return peer::lowest_version(options.service.allowed_version(options.core.version), node_.host().links());
   }
 
   void query_majority(std::uint64_t) {

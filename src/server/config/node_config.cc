@@ -62,6 +62,7 @@ node::NodeOptions node_options_of(const ServerOptions& server) {
 
   service::ServiceConfig& service = node.service;
   service.version = core.version;
+  service.max_cluster_version = options.max_cluster_version;
   service.election_timeout = core.election_timeout;
   service.request_timeout = std::chrono::seconds(5) + 2 * core.election_timeout;
   service.max_request_bytes = server.clients.max_request_bytes;

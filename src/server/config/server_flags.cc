@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/release.h"
 #include "consensus/protocols/protocols.h"
 #include "net/tls/credentials.h"
 
@@ -262,6 +263,21 @@ Flags log_flags(LogOptions& options) {
   };
 }
 
+Flag max_cluster_version_flag(Version& limit) {
+  const auto set = [&limit](std::string_view name, std::string_view value) -> Status {
+    const Result<Version> version = value.empty() ? Version{0} : version_of_release(value);
+    if (!version) {
+      return bad_value(name, value, "must be " + version.error().text);
+    }
+    limit = *version;
+    return {};
+  };
+  return {"max-cluster-version", "",
+          "keep the cluster's data formats at this release, such as 0.5, so that an upgrade can be rolled back; "
+          "Quorate only",
+          set};
+}
+
 }  // namespace
 
 Result<std::vector<InitialMember>> parse_initial_cluster(std::string_view value) {
@@ -350,6 +366,7 @@ Flags server_flags(ServerOptions& options) {
   all.push_back(flag("memory-limit-bytes", "the cgroup's limit",
                      "memory that this node may use; it sizes caches and budgets, and is not enforced; Quorate only",
                      options.memory_limit_bytes));
+  all.push_back(max_cluster_version_flag(options.replication.max_cluster_version));
   if constexpr (kNewestVersion == kNextVersion) {
     const auto set_version = [&options](std::string_view /*flag*/, std::string_view value) {
       options.replication.run_as_version = value == "next" ? kNextVersion : kNextVersion - 1;

@@ -75,6 +75,8 @@ void add_network(Metrics& metrics, const NodeMetricSources& sources) {
 
 void add_node_metrics(Metrics& metrics, const NodeMetricSources& sources) {
   metrics.gauge("quorate_version", "Quorate format version used by this member.", sources.version);
+  metrics.gauge("quorate_max_cluster_version",
+                "The format version of --max-cluster-version on this member; 0 if unset.", sources.max_cluster_version);
   metrics.gauge("quorate_heartbeat_interval_seconds", "The value of --heartbeat-interval on this member.",
                 std::chrono::duration<double>(sources.heartbeat_interval).count());
   metrics.gauge("quorate_election_timeout_seconds", "The value of --election-timeout on this member.",

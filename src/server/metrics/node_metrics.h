@@ -23,6 +23,7 @@ inline constexpr std::string_view kClusterVersionHelp = "Quorate format and comm
 struct NodeMetricSources {
   NodeId self;
   Version version = 0;  ///< this node's running version
+  Version max_cluster_version = 0;
   std::vector<peer::LinkStatus> links;
   wal::LogStats log;
   const posix::FileStats& files;

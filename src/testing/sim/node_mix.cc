@@ -5,14 +5,16 @@
 namespace quorate::sim {
 namespace {
 
-/// The version that the nodes are upgraded from. If only one version is supported, nodes differ only in a build that
-/// includes the test-only kNextVersion.
+/// The version that the nodes are upgraded from.
 constexpr Version kOldVersion = std::max(kOldestVersion, kNewestVersion - 1);
 
 }  // namespace
 
 NodeMix::NodeMix(const NodeSettings& settings, Random random)
-    : settings_(settings), random_(random), is_upgraded_(settings.node_count + 1, false) {
+    : settings_(settings),
+      random_(random),
+      holds_(random.split("holds")),
+      is_upgraded_(settings.node_count + 1, false) {
   if (settings_.mix.versions && random_.chance(1, 2)) {
     last_node_ = static_cast<std::uint32_t>(random_.between(1, settings_.node_count));
   }
@@ -22,6 +24,9 @@ NodeSettings NodeMix::begin(std::uint32_t node) {
   NodeSettings settings = settings_;
   if (settings_.mix.versions) {
     settings.version = draw_version(node);
+    if (node == last_node_ && holds_.chance(1, 2)) {
+      settings.service.max_cluster_version = std::exchange(settings.version, kNewestVersion);
+    }
   }
   settings.core.version = settings.version;
   settings.service.version = settings.version;

@@ -3,6 +3,7 @@
 //
 // An operator upgrades the nodes one by one, and may downgrade them again. Downgrades stop when the last node has the
 // new version, because the cluster version may then rise (docs/internals/decisions/rolling-upgrades.md).
+// Until then, that node either runs the old version, or runs the new one and holds the cluster version.
 // Owned by the cluster.
 
 #include <cstdint>
@@ -20,9 +21,9 @@ class NodeMix {
 
   /// The settings of an incarnation of `node` that begins now.
   [[nodiscard]] NodeSettings begin(std::uint32_t node);
-  /// True if the last incarnation of `node` has the new binary, which may have the same version as the old one.
+  /// True if the last incarnation of `node` has the new binary, and does not hold the cluster version.
   [[nodiscard]] bool is_upgraded(std::uint32_t node) const { return is_upgraded_[node]; }
-  /// Makes all later starts use the newest version. Returns true if a node still runs an older one.
+  /// Makes all later starts use the newest version. Returns true if a node still runs or holds an older one.
   bool finish_upgrade() { return std::exchange(last_node_, 0) != 0; }
 
  private:
@@ -31,6 +32,7 @@ class NodeMix {
 
   const NodeSettings& settings_;
   Random random_;
+  Random holds_;
   std::vector<bool> is_upgraded_;  ///< by node
   std::uint32_t last_node_ = 0;    ///< the node that is upgraded last; 0 once the upgrade is complete
 };

@@ -37,5 +37,19 @@ TEST(NodeMixTest, WithoutAMixAllNodesAreAlike) {
   EXPECT_EQ(mix.begin(2).core.window_messages, settings.core.window_messages);
 }
 
+TEST(NodeMixTest, ANodeGoesBackAfterItHasHeldTheVersion) {
+  int went_back = 0;
+  for (std::uint64_t seed = 1; seed <= 500; ++seed) {
+    const NodeSettings settings{.node_count = 1, .mix = {.versions = true}};
+    NodeMix mix(settings, Random(seed));
+    const NodeSettings first = mix.begin(1);
+    if (const Version second = mix.begin(1).version; second < first.version) {
+      EXPECT_EQ(first.service.max_cluster_version, second);
+      ++went_back;
+    }
+  }
+  EXPECT_GT(went_back, 0);
+}
+
 }  // namespace
 }  // namespace quorate::sim

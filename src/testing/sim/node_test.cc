@@ -122,6 +122,7 @@ struct TestDaemon final : Daemon {
     options.service.strict_reconfiguration = is_strict;
     options.core.version = options.service.version = options.host.mesh.version = version;
     options.host.mesh.oldest_peer_version = kNewestVersion - 1;
+    options.service.max_cluster_version = max_cluster_version;
     is_removed = false;
     QUORATE_TRY(open_node(std::move(options)));
     return node().start();
@@ -131,6 +132,7 @@ struct TestDaemon final : Daemon {
   [[nodiscard]] Sums& sums() const { return static_cast<Sums&>(*find_service("sums")); }
 
   Version version = kNewestVersion;
+  Version max_cluster_version = 0;
   bool is_strict = true;  ///< ServiceConfig::strict_reconfiguration
   std::string failure;
   bool is_removed = false;
@@ -278,6 +280,25 @@ TEST_P(NodeWithoutProduct, TheClustersVersionRisesWithTheLastMemberAndStays) {
   at(3).version = kNewestVersion - 1;
   cluster_.start(at(3));
   EXPECT_TRUE(at(3).failure.contains("start this node with that program")) << at(3).failure;
+}
+
+TEST_P(NodeWithoutProduct, OneMemberHoldsTheClustersVersionButCannotLowerIt) {
+  constexpr Version kOld = kNewestVersion - 1;
+  const auto restart_with = [this](std::uint32_t index, Version version, Version limit) {
+    crash(index);
+    at(index).version = version;
+    at(index).max_cluster_version = limit;
+    start_and_wait({index});
+    EXPECT_EQ(at(index).failure, "");
+    return version_at(index);
+  };
+  at(3).max_cluster_version = kOld;
+  start_and_wait({1, 2, 3});
+  EXPECT_EQ(version_at(1), kOld) << "a new cluster rises to the limit";
+  EXPECT_EQ(restart_with(2, kOld, 0), kOld);
+  EXPECT_EQ(restart_with(2, kNewestVersion, 0), kOld);
+  EXPECT_EQ(restart_with(3, kNewestVersion, 0), kNewestVersion);
+  EXPECT_EQ(restart_with(3, kNewestVersion, kOld), kNewestVersion);
 }
 
 TEST_P(NodeWithoutProduct, AServiceStartsAndRemovesAGroupWhileTheNodeRuns) {

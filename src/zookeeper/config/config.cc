@@ -12,6 +12,7 @@
 
 #include <unistd.h>
 
+#include "base/release.h"
 #include "base/text.h"
 #include "env/posix/address.h"
 #include "env/posix/data_directory.h"
@@ -318,6 +319,13 @@ class ZookeeperConfig {
         return bad_setting("quorate.reads", *reads, "must be local or linearizable");
       }
       options_.zookeeper.linearizable_reads = *reads == "linearizable";
+    }
+    if (const std::optional<std::string> release = take(settings_, "quorate.maxClusterVersion")) {
+      const Result<Version> version = version_of_release(*release);
+      if (!version) {
+        return bad_setting("quorate.maxClusterVersion", *release, "must be " + version.error().text);
+      }
+      options_.server.replication.max_cluster_version = *version;
     }
     return {};
   }

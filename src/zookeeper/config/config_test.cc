@@ -477,5 +477,10 @@ TEST_F(ZookeeperConfigTest, NeverBeginsEmptyBesideDataOfZooKeeper) {
   EXPECT_NE(refused.error().text.find(folder_ + "' has the data of a ZooKeeper server"), std::string::npos);
 }
 
+TEST_F(ZookeeperConfigTest, HoldsTheClusterVersion) {
+  EXPECT_EQ(read("clientPort=2181\nquorate.maxClusterVersion=0.5\n").replication.max_cluster_version, 4U);
+  EXPECT_TRUE(refusal("clientPort=2181\nquorate.maxClusterVersion=3.9\n").contains("one of the releases 0.5"));
+}
+
 }  // namespace
 }  // namespace quorate::zookeeper

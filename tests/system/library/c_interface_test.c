@@ -131,7 +131,8 @@ static quorate_options options_of(int first, int own) {
                            .context = (void*)members[own].name,
                            .on_log = on_log,
                            .on_leader = on_leader,
-                           .max_version = max_version};
+                           .max_version = max_version,
+                           .max_cluster_version = "0.5"};
 }
 
 typedef struct {

@@ -4,11 +4,16 @@
 #include <utility>
 
 #include "etcd/store/records/record.h"
+#include "etcd/store/records/version_record.h"
 #include "etcd/store/saved_index/recovery.h"
 #include "etcd/store/state_machine/store_impl.h"
 
 namespace quorate::etcd::backup {
 namespace {
+
+/// The oldest version that understands the records of all services of a cluster with this version. Version 5 has only
+/// changed how the storage engine and snapshots encode them, and a restore writes new files.
+Version version_of_records(Version cluster_version) { return cluster_version == 5 ? 4 : cluster_version; }
 
 class OfflineStore final : public group::OfflineState, private store::StoreObserver {
  public:
@@ -74,6 +79,10 @@ class OfflineStore final : public group::OfflineState, private store::StoreObser
     }
     for (const store::LeaseInfo& lease : store_->leases()) {  // its holder needs the whole TTL to come back
       batch.put(keys_.lease(lease.id), store::encode_lease(lease.granted_ttl));
+    }
+    // The new cluster rises from there, as far as its members allow.
+    if (const Version needed = version_of_records(store_->cluster_version()); needed < store_->cluster_version()) {
+      batch.put(keys_.version(), store::encode_version_record({.version = needed}));
     }
     const std::int64_t revision = version() + bumps * kRevisionBump;
     batch.put(keys_.meta(), store::encode_meta({index, revision, bumps > 0 ? revision : store_->compact_revision()}));

@@ -1,7 +1,7 @@
 #pragma once
 // The encodings that replicate and store the cluster version (base/version.h).
 //
-// Each member publishes its running version at every start, in a field of its etcdserverpb.Member that clients never
+// Each member publishes its allowed version at every start, in a field of its etcdserverpb.Member that clients never
 // see. When all members have a newer version than the cluster, the leader appends a VersionRaise.
 // docs/internals/formats/command.md and docs/internals/formats/records.md describe them. Pure.
 
@@ -15,9 +15,9 @@
 
 namespace quorate::etcd::store {
 
-/// Appends the member's running version to `member`, an encoded etcdserverpb.Member.
+/// Appends the member's allowed version to `member`, an encoded etcdserverpb.Member.
 [[nodiscard]] Buffer with_version(Buffer member, quorate::Version version);
-/// Returns the running version that a member published. Returns 0 if it published none, as programs before version 1
+/// Returns the version that a member published. Returns 0 if it published none, as programs before version 1
 /// do.
 [[nodiscard]] quorate::Version published_version(ByteView member);
 

@@ -135,6 +135,7 @@ export function showCluster(cluster) {
   const members = cluster.members.toSorted((one, other) => one.name.localeCompare(other.name, "en", { numeric: true }));
   setRows($("member-rows"), members.map((member) => row(cluster, member)));
   $("member-notes").replaceChildren(...notesOf(members));
+  $("cluster-version").textContent = cluster.version_summary ?? "";
   offerLeaders(cluster);
   before = cluster;
 }

@@ -1,0 +1,42 @@
+#include "base/release.h"
+
+#include <algorithm>
+#include <array>
+
+#include "base/text.h"
+
+namespace quorate {
+namespace {
+
+struct NamedRelease {
+  std::string_view name;
+  Version version = 0;
+};
+
+constexpr std::array kReleases{NamedRelease{kOldestRelease, kOldestVersion}, NamedRelease{"0.6", 5}};
+static_assert(kReleases.back().version == kNextVersion - 1, "name the release that will have the new version");
+
+/// Patch releases never change a format.
+std::string_view without_patch(std::string_view release) {
+  const std::size_t last_dot = release.rfind('.');
+  const bool has_patch = std::ranges::count(release, '.') == 2 && parse_number(release.substr(last_dot + 1));
+  return has_patch ? release.substr(0, last_dot) : release;
+}
+
+}  // namespace
+
+std::string release_of(Version version) {
+  const auto found = std::ranges::find(kReleases, version, &NamedRelease::version);
+  return found == kReleases.end() ? "" : std::string(found->name);
+}
+
+Result<Version> version_of_release(std::string_view release) {
+  const auto found = std::ranges::find(kReleases, without_patch(release), &NamedRelease::name);
+  // A later release is refused too. It may be a typo, and a limit that holds nothing lets the version rise for good.
+  if (found == kReleases.end()) {
+    return fail(ErrorCode::invalid, "one of the releases " + join(kReleases, ", ", &NamedRelease::name));
+  }
+  return found->version;
+}
+
+}  // namespace quorate

@@ -1,0 +1,18 @@
+#pragma once
+// The releases that introduced the supported format versions (version.h). Operators name versions by these.
+
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+#include "base/version.h"
+
+namespace quorate {
+
+/// Such as "0.5". Empty if no supported release has this version.
+[[nodiscard]] std::string release_of(Version version);
+
+/// Parses a release such as "0.5" or "0.5.1". The error's text lists the valid ones, as in "one of the releases ...".
+[[nodiscard]] Result<Version> version_of_release(std::string_view release);
+
+}  // namespace quorate

@@ -1,0 +1,50 @@
+#include "node/health/version_hold.h"
+
+#include <array>
+
+#include <gtest/gtest.h>
+
+#include "base/text.h"
+#include "node/health/reports_for_test.h"
+
+namespace quorate::health {
+namespace {
+
+TEST(VersionHoldTest, NamesTheMembersAndTheLimitsThatDoNotProtect) {
+  struct Case {
+    std::array<Version, 3> running;
+    std::array<Version, 3> limits;
+    Version cluster;
+    std::string text;
+    std::string findings;
+  };
+  const Case cases[] = {
+      {{5, 5, 5}, {0, 0, 0}, 5, "5 (release 0.6)", ""},
+      {{5, 5, 5}, {4, 4, 4}, 4, "4 (release 0.5), held at release 0.5 by n1, n2 and n3", ""},
+      {{5, 5, 5}, {4, 4, 4}, 0, "0, held at release 0.5 by n1, n2 and n3", ""},
+      {{0, 0, 5}, {0, 0, 4}, 4, "4 (release 0.5), held at release 0.5 by n3", ""},
+      {{5, 5, 5}, {4, 4, 0}, 4, "4 (release 0.5), held at release 0.5 by n1 and n2", "version_held_by_some"},
+      {{5, 5, 5}, {5, 4, 5}, 4, "4 (release 0.5), held at release 0.5 by n2", "version_held_by_some"},
+      {{5, 5, 5},
+       {4, 0, 0},
+       5,
+       "5 (release 0.6), already above the --max-cluster-version of n1",
+       "version_above_limit"},
+  };
+  for (const Case& one : cases) {
+    std::vector<NodeReport> reports = healthy_reports();
+    for (std::size_t i = 0; i < reports.size(); ++i) {
+      reports[i].version = one.running[i];
+      reports[i].max_cluster_version = one.limits[i];
+      reports[i] = *decode_report(encode_report(reports[i]));
+    }
+    const ClusterSummary summary(reports);
+    EXPECT_EQ(describe_cluster_version(summary, one.cluster), "cluster version " + one.text);
+    std::vector<Finding> findings;
+    evaluate_version_hold(summary, one.cluster, findings);
+    EXPECT_EQ(join(findings, ",", &Finding::kind), one.findings) << one.text;
+  }
+}
+
+}  // namespace
+}  // namespace quorate::health
