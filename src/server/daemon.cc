@@ -281,13 +281,7 @@ Status Daemon::open_records() {
     read_damaged_records_ = reason.code == ErrorCode::corrupt;
     on_failed(reason);
   };
-  hooks.cluster_version = [this]() -> Version {
-    if (!was_ready_ || node_ == nullptr) {
-      return 0;
-    }
-    const GroupId membership = node_->member_group() != nullptr ? node::MemberGroup::kGroup : node::kFirstGroup;
-    return node_->host().has_group(membership) ? node_->host().replica(membership).cluster_version() : 0;
-  };
+  hooks.cluster_version = [this] { return record_cluster_version(); };
   Result<std::unique_ptr<env::RecordStore>> records =
       env::open_rocksdb_store(options_.member.data_dir + "/" + kEngineDirectory, engine, std::move(hooks));
   if (!records) {
@@ -296,6 +290,24 @@ Status Daemon::open_records() {
   }
   records_ = std::move(*records);
   return {};
+}
+
+/// Returns the version whose file formats the storage engine may use. An older program would take such files for
+/// damage, and set them aside. So the directory must refuse it first.
+Version Daemon::record_cluster_version() {
+  if (!was_ready_ || node_ == nullptr || !ended_ || !protocol_.keeps_log()) {
+    return 0;
+  }
+  const GroupId membership = node_->member_group() != nullptr ? node::MemberGroup::kGroup : node::kFirstGroup;
+  if (!node_->host().has_group(membership)) {
+    return 0;
+  }
+  const Version version = node_->host().replica(membership).cluster_version();
+  if (const Status recorded = resources_.directory->require_version(version); !recorded) {
+    on_failed(recorded.error());
+    return 0;
+  }
+  return version;
 }
 
 Status Daemon::open_services() {
@@ -600,6 +612,7 @@ std::string Daemon::metrics_text() const {
 
 /// Polls the flag that the signal handler sets, since a handler cannot safely do more.
 void Daemon::watch_for_stop(std::uint64_t) {
+  record_cluster_version();  // also if the engine never asks, so that an older program always leaves all files alone
   if (node_->host().history().quarantine && is_rejoin_requested(options_.member.data_dir)) {
     next_action_ = NextAction::reopen;
   }

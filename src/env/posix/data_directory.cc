@@ -46,9 +46,10 @@ struct Identity {
   DataOrigin origin;
   std::uint64_t data_dir_id = 0;
   std::uint64_t incarnation = 0;
-  std::uint64_t marked_at = 0;  ///< the incarnation that recorded that kMarkerFolder exists; 0: none did
-  std::string later_lines{};    ///< lines that a later version added; this version keeps them
-  std::string critical_line{};  ///< the first unknown line that is marked critical ("!")
+  std::uint64_t marked_at = 0;   ///< the incarnation that recorded that kMarkerFolder exists; 0: none did
+  Version required_version = 0;  ///< see DataDirectory::require_version(); 0: any supported one
+  std::string later_lines{};     ///< lines that a later version added; this version keeps them
+  std::string critical_line{};   ///< the first unknown line that is marked critical ("!")
 };
 
 /// Formats the identity file line for a learner. The line is marked critical ("!"), because an older program would
@@ -98,6 +99,9 @@ std::string encode(const Identity& identity) {
     text += line_of_weight(one);
   }
   text += identity.marked_at == 0 ? "" : "+marker " + std::to_string(identity.marked_at) + "\n";
+  if (identity.required_version != 0) {
+    text += "!needs-version " + std::to_string(identity.required_version) + "\n";
+  }
   text += identity.later_lines;
   return text + "checksum " + hex(checksum_of(text)) + "\n";
 }
@@ -170,6 +174,11 @@ void take_added_lines(std::string_view& text, Identity& identity) {
     }
     if (std::string_view rest = line; const auto marked_at = take_number(rest, "+marker", 10)) {
       identity.marked_at = *marked_at;
+      continue;
+    }
+    std::string_view rest = line;
+    if (const auto needed = take_number(rest, "!needs-version", 10); needed && *needed <= kNewestVersion) {
+      identity.required_version = static_cast<Version>(*needed);
       continue;
     }
     if (line.front() == '!' && identity.critical_line.empty()) {
@@ -399,6 +408,18 @@ Status DataDirectory::change_cluster(ClusterId cluster) {
   return write_identity();
 }
 
+Status DataDirectory::require_version(Version version) {
+  if (version <= std::max(required_version_, kOldestVersion)) {
+    return {};
+  }
+  const Version before = std::exchange(required_version_, version);
+  const Status written = write_identity();
+  if (!written) {
+    required_version_ = before;
+  }
+  return written;
+}
+
 Status DataDirectory::make_or_check() {
   const bool made = ::mkdir(path_.c_str(), 0700) == 0;
   if (!made && errno != EEXIST) {
@@ -489,6 +510,7 @@ Status DataDirectory::check_identity(const DataIdentity& wanted, const DataOrigi
   origin_ = is_replaced || found->origin.members.empty() ? origin : found->origin;
   incarnation_ = Incarnation(found->incarnation);
   data_dir_id_ = found->data_dir_id;
+  required_version_ = found->required_version;
   later_lines_ = found->later_lines;
   return {};
 }
@@ -516,6 +538,7 @@ Status DataDirectory::write_identity() {
                                    .data_dir_id = data_dir_id_,
                                    .incarnation = incarnation_.value(),
                                    .marked_at = sharing_.has_marker ? incarnation_.value() : 0,
+                                   .required_version = required_version_,
                                    .later_lines = later_lines_});
   const std::string what = "write '" + path_ + "/identity'";
   const Descriptor file(

@@ -20,6 +20,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
+#include "base/version.h"
 #include "consensus/quorum/phase_sizes.h"
 #include "consensus/quorum/weights.h"
 #include "env/posix/files.h"
@@ -118,6 +119,9 @@ class DataDirectory {
 
   /// Durably changes the cluster id that cluster() returns. The former peers reject this member from then on.
   [[nodiscard]] Status change_cluster(ClusterId cluster);
+  /// Durably makes programs that do not know `version` refuse the directory, before they open any other file. Does
+  /// nothing if they refuse it already.
+  [[nodiscard]] Status require_version(Version version);
 
   [[nodiscard]] const std::string& path() const { return path_; }
   [[nodiscard]] const DataIdentity& identity() const { return identity_; }
@@ -152,6 +156,7 @@ class DataDirectory {
   DataOrigin origin_;
   Incarnation incarnation_;
   std::uint64_t data_dir_id_ = 0;
+  Version required_version_ = 0;
   std::string later_lines_;  ///< the lines that a later version has added to the identity file
   std::uint32_t open_to_others_ = 0;
   bool is_new_ = false;

@@ -271,5 +271,20 @@ TEST_F(DataDirectoryTest, AMissingParentAndAFileAreRefused) {
   expect_refusal(ErrorCode::io, "Not a directory", me_);
 }
 
+TEST_F(DataDirectoryTest, TheRequiredVersionOnlyRisesAndALaterOneIsRefused) {
+  const auto text_after_requiring = [this](Version version) {
+    EXPECT_TRUE(DataDirectory::open(path_, me_, origin_).value().require_version(version));
+    std::string text;
+    std::getline(std::ifstream(path_ + "/identity"), text, '\0');
+    return text;
+  };
+  const std::string line = "!needs-version " + std::to_string(kNewestVersion) + "\n";
+  EXPECT_FALSE(text_after_requiring(kOldestVersion).contains('!'));
+  EXPECT_TRUE(text_after_requiring(kNewestVersion).contains(line));
+  EXPECT_TRUE(text_after_requiring(kOldestVersion).contains(line));
+  text_after_requiring(99);
+  expect_refusal(ErrorCode::newer_format, "'needs-version 99'; use a newer binary", me_);
+}
+
 }  // namespace
 }  // namespace quorate::posix
