@@ -125,7 +125,7 @@ def row_nodes(directory, options):
 
 class NodeOnOneOfThreeHosts(RangeNode):
     def arguments(self):
-        return [*super().arguments(), f"--range-host=h{self.number % 3}"]
+        return [*super().arguments(), f"--host-label=h{self.number % 3}"]
 
 
 def row_hosts(directory, options):

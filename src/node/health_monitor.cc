@@ -108,7 +108,8 @@ health::NodeReport HealthMonitor::report() {
                .is_memory_full = node_.host().conditions().data_memory().pressure != group::DiskPressure::none},
       .responds_slowly = own.is_slow,
       .version = node_.options().core.version,
-      .max_cluster_version = node_.options().service.max_cluster_version};
+      .max_cluster_version = node_.options().service.max_cluster_version,
+      .host_label = node_.options().host_label};
   report.disk.has_hung_engine = node_.host().conditions().has_hung_engine();
   report.resources = data_resources(node_.host().conditions());
   std::ranges::copy(owner_.client_resources(), std::back_inserter(report.resources));

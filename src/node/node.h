@@ -71,6 +71,7 @@ struct NodeOptions {
   std::string advice_for_copy = "delete it, or begin a separate cluster from a backup";
   std::string advice_for_quarantine{};  ///< how to save a quarantined member's data, and how it rejoins
   std::string advice_for_lost_voter{};  ///< what to do if the repair of a rollback waits for a member that is lost
+  std::string host_label{};             ///< the operator's name for this node's machine; empty: unknown
 };
 
 /// Callbacks from a node to its owner. Called on the loop.

@@ -168,7 +168,7 @@ std::vector<std::string> serve_arguments(const Cluster& cluster, const NodePlan&
     arguments.emplace_back("--range-dead-after=30s");  // short, so that the user can watch a range being repaired
   }
   if (node.tikv_port != 0 && node.host != 0) {
-    arguments.push_back("--range-host=h" + std::to_string(node.host));
+    arguments.push_back("--host-label=h" + std::to_string(node.host));
   }
   if (node.txn_port != 0) {
     arguments.push_back("--tikv-txn-listen=" + node.txn_address());

@@ -36,7 +36,7 @@ struct NodePlan {
   std::uint16_t tikv_port = 0;       ///< 0: the cluster has no ranges
   std::uint16_t txn_port = 0;        ///< 0: the cluster has no transactions over ranges
   bool joins = false;                ///< the node was added to an existing cluster
-  std::uint16_t host = 0;            ///< the node's --range-host is "h1" for 1; 0: it has none
+  std::uint16_t host = 0;            ///< the node's --host-label is "h1" for 1; 0: it has none
 
   [[nodiscard]] client::Endpoint endpoint() const;
   [[nodiscard]] std::string client_url() const;

@@ -11,6 +11,7 @@
 #include "cluster/metrics_text.h"
 #include "env/address.h"
 #include "net/client/tcp_connect.h"
+#include "node/health/host_findings.h"
 #include "node/health/version_hold.h"
 #include "server/command_line/output.h"
 
@@ -42,6 +43,7 @@ class ClusterChecker {
     ClusterHealth cluster = evaluate_health(observed_.responses);
     findings_ = std::move(cluster.findings);
     health::evaluate_version_hold(cluster.summary, view_.node.cluster_version(), findings_);
+    health::evaluate_hosts(cluster.summary, findings_);
     check_peer_urls();
     check_client_urls();
     check_voters();

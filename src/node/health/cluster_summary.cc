@@ -53,6 +53,14 @@ std::string reachable_text(std::size_t reachable, std::size_t members, std::size
          std::to_string(needed) + " needed";
 }
 
+bool ServiceSummary::depends_on(const std::vector<NodeId>& members) const {
+  std::vector<NodeId> others = report->membership.all_nodes();
+  for (const NodeId member : members) {
+    std::erase(others, member);
+  }
+  return !is_quorum(*report, others);
+}
+
 std::string ServiceSummary::count_text() const {
   const consensus::Membership& members = report->membership;
   const std::size_t voters = members.all_nodes().size() - members.learners.size();

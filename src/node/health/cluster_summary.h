@@ -34,6 +34,8 @@ struct ServiceSummary {
   }
   /// Returns a text such as "1 of 3 members reachable, 2 needed" for this service.
   [[nodiscard]] std::string count_text() const;
+  /// True if the other voters cannot form a quorum, even if all of them are up.
+  [[nodiscard]] bool depends_on(const std::vector<NodeId>& members) const;
 };
 
 class ClusterSummary {

@@ -118,6 +118,7 @@ void each_field(NodeReport& node, const auto& visit) {
   visit(19, node.resources);
   visit(20, node.version);
   visit(21, node.max_cluster_version);
+  visit(22, node.host_label);
 }
 
 template <class T>

@@ -142,6 +142,7 @@ struct NodeReport {
   std::vector<ResourceUsage> resources{};  ///< only those that have a limit
   Version version = 0;                     ///< the version that the node runs; 0.5 does not report it
   Version max_cluster_version = 0;         ///< see service::ServiceConfig
+  std::string host_label{};                ///< see node::NodeOptions
 
   // The CLI fills in the next two fields; they are not serialized.
   std::string endpoint{};

@@ -213,8 +213,6 @@ server::Flags ranges_flags(KeySpacesSettings& both) {
                    "must be 1 to 9"),
       server::flag("range-zone", "", "zone in which this node runs; each range's replicas are spread across zones",
                    options.zone),
-      server::flag("range-host", "",
-                   "name of the host, for nodes that share a machine; replicas are spread across hosts", options.host),
       server::flag("range-dead-after", "5m", "how long a node must be unreachable before its replicas are replaced",
                    options.dead_after)
           .require([&options] { return options.dead_after >= std::chrono::seconds(1); }, "must be at least 1s"),
@@ -241,6 +239,7 @@ Status complete_ranges_settings(KeySpacesSettings& settings, server::ServerOptio
     return fail(ErrorCode::invalid,
                 "--tikv-raw-listen and --tikv-txn-listen need separate ports: they serve different key spaces");
   }
+  raw.key_space.host = server.host_label;
   transactional.tls = raw.tls;
   transactional.trusts_client_urls = raw.trusts_client_urls;
   transactional.serves_etcd_api = raw.serves_etcd_api;

@@ -31,6 +31,7 @@ node::NodeOptions node_options_of(const ServerOptions& server) {
   const ReplicationOptions& options = server.replication;
   node::NodeOptions node;
   node.published = {server.member.name, url_texts(server.clients.advertise_urls)};
+  node.host_label = server.host_label;
   node.advice_after_removal = "delete '" + server.member.data_dir +
                               "' and add the node as a new member (etcdctl member add, or quorate member add)";
   node.advice_for_copy = server.member.server_file && !server.member.server_file->is_authoritative

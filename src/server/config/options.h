@@ -150,6 +150,7 @@ struct ServerOptions {
   ReplicationOptions replication;
   LogOptions log;
   std::uint64_t memory_limit_bytes = 0;  ///< complete_options() replaces 0 with the cgroup's limit, if there is one
+  std::string host_label;                ///< see node::NodeOptions
 };
 
 /// These functions fill in values that depend on other flags, and check that the flags are consistent. An error names

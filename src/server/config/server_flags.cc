@@ -366,6 +366,11 @@ Flags server_flags(ServerOptions& options) {
   all.push_back(flag("memory-limit-bytes", "the cgroup's limit",
                      "memory that this node may use; it sizes caches and budgets, and is not enforced; Quorate only",
                      options.memory_limit_bytes));
+  all.push_back(flag("host-label", "",
+                     "name of the machine, for members that may share one; ranges spread their replicas across hosts, "
+                     "and `quorate doctor` reports a majority on one; Quorate only",
+                     options.host_label));
+  all.push_back(flag("range-host", "", "same as --host-label; Quorate only", options.host_label));
   all.push_back(max_cluster_version_flag(options.replication.max_cluster_version));
   if constexpr (kNewestVersion == kNextVersion) {
     const auto set_version = [&options](std::string_view /*flag*/, std::string_view value) {
