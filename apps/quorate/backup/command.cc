@@ -119,6 +119,7 @@ void add_writers(CLI::App& app, Options& options) {
       ->excludes("--keep-for");
   add_duration(run, "--interval", options.interval, "time between uploads of the log (default: 1s)");
   add_duration(run, "--snapshot-interval", options.snapshot_interval, "time between new backups (default: 1h)");
+  add_repository(*app.add_subcommand("check", "test that backups can be written to a repository"), options);
 }
 
 void add_readers(CLI::App& app, Options& options) {
@@ -197,7 +198,7 @@ int run_on_repository(const std::string& command, Run run, Options& options) {
 int backup_main(std::span<const std::string> arguments) {
   const std::map<std::string, Run> commands{
       {"create", create_backup}, {"run", run_archiver},  {"list", list_backups}, {"verify", verify_backups},
-      {"prune", prune_backups},  {"diff", show_changes}, {"undo", undo_changes}};
+      {"prune", prune_backups},  {"diff", show_changes}, {"undo", undo_changes}, {"check", check_repository}};
   Options options;
   options.endpoints = dev::default_endpoints();
   CLI::App app("back up all services to a directory or an S3 bucket, and undo changes", "quorate backup");

@@ -1,4 +1,4 @@
-// `quorate backup list`, `verify` and `prune`.
+// `quorate backup check`, `list`, `verify` and `prune`.
 
 #include <algorithm>
 #include <map>
@@ -109,6 +109,24 @@ void print_deleted(const Options& options, const std::string& backup) {
 }
 
 }  // namespace
+
+Status check_repository(archive::ObjectStore& store, const Options& options) {
+  const std::string probe = "check/probe";
+  QUORATE_TRY(store.list("manifests"));
+  const Status written = store.put(probe, "probe");
+  // `run` may wait for this check, and only its retention can free the space.
+  if (!written && written.error().code == ErrorCode::no_space) {
+    print_line("warning: " + written.error().text);
+    return {};
+  }
+  QUORATE_TRY(written);
+  // A bucket may forbid deletions on purpose.
+  if (const Status removed = store.remove(probe); !removed) {
+    print_line("warning: old backups cannot be deleted: " + removed.error().text);
+  }
+  print_line("backups can be written to " + options.repository);
+  return {};
+}
 
 Status list_backups(archive::ObjectStore& store, const Options& options) {
   Result<archive::Catalog> catalog = select_backups(store, options, options.timeline);

@@ -72,6 +72,7 @@ struct Options {
 [[nodiscard]] Status run_archiver(archive::ObjectStore& store, const Options& options);
 
 // inspect.cc
+[[nodiscard]] Status check_repository(archive::ObjectStore& store, const Options& options);
 [[nodiscard]] Status list_backups(archive::ObjectStore& store, const Options& options);
 [[nodiscard]] Status verify_backups(archive::ObjectStore& store, const Options& options);
 [[nodiscard]] Status prune_backups(archive::ObjectStore& store, const Options& options);
