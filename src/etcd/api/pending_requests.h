@@ -45,7 +45,7 @@ struct Request {
   void reply(std::int64_t revision, Term term, Buffer body);
   void reply_without_header(const Buffer& body);
   void finish(RpcStatus status) { api.responder.finish(call, status, took); }
-  void fail(const service::Response& response) { finish(api.responder.status_for(call, response)); }
+  void fail(const service::Response& response) { api.responder.fail(call, response, took); }
 };
 
 /// The name under which a client is queued and reported: its user, or else its certificate. Empty if it has neither.

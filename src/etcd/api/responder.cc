@@ -46,6 +46,15 @@ void Responder::send_away(rpc::Call& call) {
   }
 }
 
+void Responder::fail(rpc::Call& call, const service::Response& response, Duration took) {
+  const bool was_overtaken_by_removal = response.outcome == service::Outcome::catching_up && serving_.is_removed();
+  if (was_overtaken_by_removal) {
+    send_away(call);
+  } else {
+    finish(call, status_for(call, response), took);
+  }
+}
+
 RpcStatus Responder::status_for(const rpc::Call& call, const service::Response& response) const {
   const bool has_timed_out = response.outcome == service::Outcome::timed_out ||
                              response.outcome == service::Outcome::timed_out_leader_lost ||

@@ -23,6 +23,8 @@ class Responder {
   void begin_message(rpc::Call& call, std::size_t size);
   /// Ends the call and records its duration: `took` for a unary call, or the time since it began for a stream.
   void finish(rpc::Call& call, RpcStatus status, Duration took = {});
+  /// Ends a unary call whose response is not `ok`.
+  void fail(rpc::Call& call, const service::Response& response, Duration took);
   /// The gRPC status for a response that is not `ok`.
   [[nodiscard]] RpcStatus status_for(const rpc::Call& call, const service::Response& response) const;
 

@@ -6,6 +6,7 @@
 #include "etcd/service/cluster_for_test.h"
 #include "etcd/service/cost/request_estimate.h"
 #include "etcd/store/store_world_for_test.h"
+#include "service/serving/served_group.h"
 
 namespace quorate::etcd {
 namespace {
@@ -571,6 +572,33 @@ TEST(WriteRouter, ShuttingDownCompletesEverything) {
   EXPECT_EQ(cluster.put(1, "a", "1").response.outcome, service::Outcome::stopped);
   cluster.pass(10s);
   EXPECT_EQ(put.responses, 1);
+}
+
+TEST(WriteRouter, TheWriteOfALeavingMemberIsNotAppendedAndIsRefusedAfterItsRemoval) {
+  for (const int leader : {1, 3}) {
+    service::ServedGroups served;
+    KvConfig config;
+    config.served_groups = &served;
+    Cluster cluster(3, config);
+    cluster.elect(leader);
+    cluster.put(3, "a", "1");
+    cluster.settle();
+    consensus::Membership& members = cluster[leader].own.membership;
+    members.outgoing_voters = members.voters;
+    std::erase(members.voters, NodeId(3));
+    cluster[leader].service->events().on_configuration_changed({.membership = members, .id = {}, .member_urls = {}});
+    const std::size_t entries = cluster.log.size();
+    const Submitted& late = cluster.put(3, "a", "2");
+    const Submitted& other = cluster.put(2, "b", "1");
+    cluster.pass(200ms);
+    EXPECT_TRUE(other.ok());
+    EXPECT_EQ(late.responses, 0);
+
+    served.by_id.at(GroupId(1))->on_tick({.obstacle = service::Obstacle::removal});
+    cluster.pass(200ms);
+    EXPECT_EQ(late.response.outcome, service::Outcome::catching_up);
+    EXPECT_EQ(cluster.log.size(), entries + 1);
+  }
 }
 
 }  // namespace

@@ -88,6 +88,11 @@ group::ReplicaProgress ServingMonitor::own_progress(GroupId group, service::Serv
 service::Obstacle ServingMonitor::obstacle_of(GroupId group, const consensus::CoreStatus& status) const {
   const group::ConditionMonitor& conditions = node_.host().conditions();
   const group::Replica& replica = node_.host().replica(group);
+  // A new member is missing from the memberships in older entries too, until it has caught up.
+  const bool is_excluded = !status.membership.contains(node_.context().self) && !status.is_changing_members;
+  if (is_excluded && find(group)->has_caught_up()) {
+    return service::Obstacle::removal;
+  }
   if (conditions.own().disk.pressure == group::DiskPressure::exhausted) {
     return conditions.is_below_reserve() ? service::Obstacle::full_disk : service::Obstacle::full_memory;
   }

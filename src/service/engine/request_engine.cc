@@ -362,6 +362,7 @@ void RequestEngine::on_term_applied(Term term) {
 
 void RequestEngine::on_configuration_changed(const consensus::ConfigurationChanged& change) {
   if (!context_.is_stopped) {
+    writes_.on_configuration_changed(change.membership);
     member_changer_.on_configuration_changed(change);
     context_.state.on_group_changed();
     arm_timers();

@@ -77,6 +77,11 @@ bool WriteRouter::lacks_space(std::uint8_t kind, ByteView request) const {
   return bytes > 0 && !context_.replica->admit_growth(bytes);
 }
 
+/// True from the start of a member's removal. It would never learn the result of a write that is appended after that.
+bool WriteRouter::is_leaving(NodeId member) const {
+  return !std::ranges::binary_search(members_.voters, member) && !std::ranges::binary_search(members_.learners, member);
+}
+
 // ---- to a leader --------------------------------------------------------------------------------------------
 
 void WriteRouter::route(Request& request) {
@@ -90,6 +95,8 @@ void WriteRouter::route(Request& request) {
                               : Outcome::ok;
   if (refused != Outcome::ok) {
     context_.finish(request, refused);
+  } else if (!request.is_internal && context_.serving().is_removed()) {
+    context_.finish(request, Outcome::catching_up);  // it has had no effect, so its client can repeat it elsewhere
   } else if (is_too_early(request)) {
     context_.trace(TracePoint::write_waits, leader.value());
     wait(request);
@@ -111,6 +118,10 @@ bool WriteRouter::try_propose(RequestId request_id, const group::CommandHeader& 
   if (const Term term = context_.leadership.term(); std::exchange(counted_term_, term) != term) {
     in_flight_ = GrowthInFlight(replica.status().last);
     costly_ = CostlyCommandGate(in_flight_.last());
+    members_ = replica.status().membership;
+  }
+  if (!is_internal && is_leaving(header.request.origin)) {
+    return false;
   }
   in_flight_.release(replica.applied());
   const bool is_costly = !is_internal && context_.state.work_of(header.kind, request) >= CostlyCommandGate::kMinWork;
@@ -168,7 +179,7 @@ void WriteRouter::wait(Request& request) {
 }
 
 void WriteRouter::retry_waiting() {
-  if (!context_.leadership.has_leader()) {
+  if (!context_.leadership.has_leader() && !context_.serving().is_removed()) {
     // Removes requests that timed out, so that the list does not grow while there is no leader.
     std::erase_if(waiting_, [this](Ticket number) { return context_.requests.find(number) == nullptr; });
     return;

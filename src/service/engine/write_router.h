@@ -46,6 +46,8 @@ class WriteRouter {
   /// Handles a proposal that the core dropped. False if `request_id` does not belong to a write.
   bool on_dropped(RequestId request_id, consensus::Dropped::Outcome outcome);
   void on_role_changed();
+  /// Call it for each membership that is appended or committed.
+  void on_configuration_changed(const consensus::Membership& members) { members_ = members; }
   /// See group::GroupEvents::on_term_applied().
   void on_term_applied(Term term);
   /// Called when a snapshot has replaced the state. The snapshot may already include writes that are pending here.
@@ -77,6 +79,7 @@ class WriteRouter {
   [[nodiscard]] bool is_behind() const;
   [[nodiscard]] bool is_too_early(const Request& request) const;
   [[nodiscard]] bool lacks_space(std::uint8_t kind, ByteView request) const;
+  [[nodiscard]] bool is_leaving(NodeId member) const;
   void route(Request& request);
   void propose(Request& request);
   /// Proposes a command. False if the service or the replica cannot take it now.
@@ -93,7 +96,8 @@ class WriteRouter {
   std::deque<ForwardedWrite> forwarded_writes_;  ///< sorted by request_id
   GrowthInFlight in_flight_;
   CostlyCommandGate costly_;
-  Term counted_term_;  ///< the term of `in_flight_` and `costly_`; none if they must be restarted
+  consensus::Membership members_;  ///< the latest in the log, which may not be in effect yet
+  Term counted_term_;  ///< the term of `in_flight_`, `costly_` and `members_`; none if they must be restarted
 };
 
 }  // namespace quorate::service

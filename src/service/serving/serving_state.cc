@@ -34,6 +34,7 @@ std::string_view explanation_of(Obstacle obstacle) {
     case Obstacle::full_memory: return ": its memory is full, so it takes no entries";
     case Obstacle::slow_disk: return ": its disk is slow or hangs";
     case Obstacle::snapshot: return ": it is receiving a snapshot";
+    case Obstacle::removal: return ": it was removed";
   }
   return {};
 }
@@ -86,6 +87,9 @@ void ServingState::on_tick(const ServingFacts& facts, Instant now) {
 }
 
 ServingState::Phase ServingState::next_phase(const ServingFacts& facts, Instant now) const {
+  if (facts.obstacle == Obstacle::removal && has_caught_up()) {
+    return Phase::behind;
+  }
   const Duration lag = std::max(meter_.lag_at(facts.applied), facts.snapshot_time);
   // Probation protects clients from flapping, but must not leave them with only a few members.
   const Duration probation = facts.do_most_voters_serve ? probation_ : Duration();

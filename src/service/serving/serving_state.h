@@ -28,7 +28,16 @@
 namespace quorate::service {
 
 /// The reason why a member applies no entries, if its node knows one. A lag counts with or without it.
-enum class Obstacle : std::uint8_t { none, quarantine, log_repair, full_disk, full_memory, slow_disk, snapshot };
+enum class Obstacle : std::uint8_t {
+  none,
+  quarantine,
+  log_repair,
+  full_disk,
+  full_memory,
+  slow_disk,
+  snapshot,
+  removal
+};
 
 /// The node's observations for one tick.
 struct ServingFacts {
@@ -64,6 +73,8 @@ class ServingState {
   [[nodiscard]] bool has_caught_up() const {
     return phase_ == Phase::serving || phase_ == Phase::behind || phase_ == Phase::on_probation;
   }
+  /// True if the group has removed this member. It counts as behind, because it gets no further entries.
+  [[nodiscard]] bool is_removed() const { return phase_ == Phase::behind && obstacle_ == Obstacle::removal; }
   /// `ok` if has_caught_up(). Otherwise `waits_for_leader` or `catching_up`.
   [[nodiscard]] Outcome catch_up_state() const;
   /// Until this time, local reads wait for has_caught_up(). Later ones are refused at once.
