@@ -17,6 +17,10 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
+# A release in quotes, such as "0.5". While it is set, the cluster keeps that release's formats, so `helm rollback` can return to it.
+# Set it with the upgrade, and clear it to finish the upgrade: docs/operating/upgrades.md.
+maxClusterVersion: ""
+
 # raft, multipaxos or zab. Fixed at installation.
 consensus: raft
 

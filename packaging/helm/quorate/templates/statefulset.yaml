@@ -130,6 +130,10 @@ spec:
             - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             # Empty unless Kubernetes copies this label from the node to the pod.
             - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
+            {{- with .Values.maxClusterVersion }}
+            # Not a flag, because 0.5 does not start with an unknown one.
+            - {name: ETCD_MAX_CLUSTER_VERSION, value: {{ quote . }}}
+            {{- end }}
             {{- include "quorate.clientEnv" (list . $host) | nindent 12 }}
             {{- include "quorate.items" .Values.extraEnv | indent 12 }}
           ports:
