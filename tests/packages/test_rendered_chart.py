@@ -154,3 +154,24 @@ def test_the_version_is_held_by_a_variable_and_only_a_quoted_release_is_accepted
     assert helm("template", CHART, "--set=maxClusterVersion=0.5").returncode == 0
     for wrong in ("0.10", '"4"'):  # the number 0.10 would become 0.1
         assert "maxClusterVersion" in helm("template", CHART, f"--set-json=maxClusterVersion={wrong}").stderr
+
+
+def test_members_prefer_other_zones_and_nodes_but_require_neither():
+    preferred = "preferredDuringSchedulingIgnoredDuringExecution"
+    own = {"weight": 1, "podAffinityTerm": {"topologyKey": "rack"}}
+    pod = member_pod(template({"affinity": {"podAntiAffinity": {preferred: [own]}}}))["spec"]
+    rules = pod["affinity"]["podAntiAffinity"]
+    assert list(rules) == [preferred]
+    assert [one["podAffinityTerm"]["topologyKey"] for one in rules[preferred]] == ["rack", "topology.kubernetes.io/zone", "kubernetes.io/hostname"]
+    (constraint,) = pod["topologySpreadConstraints"]  # one with a label that nodes may lack would disable it
+    assert (constraint["topologyKey"], constraint["whenUnsatisfiable"]) == ("kubernetes.io/hostname", "ScheduleAnyway")
+    assert {"name": "ETCD_HOST_LABEL", "valueFrom": {"fieldRef": {"fieldPath": "spec.nodeName"}}} in pod["containers"][0]["env"]
+
+
+def test_no_pod_depends_on_the_images_user():
+    resources = render(ALL_JOBS | BACKUPS) + render(RESTORE) + render({"backup": {"continuous": True, "claim": "backups"}})
+    owners = [one["spec"]["jobTemplate"] for one in of_kind("CronJob", resources)]
+    owners += [one for one in resources if one["kind"] in ("StatefulSet", "Deployment", "Job")]
+    for owner in owners:
+        context = owner["spec"]["template"]["spec"]["securityContext"]
+        assert (context["runAsNonRoot"], context["runAsUser"], context["runAsGroup"]) == (True, 65532, 65532)

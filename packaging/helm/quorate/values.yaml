@@ -69,13 +69,13 @@ storage: # fixed at installation; to grow a volume, edit its claim
 requireSeparateNodes: false
 # For several pods on each large node: they must be spread evenly over at least this many nodes. 0: no requirement.
 minNodes: 0
-affinity: {} # requireSeparateNodes adds to it
+affinity: {} # the rules that spread the pods are added to it
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""
 podLabels: {}
 podAnnotations: {}
-# On OpenShift, set the three IDs to null.
+# The image's default user is root, which these pods refuse. On OpenShift, which assigns its own IDs, set all three to null.
 podSecurityContext:
   runAsUser: 65532
   runAsGroup: 65532

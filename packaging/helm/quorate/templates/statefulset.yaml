@@ -34,27 +34,21 @@ spec:
     spec:
       {{- include "quorate.pod" . | nindent 6 }}
       {{- include "quorate.serviceAccount" . | indent 6 }}
-      {{- $affinity := deepCopy .Values.affinity }}
-      {{- if .Values.requireSeparateNodes }}
-      {{- $required := "requiredDuringSchedulingIgnoredDuringExecution" }}
-      {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "quorate.selector" . | fromYaml)) }}
-      {{- $affinity = merge (dict "podAntiAffinity" (dict $required (append (dig "podAntiAffinity" $required list $affinity) $term))) $affinity }}
-      {{- end }}
-      {{- include "quorate.fields" (dict "affinity" $affinity "priorityClassName" .Values.priorityClassName) | indent 6 }}
+      {{- include "quorate.fields" (pick .Values "priorityClassName") | indent 6 }}
+      affinity: {{ include "quorate.affinity" . }}
+      # Zones are left to the affinity, because the scheduler ignores all soft constraints for a node that lacks the key of one.
       topologySpreadConstraints:
-        {{- range list "topology.kubernetes.io/zone" "kubernetes.io/hostname" }}
-        - topologyKey: {{ . }}
+        - topologyKey: kubernetes.io/hostname
           maxSkew: 1
-          {{- if and $.Values.minNodes (eq . "kubernetes.io/hostname") }}
+          {{- if .Values.minNodes }}
           whenUnsatisfiable: DoNotSchedule
-          minDomains: {{ $.Values.minNodes }}
+          minDomains: {{ .Values.minNodes }}
           nodeTaintsPolicy: Honor # a node on which no pod may run does not count as an empty one
           {{- else }}
           whenUnsatisfiable: ScheduleAnyway
           {{- end }}
           labelSelector:
-            matchLabels: {{- include "quorate.selector" $ | nindent 14 }}
-        {{- end }}
+            matchLabels: {{- include "quorate.selector" . | nindent 14 }}
       {{- if .Values.restore.folder }}
       initContainers: {{- include "quorate.restoreContainer" . | nindent 8 }}
       {{- end }}
@@ -112,7 +106,6 @@ spec:
             - --tikv-txn-advertise={{ $host }}:21160
             {{- end }}
             {{- if include "quorate.keySpaces" . }}
-            - --range-host=$(NODE_NAME)
             - --range-zone=$(ZONE)
             {{- if $tls }}
             - --tikv-cert-file=/etc/quorate/tls/tls.crt
@@ -127,7 +120,8 @@ spec:
             {{- end }}
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-            - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}} # for extraArgs
+            - {name: ETCD_HOST_LABEL, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             # Empty unless Kubernetes copies this label from the node to the pod.
             - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
             {{- with .Values.maxClusterVersion }}
@@ -198,6 +192,22 @@ spec:
   maxUnavailable: 1
   selector:
     matchLabels: {{- include "quorate.selector" . | nindent 6 }}
+
+{{- /* The user's affinity, and the rules that keep the members apart. The scheduler ranks these above a node's free resources. */}}
+{{- define "quorate.affinity" -}}
+{{- $members := dict "matchLabels" (include "quorate.selector" . | fromYaml) }}
+{{- $zone := dict "topologyKey" "topology.kubernetes.io/zone" "labelSelector" $members }}
+{{- $node := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $members }}
+{{- $added := dict "preferredDuringSchedulingIgnoredDuringExecution" (list (dict "weight" 100 "podAffinityTerm" $zone) (dict "weight" 50 "podAffinityTerm" $node)) }}
+{{- if .Values.requireSeparateNodes }}
+{{- $_ := set $added "requiredDuringSchedulingIgnoredDuringExecution" (list $node) }}
+{{- end }}
+{{- $rules := deepCopy (.Values.affinity.podAntiAffinity | default dict) }}
+{{- range $kind, $terms := $added }}
+{{- $_ := set $rules $kind (concat (get $rules $kind | default list) $terms) }}
+{{- end }}
+{{- set (deepCopy .Values.affinity) "podAntiAffinity" $rules | toJson }}
+{{- end }}
 
 {{- define "quorate.items" -}}
 {{- range . }}
