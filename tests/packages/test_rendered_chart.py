@@ -175,3 +175,18 @@ def test_no_pod_depends_on_the_images_user():
     for owner in owners:
         context = owner["spec"]["template"]["spec"]["securityContext"]
         assert (context["runAsNonRoot"], context["runAsUser"], context["runAsGroup"]) == (True, 65532, 65532)
+
+
+@pytest.mark.parametrize("repository", [{"claim": "backups"}, {"repository": "s3://b/p", "env": [{"name": "AWS_REGION", "value": "r"}]}])
+def test_helm_waits_for_a_check_of_the_repository_with_the_backups_own_rights(repository):
+    (deployment,) = of_kind("Deployment", render(ACCESS | {"backup": repository | {"continuous": True}}))
+    archiver = deployment["spec"]["template"]["spec"]
+    (check,), (run,) = archiver["initContainers"], archiver["containers"]
+    assert check["command"] == ["quorate", "backup", "check", run["command"][3]]
+    assert check.get("env") == repository.get("env")
+    assert check.get("volumeMounts", []) == [one for one in run["volumeMounts"] if one["name"] == "backups"]
+    hook = by_id(render(ACCESS | {"backup": repository | {"schedule": "@daily"}}))["Job", "quorate-backup-check"]
+    assert hooks_of(hook) == ["post-install", "post-upgrade"]
+    pod = hook["spec"]["template"]["spec"]
+    assert (pod["containers"], pod["serviceAccountName"]) == ([check], archiver["serviceAccountName"])
+    assert pod.get("volumes", []) == [one for one in archiver["volumes"] if one["name"] == "backups"]

@@ -77,22 +77,22 @@ class Trial:
         """No pod runs, so no Job ends. The upgrades therefore skip their hook's Job, and kubectl creates it instead."""
         def run_helm(*words, error=None, **values):
             done = helm(*words, CHART, "--namespace=chart", f"--kubeconfig={self.control_plane.kubeadm.folder}/super-admin.conf",
-                        values=CHART_VALUES | values)
+                        values=CHART_VALUES | backup | values)
             assert error in done.stderr if error else done.returncode == 0, done.stderr
             return done.stdout
 
         kubectl = self.control_plane.kubectl
+        backup = {"backup": {"continuous": True, "claim": "backups"}}  # with a schedule, Helm would wait for a hook
         restore = {"claim": "backups", "folder": "monday"}
         kubectl("create", "namespace", "chart")
         kubectl("label", "namespace", "chart", "pod-security.kubernetes.io/enforce=restricted")
         run_helm("install", "quorate", restore=restore)
         self.wait_for_pods("chart", 1)
         run_helm("upgrade", "quorate", waitForRemoval=False, bootstrap=True)
-        self.wait_for_pods("chart", 3 + 2)  # the members, and the Jobs for the bootstrap and the users
+        self.wait_for_pods("chart", 3 + 3)  # the members, the backup, and the Jobs for the bootstrap and the users
         run_helm("upgrade", "quorate", waitForRemoval=False, replicas=5)
-        kubectl("create", "job", "-n", "chart", "backup", "--from=cronjob/quorate-backup")
-        kubectl("apply", "-n", "chart", "-f", "-", stdin=run_helm("template", "quorate", "--set=helmHooks=true", "--show-only=templates/members.yaml"))
-        self.wait_for_pods("chart", 5 + 4)  # the members, and the Jobs for the unfinished bootstrap, the users, the backup and the removal
+        kubectl("apply", "-n", "chart", "-f", "-", stdin=run_helm("template", "quorate", "--set=helmHooks=true", "--show-only=templates/members.yaml", replicas=5))
+        self.wait_for_pods("chart", 5 + 4)  # the members, the backup, and the Jobs for the unfinished bootstrap, the users and the removal
         assert "-bootstrap-" in kubectl("get", "jobs", "-n", "chart")
         run_helm("upgrade", "quorate", error="consensus is fixed", consensus="zab")
         run_helm("upgrade", "quorate", error="tls.secret is fixed", tls={"secret": ""})

@@ -216,8 +216,8 @@ spec:
   restartPolicy: Never
   {{- include "quorate.pod" .root | nindent 2 }}
   {{- include "quorate.fields" (pick $values.jobs "affinity") | indent 2 }}
-  {{- /* A hook runs before Helm creates the account. */}}
-  {{- if not (and .hook $values.serviceAccount.create) }}
+  {{- /* A pre- hook runs before Helm creates the account. */}}
+  {{- if not (and (hasPrefix "pre-" (.hook | default "")) $values.serviceAccount.create) }}
   {{- include "quorate.serviceAccount" .root | indent 2 }}
   {{- end }}
   {{- .spec | nindent 2 }}

@@ -37,8 +37,34 @@
 {{- end }}
 {{- end }}
 
+{{- /* Fails if the repository is not writable. It needs no cluster. */ -}}
+{{- define "quorate.backupCheckContainer" -}}
+{{- $repository := list . .Values.backup.claim -}}
+- name: check
+  {{- include "quorate.jobContainer" . | nindent 2 }}
+  command: [quorate, backup, check, {{ include "quorate.repository" $repository }}]
+  terminationMessagePolicy: FallbackToLogsOnError
+  {{- with include "quorate.repositoryEnv" $repository }}
+  env: {{- . | indent 4 }}
+  {{- end }}
+  {{- with include "quorate.repositoryMounts" $repository }}
+  volumeMounts: {{- . | indent 4 }}
+  {{- end }}
+{{- end }}
+
+{{- define "quorate.backupCheckPod" -}}
+containers: {{- include "quorate.backupCheckContainer" . | nindent 2 }}
+{{- with include "quorate.repositoryVolumes" (list . .Values.backup.claim) }}
+volumes: {{- . | indent 2 }}
+{{- end }}
+{{- end }}
+
 {{- define "quorate.backupPod" -}}
 {{- $repository := list . .Values.backup.claim -}}
+{{- if .Values.backup.continuous }}
+# Without it, the pod would be ready while its first backup fails.
+initContainers: {{- include "quorate.backupCheckContainer" . | nindent 2 }}
+{{- end }}
 containers:
   - name: quorate
     {{- include "quorate.jobContainer" . | nindent 4 }}
@@ -101,5 +127,14 @@ spec:
     {{- end }}
     spec:
       template: {{- $pod | nindent 8 }}
+{{- /* Nothing waits for a CronJob, but Helm waits for a hook. */}}
+{{- $check := dict "root" . "purpose" "backup-check" "spec" (include "quorate.backupCheckPod" .) }}
+{{- if include "quorate.usesHooks" . }}
+{{- $_ := set $check "hook" "post-install,post-upgrade" }}
+{{- $_ = set $check "wave" 0 }}
+{{- $_ = set $check "annotations" (dict "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded") }}
+{{- end }}
+---
+{{ include "quorate.job" $check }}
 {{- end }}
 {{- end }}
