@@ -99,6 +99,26 @@ the remedy. Only Helm itself can look this up; `helm template` finds nothing.
 {{- end }}
 {{- end }}
 
+{{/*
+Not empty if an uninstalled release has left the volumes of its members, which all get a pod again, and also those of members that it
+had removed. Its cluster then continues. Without a request for a new one, the surplus volumes are no danger.
+*/}}
+{{- define "quorate.resumesAfterScaleDown" -}}
+{{- $name := include "quorate.name" . }}
+{{- $replicas := int .Values.replicas }}
+{{- $file := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-members" $name) | dig "data" "members" "" }}
+{{- $listed := len (regexFindAll "=https?://" $file -1) }}
+{{- $hasData := false }}
+{{- $hasSurplus := false }}
+{{- range until 9 }}
+{{- if lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s-%d" $name .) }}
+{{- $hasData = or $hasData (lt . $listed) }}
+{{- $hasSurplus = or $hasSurplus (ge . $replicas) }}
+{{- end }}
+{{- end }}
+{{- if and $hasData $hasSurplus (le $listed $replicas) }}true{{ end }}
+{{- end }}
+
 {{/* The enabled TiKV key spaces, with commas between them. */}}
 {{- define "quorate.keySpaces" -}}
 {{ list (ternary "raw" "" .Values.tikv.raw) (ternary "txn" "" .Values.tikv.txn) | compact | join "," }}

@@ -8,7 +8,7 @@
 {{- end }}
 {{- else if and $hooks (kindIs "invalid" $bootstraps) }}
 {{- /* Only Helm knows this. For other tools, every sync is an installation. */}}
-{{- $bootstraps = .Release.IsInstall }}
+{{- $bootstraps = and .Release.IsInstall (not (include "quorate.resumesAfterScaleDown" .)) }}
 {{- /* An upgrade that corrects a failed installation must not delete its Job. */}}
 {{- range (lookup "batch/v1" "Job" .Release.Namespace "").items }}
 {{- if and (regexMatch (printf "^%s-bootstrap-[0-9a-f]{8}$" (include "quorate.name" $)) .metadata.name) (not (dig "status" "succeeded" 0 .)) }}
