@@ -18,20 +18,29 @@ _NUMBERS = itertools.count()
 
 
 @functools.cache
-def _parent():
-    """The cgroup that this process was started in."""
-    own = pathlib.Path("/proc/self/cgroup").read_text()
-    if version_1 := re.search(r"^\d+:memory:/(.*)", own, re.M):
-        return pathlib.Path("/sys/fs/cgroup/memory", version_1[1])
-    parent = pathlib.Path("/sys/fs/cgroup", re.search(r"^0::/(.*)", own, re.M)[1])
+def own_cgroups():
+    """The cgroups that this process was started in, by the controllers of their hierarchies. Version 2 has one, with the key ""."""
+    own = dict(re.findall(r"^\d+:([^:]*):/(.*)", pathlib.Path("/proc/self/cgroup").read_text(), re.M))
+    if "memory" in own:
+        return {controllers: pathlib.Path("/sys/fs/cgroup", controllers.removeprefix("name="), path) for controllers, path in own.items() if controllers}
+    parent = pathlib.Path("/sys/fs/cgroup", own[""])
     if "memory" not in (parent / "cgroup.subtree_control").read_text().split():
         # In version 2, a cgroup that limits its children cannot have processes itself.
         if (parent / "cgroup.procs").read_text().split() != [str(os.getpid())]:
-            raise RuntimeError("memory limits need a delegated cgroup: start the command with systemd-run --user --scope -p Delegate=yes")
+            raise RuntimeError("this test needs a delegated cgroup: start the command with systemd-run --user --scope -p Delegate=yes")
         (parent / "harness").mkdir(exist_ok=True)
         (parent / "harness" / "cgroup.procs").write_text(str(os.getpid()))
-        (parent / "cgroup.subtree_control").write_text("+memory")
-    return parent
+        for controller in (parent / "cgroup.controllers").read_text().split():
+            (parent / "cgroup.subtree_control").write_text(f"+{controller}")
+    return {"": parent}
+
+
+def new_cgroup_name():
+    return f"quorate-{os.getpid()}-{next(_NUMBERS)}"
+
+
+def _parent():
+    return own_cgroups().get("memory") or own_cgroups()[""]
 
 
 class MemoryCgroup:
@@ -39,7 +48,7 @@ class MemoryCgroup:
 
     def __init__(self, limit_bytes):
         self.limit_bytes = int(limit_bytes)
-        self.path = _parent() / f"quorate-{os.getpid()}-{next(_NUMBERS)}"
+        self.path = _parent() / new_cgroup_name()
         #: The words before a command that run it in this cgroup, for Node.prefix.
         self.prefix = ["sh", "-c", 'echo $$ >"$0" && exec "$@"', str(self.path / "cgroup.procs")]
         #: The highest sample of used_bytes(). The kernel's own peak includes the page cache, which fills any limit.

@@ -17,7 +17,7 @@ import time
 
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent), str(pathlib.Path(__file__).resolve().parents[2] / "harness")]
 
-import programs  # noqa: E402
+from kube import programs  # noqa: E402
 from control_plane import Api, ControlPlane, Store  # noqa: E402
 from helm_release import CHART, helm  # noqa: E402
 from kubeadm import Kubeadm  # noqa: E402

@@ -13,7 +13,7 @@ import pytest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 
-import programs  # noqa: E402
+from kube import programs  # noqa: E402
 from control_plane import Api, ControlPlane, Store  # noqa: E402
 from etcd_move import Move, SteadyLoad  # noqa: E402
 from kubeadm import Kubeadm  # noqa: E402

@@ -12,7 +12,11 @@ SOURCE_VERSION = "1.37.3"  # the newest published module
 ETCD_VERSION = "3.7.3"  # of bench/peers/go.mod
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 BUILD = ROOT / "build" / "kubernetes"
-PROGRAMS = ("kube-apiserver", "kube-controller-manager", "kubeadm", "kubectl")
+# provide_kubernetes in ./dev fetches these three.
+RUNTIME = ROOT / "build/peers/containerd"
+COREDNS = ROOT / "build/peers/coredns/bin/coredns"
+HELM = ROOT / "build/peers/helm/bin/helm"
+PROGRAMS = ("kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy", "kubelet", "kubeadm", "kubectl")
 MODULE = "k8s.io/kubernetes"
 #: The packages that keep the version; without it kubectl and the API server say v0.0.0.
 VERSIONED = ("k8s.io/component-base/version", "k8s.io/client-go/pkg/version")
@@ -20,9 +24,11 @@ VERSIONED = ("k8s.io/component-base/version", "k8s.io/client-go/pkg/version")
 
 def kubernetes(from_source):
     """The version of Kubernetes and the folder with its programs. Without micromamba they are built from source."""
-    command = shutil.which("micromamba")
-    if from_source or command is None:
+    if from_source:
         return SOURCE_VERSION, build_kubernetes(SOURCE_VERSION)
+    command = shutil.which("micromamba")
+    if command is None:
+        return VERSION, build_kubernetes(VERSION)
     folder = BUILD / VERSION
     if not all((folder / "bin" / name).exists() for name in PROGRAMS):
         print(f"fetching Kubernetes {VERSION} from conda-forge", flush=True)
@@ -76,3 +82,7 @@ def etcd():
     binary.parent.mkdir(parents=True, exist_ok=True)
     go("build", "-o", f"{binary.parent}/", "./etcd", directory=ROOT / "bench" / "peers", GOFLAGS="-buildvcs=false")
     return binary
+
+
+if __name__ == "__main__":
+    kubernetes(from_source=False)
