@@ -24,6 +24,7 @@ x-member: &member
     timeout: 10s
     start_period: 1m
   restart: unless-stopped
+  user: "65532:65532"
   read_only: true
   cap_drop: [ALL]
 

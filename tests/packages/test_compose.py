@@ -4,6 +4,7 @@ Debian's Prometheus stands in for its image. Grafana does not run: Prometheus ev
 """
 
 import contextlib
+import dataclasses
 import functools
 import json
 import os
@@ -75,7 +76,10 @@ class Project(Containers):
         for name in names:
             service = services(**variables)[name]
             mounts = {target: self.directory / source for source, target, _ in (volume.split(":") for volume in service["volumes"])}
-            self.start(name, Container(self.images[service["image"]], service.get("command", []), service.get("environment", {}), mounts))
+            image = self.images[service["image"]]
+            if "user" in service:
+                image = dataclasses.replace(image, user=service["user"])
+            self.start(name, Container(image, service.get("command", []), service.get("environment", {}), mounts))
 
     @functools.cache
     def published(self, name, port):
@@ -114,6 +118,10 @@ class Project(Containers):
     def check_data(self, name):
         assert self.etcd(name, "kv/range", key="a2V5")["kvs"][0]["value"] == "dmFsdWU="
         assert "znode" in self.zookeeper(name, "get_children", "/")
+
+
+def test_the_members_run_without_root():
+    assert {services()[name]["user"] for name in MEMBERS} == {"65532:65532"}
 
 
 @needs_root

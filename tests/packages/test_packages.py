@@ -1,8 +1,10 @@
 """Starts what ./dev package made, as its users do: without anything of this machine but its kernel."""
 
+import contextlib
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -14,6 +16,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 PACKAGES = ROOT / "build" / "package"
 sys.path.insert(0, str(ROOT / "tests" / "harness"))
 
+from containers import Image  # noqa: E402
 from library_members import check_counter  # noqa: E402
 from processes import free_ports  # noqa: E402
 
@@ -34,19 +37,48 @@ def serve_flags(data_dir):
                     f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}", f"--initial-cluster=default={peer}"]
 
 
-def write_and_read(command, client, log, **options):
-    """Starts a member. The first write must be answered within ten seconds of that."""
+@contextlib.contextmanager
+def running_member(command, client, log):
+    """Starts a member, and yields its process after a write and a read. The first write must be answered within ten seconds."""
     started = time.monotonic()
     etcdctl = ["etcdctl", f"--endpoints={client}", "--command-timeout=9s"]
     environment = {**os.environ, "ETCDCTL_API": "3"}
-    with open(log, "w") as output, subprocess.Popen([str(word) for word in command], stdout=output, stderr=output, **options) as member:
+    with open(log, "w") as output, subprocess.Popen([str(word) for word in command], stdout=output, stderr=output) as member:
         try:
             assert run(*etcdctl, "put", "greeting", "hello", env=environment) == "OK\n"
             assert time.monotonic() - started < 10, log.read_text()
             assert run(*etcdctl, "get", "greeting", "--print-value-only", env=environment) == "hello\n"
+            yield member
         finally:
             member.terminate()
             member.wait(20)
+
+
+def write_and_read(command, client, log):
+    with running_member(command, client, log):
+        pass
+
+
+def name_and_arguments(process):
+    """The names that pgrep, pidof and ps read."""
+    folder = pathlib.Path(f"/proc/{process.pid}")
+    return (folder / "comm").read_text().strip(), (folder / "cmdline").read_text().split("\0")[:-1]
+
+
+def components_of(sbom):
+    return {component["name"]: component["version"] for component in json.loads(sbom.read_text())["components"]}
+
+
+@pytest.fixture(scope="module")
+def image(tmp_path_factory):
+    if os.geteuid() != 0:
+        pytest.skip("umoci unpack and chroot need root")
+    return Image.unpack(the_package("*-amd64-oci.tar"), tmp_path_factory.mktemp("image"))
+
+
+def inside(image, user=None):
+    """The words before a command that runs in the image."""
+    return ["env", "-i", f"PATH={image.environment['PATH']}", shutil.which("chroot"), f"--userspec={user or image.user}", image.root]
 
 
 @pytest.fixture
@@ -124,7 +156,8 @@ def test_the_checksums_cover_every_package():
 
 
 def test_each_library_in_the_tarball_is_in_the_sbom_and_has_its_license(standalone):
-    packages = {component["name"] for component in json.loads(the_package("*-amd64.cdx.json").read_text())["components"]}
+    packages = set(components_of(standalone / "lib/quorate/sbom.json"))
+    assert packages <= set(components_of(the_package("*-amd64.cdx.json")))
     assert packages == {path.name for path in (standalone / "lib/quorate/licenses").iterdir()}
     assert (standalone / "lib/quorate/common-licenses/LGPL-2.1").exists()
     described = {pathlib.Path(path).name for path in run("dpkg-query", "--listfiles", *packages).splitlines()}
@@ -140,18 +173,38 @@ def test_tarball_through_links(standalone, tmp_path):
         run(tmp_path / "q", "dev", "down", "--data-dir", tmp_path / "cluster")
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="umoci unpack and chroot need root")
-def test_image(tmp_path):
-    layout = tmp_path / "layout"
-    layout.mkdir()
-    run("tar", "-C", layout, "-xf", the_package("*-amd64-oci.tar"))
-    index = json.loads((layout / "index.json").read_text())
-    (tag,) = (manifest["annotations"]["org.opencontainers.image.ref.name"] for manifest in index["manifests"])
-    run("umoci", "unpack", "--image", f"{layout}:{tag}", tmp_path / "bundle")
-    config = json.loads((tmp_path / "bundle/config.json").read_text())["process"]
-    root = tmp_path / "bundle/rootfs"
-    assert config["user"]["uid"] == 65532
-    assert config["args"][:2] == ["quorate", "serve"]
-    assert not any((root / folder / "sh").exists() for folder in ("bin", "usr/bin", "usr/local/bin")), "no shell"
+def test_a_process_of_the_tarball_has_the_name_of_its_command(standalone, tmp_path):
+    client, (serve, *flags) = serve_flags(tmp_path / "data")
+    for program, words in (standalone / "bin/quorate", [serve, *flags]), (standalone / "bin/etcd", flags):
+        with running_member([program, *words], client, tmp_path / "log") as member:
+            name, arguments = name_and_arguments(member)
+            assert (name, arguments[0]) == (program.name, str(program))
+
+
+def test_the_image_runs_without_root(image, tmp_path):
+    assert image.command[:2] == ["quorate", "serve"]
+    assert not any((image.root / folder / "sh").exists() for folder in ("bin", "usr/bin", "usr/local/bin")), "no shell"
     client, flags = serve_flags("/var/lib/quorate/member")
-    write_and_read(["chroot", "--userspec=65532:65532", root, "/usr/local/bin/quorate", *flags], client, tmp_path / "log")
+    with running_member([*inside(image, "65532:65532"), "quorate", *flags], client, tmp_path / "log") as member:
+        assert name_and_arguments(member) == ("quorate", ["quorate", *flags])
+
+
+def test_the_image_runs_the_commands_of_etcds_image(image, tmp_path):
+    (image.root / "var/lib/etcd").mkdir(mode=0o700)  # belongs to root, as under kubeadm
+    client, (_, *flags) = serve_flags("/var/lib/etcd")
+    with running_member([*inside(image), "etcd", *flags], client, tmp_path / "log") as member:
+        assert name_and_arguments(member) == ("etcd", ["etcd", *flags])
+        run(*inside(image), "etcdctl", f"--endpoints={client}", "snapshot", "save", "/tmp/backup")
+    assert json.loads(run(*inside(image), "etcdutl", "snapshot", "status", "/tmp/backup", "--write-out=json"))["revision"] == 2
+
+
+def test_each_module_of_etcds_tools_is_in_the_sbom_and_has_its_license(image):
+    folder = image.root / "usr/local/lib/quorate"
+    components = components_of(folder / "sbom.json")
+    assert components == components_of(the_package("*-amd64.cdx.json"))
+    build_info = run("go", "version", "-m", image.root / "usr/local/bin")
+    linked = dict(re.findall(r"^\t(?:mod|dep)\t(\S+)\t(\S+)", build_info, re.M))
+    assert {"go.etcd.io/etcd/etcdctl/v3", "go.etcd.io/etcd/etcdutl/v3"} <= set(linked)
+    assert linked.items() <= components.items()
+    for name in ("stdlib", *linked):
+        assert list((folder / "licenses" / name).glob("LICENSE*")), name
