@@ -79,12 +79,12 @@ def check_rebuilt(node, damage):
     check_start_uses_index(node)
 
 
-def check_saved_index(directory, old, new, damages=()):
-    """Raises AssertionError. Both programs must run as the same version, or the only member could not go back.
+def check_saved_index(directory, old, new, damages=(), environment=None):
+    """Raises AssertionError. If the programs have different versions, `environment` must hold the old one.
 
     Each of `damages` is a function that gets the file of the index.
     """
-    cluster = Cluster(directory, size=1, extra_flags=["--snapshot-catchup-entries=1"])
+    cluster = Cluster(directory, size=1, extra_flags=["--snapshot-catchup-entries=1"], environment=environment)
     node = cluster.nodes[0]
     node.binary = new
     try:

@@ -316,3 +316,12 @@ def test_undo_spares_later_changes_and_locks(tmp_path, repository):
             assert undo("--apply") == {"changed": b"bad", "deleted": b"old", "new": b"bad", "reused": b"later"}
             assert undo("--apply", until) == {"changed": b"old", "deleted": b"old", "reused": b"later"}
             assert undo("--apply", "--overwrite", "--ephemeral") == dict.fromkeys(("changed", "deleted", "lock", "reused"), b"old")
+
+
+def test_check_needs_no_cluster_and_fails_if_it_cannot_write(repository):
+    assert "backups can be written" in repository.run("check")
+    assert not list(repository.location.iterdir())
+    if os.geteuid() == 0:
+        os.chown(repository.location, 65534, 65534)  # root writes as the owner
+    repository.location.chmod(0o500)
+    assert "Permission denied" in repository.run("check", code=1)

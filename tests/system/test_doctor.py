@@ -153,3 +153,39 @@ def test_a_clock_that_steps(clocks):
     cluster, clock_of = clocks
     clock_of[cluster.nodes[2]].set(5)
     finds(cluster, ["clock_differs"])
+
+
+def test_a_version_that_is_held_by_some_then_released_and_then_limited_too_late(tmp_path):
+    def restart(node, flags):
+        assert node.stop() == 0
+        node.extra_flags = flags
+        cluster.start()
+
+    def status(*flags):
+        return output_when_well("status", "--endpoints", cluster.endpoints, *flags)
+
+    with Cluster(tmp_path / "c") as cluster:
+        first, second, _ = cluster.nodes
+        first.extra_flags = ["--max-cluster-version=0.5"]
+        cluster.start()
+        wait_for(lambda: all(node.cluster_version() == 4 for node in cluster.nodes), 30, "the new cluster rises to the limit")
+        assert "by n1, but not by n2 and n3" in finds(cluster, ["version_held_by_some"])["version_held_by_some"]["headline"]
+        assert "cluster version 4 (release 0.5), held at release 0.5 by n1\n" in status()
+        assert json.loads(status("-w", "json")).items() >= {"max_cluster_version": "0.5", "cluster_version_held_by": ["n1"]}.items()
+        assert [node.metric("quorate_max_cluster_version") for node in cluster.nodes] == [4, 0, 0]
+
+        restart(first, [])
+        wait_for(lambda: second.cluster_version() == second.metric("quorate_version"), 30, "the version rises")
+        restart(second, ["--max-cluster-version=0.5"])
+        assert "already risen above this member's limit" in second.log()
+        finds(cluster, ["version_above_limit"])
+        assert "already above the --max-cluster-version of n2\n" in status()
+
+
+def test_a_majority_on_one_host_is_found_but_is_healthy(tmp_path):
+    with Cluster(tmp_path / "c") as cluster:
+        for node, flag in zip(cluster.nodes, ["--host-label=a", "--host-label=b", "--range-host=a"]):
+            node.extra_flags = [flag]
+        found = finds(cluster.start(), ["quorum_on_one_host"])
+        assert found["quorum_on_one_host"]["headline"] == "members n1 and n3 run on the same host, a"
+        output_when_well("status", "--endpoints", cluster.endpoints)

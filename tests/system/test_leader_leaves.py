@@ -2,6 +2,8 @@
 
 import concurrent.futures
 import contextlib
+import itertools
+import subprocess
 import threading
 import time
 
@@ -10,7 +12,7 @@ import pytest
 
 from etcd_client import Client, pb
 from network import Relay
-from processes import Cluster, consensus, free_ports, wait_for
+from processes import BINARY, Cluster, consensus, free_ports, wait_for
 
 pytestmark = pytest.mark.fixed_timeout
 
@@ -146,3 +148,36 @@ def test_a_rolling_restart_fails_no_write(cluster):
     assert all(kv.version == 1 for kv in kvs), "one was executed twice"
     for node in cluster.nodes:
         assert "server stopped" not in node.log()
+
+
+def test_a_removed_member_completes_its_writes_or_refuses_them_without_effect(cluster):
+    """From three members to one. A follower is removed first, and then the leader."""
+    def put_until_refused(client, prefix):
+        for number in itertools.count():
+            try:
+                client.put(b"%s/%d" % (prefix, number), b"v", timeout=30)
+            except grpc.RpcError as error:
+                return number, error.details()
+
+    leader = cluster.wait_linked().leader()
+    follower, staying = (node for node in cluster.nodes if node is not leader)
+    reader = Client(staying.endpoint)
+
+    def count(prefix):
+        return reader.range(prefix + b"/", range_end=prefix + b"0", count_only=True).count
+
+    for node in (follower, leader):
+        prefixes = [f"{node.name}-{number}".encode() for number in range(16)]
+        client = Client(node.endpoint, [("client-api-version", "3.7")])  # as etcd's Go client sends it
+        with concurrent.futures.ThreadPoolExecutor(len(prefixes)) as pool:
+            writers = [pool.submit(put_until_refused, client, prefix) for prefix in prefixes]
+            try:
+                wait_for(lambda: all(map(count, prefixes)), 30, "all clients write")
+                subprocess.run([BINARY, "member", "remove", node.name, f"--endpoints={staying.endpoint}"], check=True)
+                node.process.wait(timeout=30)
+            finally:
+                node.kill()
+        for prefix, writer in zip(prefixes, writers):
+            acknowledged, error = writer.result()
+            assert error == "there is no connection available" or "failed to connect" in error, "the Go client would not repeat it"
+            assert count(prefix) == acknowledged

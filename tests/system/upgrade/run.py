@@ -11,6 +11,7 @@ import re
 import shlex
 import shutil
 import signal
+import subprocess
 import sys
 import tempfile
 import time
@@ -77,7 +78,7 @@ class Upgrade:
         self.load = (RegisterLoad if self.is_register else TreeLoad)(cluster)
         self.own_flags = {node: node.extra_flags for node in cluster.nodes}  # set by the load
         self.began = time.monotonic()
-        self.has_one_version = False  # known after run()
+        self.hold = {}  # the variables with which the new program keeps the old cluster version; known after run()
 
     def run(self, history):
         """Returns what is wrong, worst first. Raises AssertionError if the cluster did not continue."""
@@ -100,11 +101,11 @@ class Upgrade:
         old_version, new_version = last.metric("quorate_version"), changed[0].metric("quorate_version")
         assert old_version <= new_version, f"the old program has version {old_version:g}, the new one only {new_version:g}"
         self.wait_for_version(old_version)
-        self.has_one_version = old_version == new_version
-        if self.has_one_version:  # else the cluster's version would rise now, and there would be no way back
-            self.restart(last, self.new)
-            changed = leader_first
-        for node in reversed(changed):
+        if not self.is_register:  # which has no cluster version
+            self.hold = {"ETCD_MAX_CLUSTER_VERSION": self.release_of_cluster()}
+        self.restart(last, dataclasses.replace(self.new, name="held new", environment=self.new.environment | self.hold))
+        self.wait_for_version(old_version)
+        for node in reversed(leader_first):
             self.restart(node, self.old)
         for node in leader_first:
             self.restart(node, self.new)
@@ -112,6 +113,12 @@ class Upgrade:
         self.work()
         for node in leader_first:
             self.check_messages(node)
+
+    def release_of_cluster(self):
+        status = subprocess.run([self.new.binary, "status", f"--endpoints={self.cluster.endpoints}"], capture_output=True, text=True)
+        found = re.search(r"^cluster version \d+ \(release ([\d.]+)\)", status.stdout, re.M)
+        assert found, f"`quorate status` names no release: {status.stdout}{status.stderr}"
+        return found[1]
 
     def restart(self, node, program):
         """Stops the node, starts it with the program, and lets it lead: each version must lead followers of the other."""
@@ -179,8 +186,8 @@ def upgrade(options, protocol, directory):
     changed = Upgrade(cluster, options.old, options.new, options.seconds)
     try:
         findings = changed.run(directory / "history")
-        if changed.has_one_version and not changed.is_register and protocol == options.protocols[0]:
-            check_saved_index(directory / "large", options.old.binary, options.new.binary)
+        if options.old.binary != options.new.binary and not changed.is_register and protocol == options.protocols[0]:
+            check_saved_index(directory / "large", options.old.binary, options.new.binary, environment=changed.hold)
             changed.say("a store with a saved index went back and forward")
     except AssertionError as error:
         findings = [str(error)]
