@@ -22,8 +22,8 @@ import tempfile
 import threading
 import time
 
+import disk_rows
 import old_reads
-import production
 from go_load import load, scheme_of
 from pairs import MEASURING_SECONDS, ROOT, Row, common_arguments, compare, counted, parse, print_heading
 
@@ -109,7 +109,7 @@ def h2load(node, path, body, operations, connections, streams, directory, thread
 
 GO_ROWS = ("put-1", "put-1000", "put-1000-tls", "range-1", "watch", "watch-raw", "put-long",
            "put-512", "put-512-tls", "put-512-few", "watch-lag", "watch-steady", "watch-tls",
-           "steady", "steady-spread", "steady-kill", "steady-stop", "flush", *(row.name for row in production.rows(1)))
+           "steady", "steady-spread", "steady-kill", "steady-stop", "flush", *(row.name for row in disk_rows.rows(1)))
 PUT = "/etcdserverpb.KV/Put"
 RANGE = "/etcdserverpb.KV/Range"
 TXN = "/etcdserverpb.KV/Txn"
@@ -266,7 +266,7 @@ def rows(scale):
         Row("steady-spread", "the same, over all members", steady(int(20_000 * scale), is_spread=True)),
         Row("steady-kill", "steady, with kill -9 of a follower", follower_lost(signal.SIGKILL)),
         Row("steady-stop", "steady, with SIGSTOP of a follower", follower_lost(signal.SIGSTOP)),
-        *production.rows(scale),
+        *disk_rows.rows(scale),
         Row("old-reads", "a serializable read at another member right after a put", count_old_reads(scale, False)),
         Row("old-reads-steady", "the same beside 1,000 puts a second at the leader", count_old_reads(scale, True)),
         Row("kill", "first write after kill -9 of the leader", failover(signal.SIGKILL)),

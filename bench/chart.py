@@ -1,22 +1,27 @@
-"""Draws benchmark results as SVG panels of bars or curves. Each panel has its own scale. That of bars is linear, and starts at zero."""
+"""Draws benchmark results as SVG panels of bars or timelines. Each panel has its own scale. That of bars is linear, and starts at zero."""
 
 import collections
+import functools
 import html
+import itertools
 import math
 import statistics
 
 #: `series` has a list of values for each name. The first name is highlighted.
 Panel = collections.namedtuple("Panel", "title note unit series")
+#: An interval of a timeline. With a label it is a phase, whose start is marked. Without one it is shaded.
+Mark = collections.namedtuple("Mark", "start end label")
 
 MARGIN, COLUMNS, PANEL_WIDTH, HEADING_HEIGHT = 20, 2, 420, 42
 NAME_WIDTH, BAR_WIDTH, BAR_HEIGHT, BAR_PITCH = 100, 190, 18, 24
-AXIS_WIDTH, PLOT_WIDTH, PLOT_HEIGHT = 54, 156, 140
+AXIS_WIDTH, PLOT_WIDTH, PLOT_HEIGHT = 50, 280, 140
+COLORS = ("#2f81d6", "#e08a1e", "#2fa36b", "#8b95a5", "#b565c9")
 
 # The chart has its own background, because the theme of a page may differ from the browser's.
 STYLE = """
 text { font: 13px system-ui, sans-serif; fill: #1b1f26 } .title { font-weight: 600 } .note { font-size: 12px; fill: #59616e }
 .card { fill: #fff; stroke: #d5d9e0 } .bar0 { fill: #2f81d6 } .bar1 { fill: #a3acba } .spread { stroke: #1b1f26 }
-.curve0 { stroke: #2f81d6 } .curve1 { stroke: #8b95a5 } .grid { stroke: #8b95a5; opacity: 0.3 } .end { text-anchor: end }
+.grid { stroke: #8b95a5; opacity: 0.3 } .shade { fill: #8b95a5; opacity: 0.2 } .end { text-anchor: end } .middle { text-anchor: middle }
 @media (prefers-color-scheme: dark) {
   text { fill: #e8ebf0 } .note { fill: #a3acba } .card { fill: #14171c; stroke: #363c47 } .bar1 { fill: #59616e } .spread { stroke: #e8ebf0 }
 }
@@ -45,43 +50,63 @@ def draw_bars(panel, x, y):
         yield text(high + 8, top + 14, f"{number(median)} {panel.unit}")
 
 
-def axis(values):
-    """Returns the ticks, and a function that gives a value's height from 0 to 1. It is logarithmic if the values differ a hundredfold."""
-    lowest, highest = min(values), max(values) or 1
-    if 0 < 100 * lowest < highest:
-        first, last = math.floor(math.log10(lowest)), math.ceil(math.log10(highest))
-        return [10**exponent for exponent in range(first, last + 1)], lambda value: (math.log10(value) - first) / (last - first)
-    power = 10 ** math.floor(math.log10(highest / 4))
-    tick = next(factor * power for factor in (1, 2, 2.5, 5, 10) if 4 * factor * power >= highest)
-    return [index * tick for index in range(5)], lambda value: value / (4 * tick)
+def tick_distance(extent):
+    """A round number, of which four cover the extent."""
+    power = 10 ** math.floor(math.log10(extent / 4))
+    return next(factor * power for factor in (1, 2, 2.5, 5, 10) if 4 * factor * power >= extent)
 
 
-def draw_curves(panel, x, y):
-    ticks, height_of = axis([value for values in panel.series.values() for value in values])
-    count = max(map(len, panel.series.values()))
-    left, bottom, step = x + AXIS_WIDTH, y + 6 + PLOT_HEIGHT, PLOT_WIDTH / max(count - 1, 1)
+def axis(highest, is_logarithmic):
+    """Returns the ticks, and a function that gives a value's height from 0 to 1. A logarithmic axis starts at 1."""
+    if is_logarithmic:
+        decades = math.ceil(math.log10(max(highest, 10)))
+        return [10**exponent for exponent in range(decades + 1)], lambda value: math.log10(max(value, 1)) / decades
+    tick = tick_distance(highest or 1)
+    count = math.ceil((highest or 1) / tick)
+    return [index * tick for index in range(count + 1)], lambda value: value / (count * tick)
+
+
+def draw_timeline(marks, panel, x, y):
+    times, values = zip(*(point for points in panel.series.values() for point in points))
+    is_latency = panel.unit == "ms"
+    ticks, height_of = axis(max(values), is_logarithmic=is_latency)
+    first, last = min(times) - 1, max(times)
+    left, top, bottom = x + AXIS_WIDTH, y + 6, y + 6 + PLOT_HEIGHT
+
+    def x_of(time):
+        return left + PLOT_WIDTH * (min(max(time, first), last) - first) / (last - first)
+
     for tick in ticks:
         yield f'<path class="grid" d="M{left} {bottom - PLOT_HEIGHT * height_of(tick):.0f}h{PLOT_WIDTH}"/>'
-        yield text(left - 8, bottom - PLOT_HEIGHT * height_of(tick) + 4, f"{tick:,g}", "note end")
-    for index in range(count):
-        yield text(left + index * step - 3, bottom + 18, str(index + 1), "note")
-    label_y = math.inf
-    for index, (name, values) in sorted(enumerate(panel.series.items()), key=lambda curve: curve[1][1][-1]):
-        heights = [bottom - PLOT_HEIGHT * height_of(value) for value in values]
-        points = " ".join(f"{left + at * step:.0f},{height:.1f}" for at, height in enumerate(heights))
-        label_y = min(heights[-1] + 4, label_y - 14)  # above the label of a lower curve
-        yield f'<polyline class="curve{min(index, 1)}" points="{points}" fill="none" stroke-width="2.5"/>'
-        yield text(left + PLOT_WIDTH + 6, label_y, name)
+        yield text(left - 6, bottom - PLOT_HEIGHT * height_of(tick) + 4, f"{tick:,g}", "note end")
+    step = math.ceil(tick_distance((last - first) * 2 / 3))
+    for time in range(step * math.ceil(first / step), int(last) + 1, step):
+        yield text(x_of(time), bottom + 18, str(time), "note middle")
+    for mark in (mark for mark in marks if first < mark.end and mark.start < last):
+        start = x_of(mark.start)
+        if mark.label:
+            yield f'<path class="grid" d="M{start:.0f} {top}V{bottom}"/>'
+            yield f'<g transform="translate({start + 11:.0f} {top + 2}) rotate(-90)">{text(0, 0, mark.label, "note end")}</g>'
+        else:
+            yield f'<rect class="shade" x="{start:.0f}" y="{top}" width="{max(2, x_of(mark.end) - start):.0f}" height="{PLOT_HEIGHT}"/>'
+    for index, (name, points) in reversed(list(enumerate(panel.series.items()))):
+        # A latency of 0 means that nothing was measured, so the curve has a gap.
+        parts = itertools.groupby(points, key=lambda point: point[1] > 0 or not is_latency)
+        line = "".join("M" + " ".join(f"{x_of(time):.0f},{bottom - PLOT_HEIGHT * height_of(value):.0f}" for time, value in part)
+                       for is_shown, part in parts if is_shown)
+        legend = f"M{left + PLOT_WIDTH + 5} {top + 6 + 16 * index}h9"
+        yield f'<path d="{line}{legend}" fill="none" stroke="{COLORS[index]}" stroke-width="1.5" stroke-linejoin="round"/>'
+        yield text(left + PLOT_WIDTH + 17, top + 10 + 16 * index, name, "note")
 
 
-def draw(panels, caption, draw_body, columns, body_height):
-    panel_width, panel_height = COLUMNS * PANEL_WIDTH // columns, HEADING_HEIGHT + body_height + MARGIN
-    width, height = 2 * MARGIN + columns * panel_width, 2 * MARGIN + math.ceil(len(panels) / columns) * panel_height + 8
+def draw(panels, caption, draw_body, body_height):
+    panel_height = HEADING_HEIGHT + body_height + MARGIN
+    width, height = 2 * MARGIN + COLUMNS * PANEL_WIDTH, 2 * MARGIN + math.ceil(len(panels) / COLUMNS) * panel_height + 8
     parts = [f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" viewBox="0 0 {width} {height}" role="img">',
              "<title>Benchmark results</title>", f"<style>{STYLE}</style>",
              f'<rect class="card" x="0.5" y="0.5" width="{width - 1}" height="{height - 1}" rx="6"/>']
     for index, panel in enumerate(panels):
-        x, y = MARGIN + index % columns * panel_width, MARGIN + index // columns * panel_height
+        x, y = MARGIN + index % COLUMNS * PANEL_WIDTH, MARGIN + index // COLUMNS * panel_height
         parts += [text(x, y + 12, panel.title, "title"), text(x, y + 30, panel.note, "note")]
         parts += draw_body(panel, x, y + HEADING_HEIGHT) if panel.series else [text(x, y + HEADING_HEIGHT + 14, "not measured")]
     return "\n".join([*parts, text(MARGIN, height - MARGIN, caption, "note"), "</svg>\n"])
@@ -89,9 +114,9 @@ def draw(panels, caption, draw_body, columns, body_height):
 
 def bars(panels, caption):
     """A chart with a bar for the median of each series, and its range."""
-    return draw(panels, f"{caption} Median and range; a bar without a range is one run.", draw_bars, COLUMNS, BAR_PITCH * max(len(panel.series) or 1 for panel in panels))
+    return draw(panels, f"{caption} Median and range; a bar without a range is one run.", draw_bars, BAR_PITCH * max(len(panel.series) or 1 for panel in panels))
 
 
-def curves(panels, caption):
-    """A chart with a curve for each series, in up to three panels side by side."""
-    return draw(panels, caption, draw_curves, 3, PLOT_HEIGHT + 28)
+def timelines(panels, caption, marks):
+    """A chart with a curve for each series, whose values are pairs of time and value. Milliseconds get a logarithmic axis."""
+    return draw(panels, caption, functools.partial(draw_timeline, marks), PLOT_HEIGHT + 28)

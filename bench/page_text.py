@@ -3,7 +3,7 @@
 import types
 
 import chart
-import production
+import disk_rows
 from report import MAX_SLOWDOWN, Metric, Report
 
 CPU = Metric("server CPU", "cpu_us", "µs")
@@ -11,13 +11,12 @@ P50 = Metric("p50", "p50", "ms", 1e-3)
 P99 = Metric("p99", "p99", "ms", 1e-3)
 RATE = Metric("throughput", "rate", "ops/s", is_higher_better=True)
 FAILOVER = Metric("time to first write", "p50", "ms", 1e-3)
-FAILURES = Metric("failed requests", "errors", "")
+CORES = Metric("server CPU", "server_cores", "cores")
 
 
 def sizes(scale):
     """The sizes that the jobs use and the text names."""
-    return types.SimpleNamespace(production_seconds=production.SECONDS * scale, variant_seconds=30 * scale, idle_ranges=int(10_000 * scale),
-                                 large_puts=int(production.LARGE_PUTS * scale), groups=int(1000 * scale),
+    return types.SimpleNamespace(idle_ranges=int(10_000 * scale), large_puts=int(disk_rows.LARGE_PUTS * scale), groups=int(1000 * scale),
                                  catch_up_gib=0.5 * scale, large_gb=0.6 * scale, huge_gb=30 * scale, memory_gib=4)
 
 
@@ -29,7 +28,7 @@ def introduction(report, setup):
            f"({setup['cpu']}), and `fdatasync` takes {setup['fdatasync_us']} µs. Baselines: {setup['servers']}.")
     yield report.picture(
         "benchmarks", "Summary of the tables below", chart.bars,
-        ("production", "etcd API: steady 1,000 puts/s of 4 KB", CPU._replace(title="server CPU per put")),
+        ("kubernetes-medium/medium", "etcd API: Kubernetes with 2,000 nodes", CORES),
         ("slow-sync", "etcd API: steady 1,000 puts/s, slow syncs", P50._replace(title="median latency")),
         ("put-1", "etcd API: sequential puts", P50._replace(title="median latency")),
         ("put-1000", "etcd API: 1,000 concurrent puts", RATE),
@@ -44,23 +43,31 @@ def introduction(report, setup):
            "`bench/README.md` lists more benchmarks, and `quorate bench put --stages` measures your own cluster.")
 
 
-def etcd(report, size):
-    def by_interval(metric):
-        return ("production", f"{metric.title} per put, {metric.unit}",
-                metric._replace(title=f"intervals of {size.production_seconds / production.INTERVALS:g} s", figure=f"{metric.figure}_by_interval"))
-
-    yield "## Quorate vs. etcd"
-    yield "### Production load"
-    yield ("etcd's Go client sends a steady 1,000 puts per second through all members: random 4 KB values for 100,000 keys. It compacts the history every\n"
-           "10 seconds. Latency counts from the time when a put was due, so stalls are not hidden.\n"
-           "If a system cannot sustain the rate on this machine, its latency shows the growing backlog, and the ratio means little.\n"
-           "Its CPU per put then rises too, so compare the curves before the backlog.")
-    yield report.picture("benchmarks-production", "CPU and latency over time", chart.curves, *map(by_interval, (CPU, P50, P99)))
+def kubernetes(report):
+    p99, lag = Metric("p99 of writes", "p99_ms", "ms"), Metric("longest watch lag", "lag_ms", "ms")
+    usual = CORES, p99, lag, Metric("full list", "list_s", "s"), Metric("peak memory of a member", "peak_memory_mb", "MB")
+    largest = Metric("largest sustained load", "largest_sustained_writes", "writes/s", is_higher_better=True, needs_sustained_load=False)
+    yield "### Kubernetes load"
+    yield ("Three modelled API servers write, watch, list and compact over TLS. Their objects derive from ones that a real API server stored; pods have about 10 KB.\n"
+           "Each member has 2 GiB, including its page cache, which the peak memory leaves out. Latency counts from the time when a request was due.\n"
+           "A load is **sustained** if the store serves the offered rate without errors, with p99 under 1 s and watch lag under 3 s.\n"
+           "`bench/kubernetes/README.md` describes the model.")
     yield report.versus(
-        "etcd", ("production", f"Steady for {size.production_seconds:g} s", RATE, CPU, P50, P99, FAILURES),
-        ("production-compressible", f"Compressible, pod-like values, {size.variant_seconds:g} s", CPU, P99, FAILURES),
-        ("production-watched", f"Three watchers of all keys, {size.variant_seconds:g} s", CPU, P99, FAILURES),
-        ("put-16k", f"One member, {size.large_puts:,} puts of 16 KB", RATE, Metric("written to the device", "device_mb", "GB", 1e-3)),
+        "etcd", ("kubernetes-medium/medium", "2,000 nodes, 30,000 pods", *usual),
+        ("kubernetes-incompressible/medium-incompressible", "2,000 nodes, incompressible values", CORES, p99),
+        ("kubernetes-search/search", "30,000 pods, rising rates", largest),
+        ("kubernetes-large/large", "5,000 nodes, 150,000 pods", *usual, Metric("a follower serves after 90 s away", "return_s", "s")),
+        ("kubernetes-size/size", "150,000 pods and their history", Metric("stored / logical size, without the log", "stored_ratio", "")),
+        ("kubernetes-idle-nodes/idle-nodes", "100,000 idle nodes: 10,000 writes/s, one watcher", largest, CORES, p99))
+    yield report.saved_picture("benchmarks-kubernetes", "Quorate with 5,000 nodes: latency, watch lag, memory and disk over time", "kubernetes-large/large")
+
+
+def etcd(report, size):
+    yield "## Quorate vs. etcd"
+    yield from kubernetes(report)
+    yield "### Large values and slow disks"
+    yield report.versus(
+        "etcd", ("put-16k", f"One member, {size.large_puts:,} puts of 16 KB", RATE, Metric("written to the device", "device_mb", "GB", 1e-3)),
         ("slow-sync", "Slow syncs, 1,000 puts/s", P50, P99),
         ("slow-sync-full", "Slow syncs, 1,000 clients", RATE))
     yield "Written bytes include the background work after the last put. Slow syncs take 4 ms longer, as on a network volume; those rows use small values."

@@ -103,9 +103,7 @@ def calibrate():
 
 
 def describe(name, ours, theirs):
-    """Median of each side, ratio per pair: median and range. Of a figure that is a list: the first run's."""
-    if isinstance(ours[0], list):
-        return f"{name} " + " / ".join(" ".join(f"{value:.0f}" for value in side[0]) for side in (ours, theirs) if side)
+    """Median of each side, ratio per pair: median and range."""
     if not theirs:
         return f"{name} {statistics.median(ours):.1f} ({min(ours):.1f}..{max(ours):.1f})"
     ratios = [a / b for a, b in zip(ours, theirs) if b]

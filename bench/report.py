@@ -6,9 +6,10 @@ import statistics
 import chart
 
 #: `figure` is its name in a run's results, and `factor` converts that to the unit.
-Metric = collections.namedtuple("Metric", "title figure unit factor is_higher_better", defaults=(1, False))
+Metric = collections.namedtuple("Metric", "title figure unit factor is_higher_better needs_sustained_load", defaults=(1, False, True))
 
 NAMES = {"quorate": "Quorate", "quorate on the loop": "apply_on_loop", "zookeeper": "ZooKeeper"}
+NOT_SUSTAINED = "load not sustained"
 MAX_SLOWDOWN = 2  # the goal for p99 during background work
 
 
@@ -17,6 +18,11 @@ def cell(values, unit):
         return "not measured"
     spread = f" ({chart.number(min(values))}–{chart.number(max(values))})" if len(values) > 1 else ""
     return f"{chart.number(statistics.median(values))} {unit}".strip() + spread
+
+
+def is_comparable(runs):
+    """False if a system fell behind the offered load. It then did less work, and its latency only shows the backlog."""
+    return all(run.get("sustained", True) for run in runs)
 
 
 def table(header, lines):
@@ -33,17 +39,24 @@ class Report:
         self.losses = []
         self.missing = set()  # jobs
 
-    def series(self, source, metric):
-        """The value of each run, by the system's name. A figure that is a list gives all of its values."""
+    def runs(self, source):
+        """The figures of each run, by the system's name."""
         job, _, row = source.partition("/")
+        return {NAMES.get(system, system): runs for system, runs in self.results.get(job, {}).get(row or job, {}).items()}
+
+    def fallen_behind(self, source, metric):
+        """The systems whose value means nothing, because they did not sustain the load."""
+        return [name for name, runs in self.runs(source).items() if metric.needs_sustained_load and not is_comparable(runs)]
+
+    def series(self, source, metric):
+        """The value of each run, by the system's name."""
         series = {}
-        for system, runs in self.results.get(job, {}).get(row or job, {}).items():
-            for value in (run[metric.figure] for run in runs if metric.figure in run):
-                values = value if isinstance(value, list) else [value]
-                series.setdefault(NAMES.get(system, system), []).extend(metric.factor * one for one in values)
+        for name, runs in self.runs(source).items():
+            if values := [metric.factor * run[metric.figure] for run in runs if metric.figure in run]:
+                series[name] = values
         if not series:
-            self.missing.add(job)
-        return series
+            self.missing.add(source.partition("/")[0])
+        return {name: values for name, values in series.items() if name not in self.fallen_behind(source, metric)}
 
     def compared(self, what, metric, ours, theirs, baseline, max_ratio=1):
         """The cells for both sides and for the ratio of their medians. A loss is marked, and recorded."""
@@ -61,11 +74,17 @@ class Report:
         """A table beside one system, or with None beside the best other one. A workload is a source, a title, and metrics."""
         lines = []
         for source, what, *metrics in workloads:
+            if not is_comparable(self.runs(source).get("Quorate", [])):
+                self.losses.append(f"- {what}: {NOT_SUSTAINED}.")
             for metric in metrics:
                 series = self.series(source, metric)
                 others = {name: statistics.median(values) for name, values in series.items() if name not in ("Quorate", "apply_on_loop")}
                 name = baseline or (max if metric.is_higher_better else min)(others, key=others.get, default="")
                 ours, theirs, ratio = self.compared(what, metric, series.get("Quorate"), series.get(name), f"for {name}")
+                if "Quorate" in self.fallen_behind(source, metric):
+                    ours = NOT_SUSTAINED
+                if name in self.fallen_behind(source, metric):
+                    theirs = NOT_SUSTAINED
                 lines.append([what if metric is metrics[0] else "", metric.title, ours, theirs if baseline else f"{name} {theirs}", ratio])
         return table(["Workload", "Metric", "Quorate", baseline or "Best other", "Ratio"], lines)
 
@@ -88,4 +107,12 @@ class Report:
         self.files[f"pictures/{name}.svg"] = draw(
             [chart.Panel(title, f"{metric.title}; {'higher' if metric.is_higher_better else 'lower'} is better", metric.unit, self.series(source, metric))
              for source, title, metric in panels], self.caption)
+        return f"![{description}](../pictures/{name}.svg)"
+
+    def saved_picture(self, name, description, source):
+        """Like picture(), for the plot that Quorate's run has drawn itself."""
+        runs = self.runs(source).get("Quorate")
+        if not runs:
+            return f"{description}: not measured."
+        self.files[f"pictures/{name}.svg"] = runs[0]["plot"]
         return f"![{description}](../pictures/{name}.svg)"

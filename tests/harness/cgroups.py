@@ -75,6 +75,10 @@ class MemoryCgroup:
         """Anonymous memory, which the kernel cannot reclaim."""
         return self._figure("memory.stat", "rss" if self._is_version_1 else "anon")
 
+    def cache_bytes(self):
+        """The page cache, including mapped files."""
+        return self._figure("memory.stat", "cache" if self._is_version_1 else "file")
+
     def oom_kills(self):
         return self._figure("memory.oom_control" if self._is_version_1 else "memory.events", "oom_kill")
 

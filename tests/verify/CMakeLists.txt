@@ -106,6 +106,7 @@ step(runner            gate RUN run_pytest --noconftest tests/verify)
 step(history-checkers  gate NEEDS build/go-clients RUN verify_history_checkers)
 step(library/projects  gate NEEDS build/library RUN run_pytest -m "not long" tests/system/library/test_projects.py)
 step(packages/packages gate LONG NEEDS build/packages RUN in_own_network run_pytest --noconftest tests/packages/test_packages.py)
+step(kubernetes-load   all  LOCK compiler NEEDS build/go-clients RUN verify_kubernetes_load)
 step(clangd            all  NEEDS build/server RUN verify_clangd)
 step(clang-tidy        all  ALONE LIMIT 45 NEEDS build/tsan-tests RUN verify_clang_tidy)
 

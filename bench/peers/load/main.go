@@ -41,10 +41,8 @@ var (
 	certFile    = flag.String("cert", "", "the client's certificate, for TLS")
 	keyFile     = flag.String("key", "", "its key")
 
-	content      = flag.String("content", "constant", "of values: constant, random (incompressible) or kubernetes (compresses like a pod)")
-	compactEvery = flag.Duration("compact", 0, "time between compactions of the history; 0: none")
-	watchers     = flag.Int("watchers", 0, "watchers of all keys, beside -kind put")
-	interval     = flag.Duration("interval", 0, "also report the operations that ended in each interval of this length")
+	content  = flag.String("content", "constant", "of values: constant or random (incompressible)")
+	interval = flag.Duration("interval", 0, "also report the operations that ended in each interval of this length")
 )
 
 func main() {
@@ -141,10 +139,6 @@ func pace() <-chan time.Time {
 func operate(pool []*clientv3.Client) {
 	var left, failed atomic.Int64
 	left.Store(*total)
-	events := watchAllKeys(pool)
-	if *compactEvery > 0 {
-		go compactPeriodically(pool[0], &failed)
-	}
 	took := latencies{all: make([]time.Duration, 0, *total), intervalBegan: time.Now()}
 	var group sync.WaitGroup
 	turns := pace()
@@ -167,7 +161,6 @@ func operate(pool []*clientv3.Client) {
 	}
 	group.Wait()
 	elapsed := time.Since(began)
-	waitUntil(func() bool { return events.Load() >= int64(*watchers)*(*total-failed.Load()) })
 	last, lastLength := took.all[took.reported:], began.Add(elapsed).Sub(took.intervalBegan)
 	if *interval > 0 && len(last) > 0 && lastLength > *interval/2 {
 		report(int64(len(last)), last, lastLength, failed.Load())

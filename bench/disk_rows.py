@@ -1,15 +1,13 @@
-"""Rows of beside_etcd.py with the load that production has: larger values, a moderate rate for minutes, and slow disks."""
+"""Rows of beside_etcd.py that depend on the disk: large values, and slow syncs."""
 
 import os
 import pathlib
 import time
 
-from go_load import load, reports
-from pairs import Row, counted, cpu_seconds, field_of
+from go_load import load
+from pairs import Row, counted, field_of
 
 RATE = 1000  # puts a second
-SECONDS = 360
-INTERVALS = 6
 LARGE_PUTS = 120_000
 QUIET_SECONDS = 6  # longer than the time between two flushes
 
@@ -17,21 +15,6 @@ QUIET_SECONDS = 6  # longer than the time between two flushes
 #: thread's first traced call, so it also traces the calls with which the threads of glibc and of Go begin.
 SLOW_SYNCS = ["strace", "-D", "-f", "--seccomp-bpf", "-qqq", "-o", "/dev/null", "-e", "trace=fdatasync,fsync,set_robust_list,sigaltstack",
               "-e", "inject=fdatasync,fsync:delay_enter=4000"]
-
-
-def steady(seconds, *flags):
-    """Puts through all members. The figures named `..._by_interval` are lists, with one value for each sixth of the time."""
-    def work(cluster):
-        lines, before = [], cpu_seconds(cluster)
-        for figures in reports(cluster.nodes, "put", int(seconds * RATE), 6, 600, f"-rate={RATE}", "-value=4096", "-keys=100000",
-                               "-content=random", "-compact=10s", f"-interval={seconds / INTERVALS:f}s", *flags):
-            now = cpu_seconds(cluster)
-            lines.append(figures | {"cpu_us": 1e6 * (now - before) / figures["operations"]})
-            before = now
-        *intervals, whole = lines
-        return whole | {f"{name}_by_interval": [figures[name] for figures in intervals[:INTERVALS]] for name in ("cpu_us", "p50", "p99")}
-
-    return lambda cluster, leader, directory: counted(cluster, lambda: work(cluster))
 
 
 def device_bytes(directory):
@@ -72,10 +55,6 @@ def small_values(operations, clients, *flags):
 
 def rows(scale):
     return [
-        Row("production", "1,000 puts/s of 4 KB on 100,000 keys through all members, a compaction every 10 s", steady(SECONDS * scale), most_pairs=1),
-        Row("production-compressible", "production with values that compress like Kubernetes' objects",
-            steady(SECONDS * scale, "-content=kubernetes"), most_pairs=1),
-        Row("production-watched", "production with a watcher of all keys at each member", steady(SECONDS * scale, "-watchers=3"), most_pairs=1),
         Row("put-16k", "one member, puts of 16 KB to new keys at full speed", large_values(int(LARGE_PUTS * scale)), members=1, most_pairs=1),
         Row("slow-sync", "each sync delayed by 4 ms, 1,000 puts/s", small_values(int(10_000 * scale), 600, f"-rate={RATE}"), prefix=SLOW_SYNCS),
         Row("slow-sync-full", "each sync delayed by 4 ms, 1,000 clients", small_values(int(60_000 * scale), 1000), prefix=SLOW_SYNCS),
