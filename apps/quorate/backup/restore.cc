@@ -12,6 +12,7 @@
 #include "backup/past_state.h"
 #include "backup/scratch_engine.h"
 #include "base/utc_text.h"
+#include "data/member_flags.h"
 #include "group/restored_log.h"
 #include "server/command_line/output.h"
 #include "zookeeper/config/config.h"
@@ -45,6 +46,7 @@ class MemberRestore {
     QUORATE_TRY(cluster);
     print_line(summary_ + "restored member " + member.name + " of cluster " + hex(cluster->value()) + " into '" +
                member.data_dir + "'");
+    fence_zookeeper_and_report(options_.zookeeper, member);
     if (member.initial_cluster.size() > 1) {
       print_line("Restore the same point on each member. All must print this cluster ID.");
     }

@@ -90,6 +90,8 @@ int import_etcd(ImportOptions& options) {
               source.path.c_str(), static_cast<long long>(member->revision), source.commands_to_replay.size(),
               options.server.member.data_dir.c_str(), options.server.member.name.c_str(),
               hex(member->member.value()).c_str(), hex(member->cluster.value()).c_str());
+  std::puts("etcd's files are unchanged, and will lack Quorate's writes. To go back to etcd with those, see "
+      "docs/etcd/moving-from-etcd.md#migrating-back-to-etcd");
   if (const std::size_t members = options.server.member.initial_cluster.size(); members > 1) {
     std::printf("Import the same directory on each of the %zu members, with the same --initial-cluster.\n", members);
   }
@@ -107,6 +109,10 @@ void print_tree(const zookeeper::ZookeeperDirectory& source) {
   if (!source.has_log) {
     std::printf("%s: using only the snapshot '%s': there is no log with later writes\n", source.path.c_str(),
                 source.snapshot.c_str());
+  }
+  if (source.is_fenced) {
+    std::cerr << "quorate import: " << source.path
+              << ": Quorate has taken this directory over before: ZooKeeper's files lack all writes since then\n";
   }
   if (source.logged_digest && *source.logged_digest != source.digest) {
     std::cerr << "quorate import: " << source.path
@@ -158,6 +164,7 @@ int import_zookeeper(ImportOptions& options) {
   }
   std::printf("%s: imported into '%s', member %s (%s) of cluster %s\n", source.path.c_str(), member.data_dir.c_str(),
               member.name.c_str(), hex(imported->member.value()).c_str(), hex(imported->cluster.value()).c_str());
+  fence_zookeeper_and_report(options.zookeeper, member);
   if (const std::size_t members = member.initial_cluster.size(); members > 1) {
     std::printf(
         "All %zu members must import the same zxid and digest. To ensure this, list the directories of all servers.\n",

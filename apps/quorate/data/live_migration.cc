@@ -60,6 +60,7 @@ Status follow_ensemble(const LiveMigration& move) {
       static_cast<unsigned long long>(taken->state->zxid),
       static_cast<unsigned long long>(zookeeper::files::digest_of(taken->state->tree)), member.data_dir.c_str(),
       static_cast<long long>(paused.count()));
+  fence_zookeeper_and_report(move.zookeeper, member);
   return {};
 }
 

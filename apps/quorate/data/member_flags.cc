@@ -1,11 +1,13 @@
 #include "data/member_flags.h"
 
 #include <algorithm>
+#include <cstdio>
 #include <string>
 
 #include "server/config/server_flags.h"
 #include "zookeeper/config/config.h"
 #include "zookeeper/config/shell_script.h"
+#include "zookeeper/config/zookeeper_fence.h"
 
 namespace quorate {
 namespace {
@@ -52,6 +54,15 @@ void add_zookeeper_flags(CLI::App& command, server::ServerOptions& server, zooke
       "path to the zoo.cfg that the member will use");
   command.add_option("--zookeeper-consensus", settings.consensus,
                      "consensus protocol for the znode tree, as in `quorate serve` (default: zab)");
+}
+
+void fence_zookeeper_and_report(const zookeeper::ZookeeperSettings& settings, const server::MemberOptions& member) {
+  const Result<std::string> notice = zookeeper::fence_zookeeper(settings, member.data_dir);
+  if (!notice) {
+    std::fprintf(stderr, "warning: ZooKeeper could still start in its dataDir: %s\n", notice.error().text.c_str());
+  } else if (!notice->empty()) {
+    std::puts(notice->c_str());
+  }
 }
 
 Status complete_member(server::MemberOptions& member) {

@@ -16,4 +16,7 @@ void add_zookeeper_flags(CLI::App& command, server::ServerOptions& server, zooke
 /// Fills in defaults for missing flags. Call it after all flags were parsed.
 [[nodiscard]] Status complete_member(server::MemberOptions& member);
 
+/// Keeps ZooKeeper out of the dataDir in which a command has just created `member`, and prints the way back.
+void fence_zookeeper_and_report(const zookeeper::ZookeeperSettings& settings, const server::MemberOptions& member);
+
 }  // namespace quorate

@@ -16,6 +16,7 @@
 
 #include "env/posix/address.h"
 #include "env/posix/system_error.h"
+#include "server/data/etcd_fence.h"
 
 namespace quorate::dev {
 namespace {
@@ -103,7 +104,7 @@ bool is_name_of_node_data(std::string_view name) {
   constexpr std::string_view kNames[] = {"log",    "engine",       "met_lives",    "met_lives.new", "identity.new",
                                          "member", "refused_copy", "forced_start", "applying"};
   return std::ranges::find(kNames, name) != std::end(kNames) || name.starts_with("engine.damaged-") ||
-         name.starts_with("quarantined-") || name.starts_with("skipped-");
+         name.starts_with("quarantined-") || name.starts_with("skipped-") || server::is_etcd_fence_name(name);
 }
 
 /// Deletes files and keeps the first error.

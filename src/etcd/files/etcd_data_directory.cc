@@ -32,18 +32,6 @@ namespace fs = std::filesystem;
 constexpr std::string_view kStartOnceMore =
     ": restart this etcd member, wait until it is serving, stop it with SIGTERM, and import again";
 
-/// Fails if etcd is still running, which shows in the lock that it holds on its database.
-Status check_stopped(const std::string& database) {
-  const posix::Descriptor file(::open(database.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!file.is_open()) {
-    return std::unexpected(posix::system_error("open '" + database + "'", errno));
-  }
-  if (::flock(file.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
-    return fail(ErrorCode::invalid, "etcd is still running on '" + database + "'", "stop it first");
-  }
-  return {};
-}
-
 /// Parses the first log index that a WAL file may contain from its name: SEQUENCE-INDEX.wal, in hexadecimal.
 std::optional<std::uint64_t> first_index(const fs::path& file) {
   const std::string name = file.filename().string();
@@ -167,9 +155,20 @@ Result<server::ClusterIdentity> restored_identity(const backup::EtcdWal& log, co
 
 }  // namespace
 
+Result<posix::Descriptor> lock_etcd_database(const std::string& database) {
+  posix::Descriptor file(::open(database.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file.is_open()) {
+    return std::unexpected(posix::system_error("open '" + database + "'", errno));
+  }
+  if (::flock(file.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+    return fail(ErrorCode::invalid, "etcd is still running on '" + database + "'", "stop it first");
+  }
+  return file;
+}
+
 Result<EtcdRestore> read_etcd_restore(const std::string& member, const std::string& wal_dir) {
   const std::string database = member + "/snap/db";
-  QUORATE_TRY(check_stopped(database));
+  QUORATE_TRY(lock_etcd_database(database));
   const auto has_run = [&member] { return fail(ErrorCode::foreign, "etcd has run on '" + member + "'"); };
   const Result<std::vector<fs::path>> files = log_files(wal_dir, 0);
   // A restore creates only the first WAL file, so any later file shows that etcd has run.
@@ -203,7 +202,7 @@ Result<EtcdDirectory> read_etcd_directory(const std::string& path, const std::st
     return fail(ErrorCode::invalid,
                 "'" + path + "' is not the data directory of an etcd member: it has no member/snap/db");
   }
-  QUORATE_TRY(check_stopped(directory.database));
+  QUORATE_TRY(lock_etcd_database(directory.database));
   const Result<SnapshotStatus> status = read_snapshot_status(directory.database, false);
   QUORATE_TRY(status);
   const fs::path wal = wal_dir.empty() ? member / "wal" : fs::path(wal_dir);

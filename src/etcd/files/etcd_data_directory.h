@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/result.h"
+#include "env/posix/files.h"
 #include "server/members/identity.h"
 
 namespace quorate::etcd {
@@ -24,6 +25,9 @@ struct EtcdDirectory {
   bool is_corrupt = false;                 ///< the CORRUPT alarm is active
   bool has_v2_keys = false;                ///< clients have written keys of the v2 API, which no import keeps
 };
+
+/// Takes a shared lock, for which a starting etcd waits. Fails with `invalid` if etcd is running on the database.
+[[nodiscard]] Result<posix::Descriptor> lock_etcd_database(const std::string& database);
 
 /// Reads the data directory at `path`. If `wal_dir` is empty, the WAL is expected in member/wal. Fails with `invalid`
 /// if etcd is still running on the directory, or if it is not an etcd data directory.

@@ -12,6 +12,7 @@
 #include "etcd/files/etcd_data_directory.h"
 #include "etcd/files/restore.h"
 #include "server/data/unused_directory.h"
+#include "server/data/etcd_fence.h"
 #include "server/data/wal_directory.h"
 #include "server/members/stored_identity.h"
 
@@ -24,6 +25,11 @@ namespace fs = std::filesystem;
 constexpr const char* kUnfinishedFolder = "restore.built.restoring";  // still being written by create_member()
 constexpr const char* kBuiltFolder = "restore.built";                 // complete; the old data is being set aside
 constexpr const char* kMovingFolder = "restore.moving";               // the new data is being moved into place
+
+// The subfolder of etcd's data directory that a refusal suggests for `quorate import etcd`.
+constexpr const char* kImportedFolder = "imported";
+
+bool is_etcd_segment_name(std::string_view name) { return name.ends_with(".wal") && !server::is_etcd_fence_name(name); }
 
 bool is_etcd_log_name(std::string_view name) { return name.ends_with(".wal") || name.ends_with(".tmp"); }
 
@@ -49,7 +55,8 @@ class RestoredFolder {
   Status take_over() {
     if (!has_restored_folder(data_)) {
       discard(kUnfinishedFolder);
-      return check_nothing_waits();
+      QUORATE_TRY(check_nothing_waits());
+      return fence_source_of_import();
     }
     const Result<posix::Descriptor> lock = lock_for_moves(data_);
     QUORATE_TRY(lock);
@@ -58,6 +65,8 @@ class RestoredFolder {
     if (path_exists(restored_member_of(data_) / "snap")) {
       QUORATE_TRY(build());
     }
+    // Not earlier, so that etcd can still start after a refusal or a failed conversion.
+    QUORATE_TRY(server::fence_etcd(data_));
     if (path_exists(data_ / kBuiltFolder)) {
       QUORATE_TRY(set_old_data_aside());
     }
@@ -91,6 +100,15 @@ class RestoredFolder {
                                         keep_command());
   }
 
+  /// After import_command(), the parent directory still has etcd's files, which this start makes outdated.
+  [[nodiscard]] Status fence_source_of_import() const {
+    std::error_code error;
+    const fs::path own = fs::canonical(data_, error);
+    const bool was_imported_in_place = own.filename() == kImportedFolder && path_exists(own / "identity") &&
+                                       path_exists(own.parent_path() / "member" / "snap");
+    return was_imported_in_place ? server::fence_etcd(own.parent_path()) : Status();
+  }
+
   /// Deletes the staging folder `folder` and its log. It holds imported data on which no member has run yet.
   void discard(const char* folder) const {
     std::error_code error;
@@ -109,7 +127,7 @@ class RestoredFolder {
     }
     const Result<std::vector<std::string>> in_wal = movable_names(wal_);
     QUORATE_TRY(in_wal);
-    const bool uses_wal = std::ranges::any_of(*in_wal, [](const std::string& name) { return name.ends_with(".wal"); });
+    const bool uses_wal = std::ranges::any_of(*in_wal, is_etcd_segment_name);
     const fs::path wal = uses_wal ? wal_ : member / "wal";
     Result<RestoreOptions> source = read_unused_source(member, wal);
     if (!source && source.error().code == ErrorCode::foreign) {
@@ -157,8 +175,8 @@ class RestoredFolder {
           " with other members, whose logs may have newer writes. Stop them all. All must import the same data: copy "
           "their directories here, and list them after this one (docs/etcd/moving-from-etcd.md). Run ");
     }
-    // etcd ignores Quorate's data, so if etcd is started on this directory by mistake, it bootstraps an empty cluster.
-    // Do not let that cluster's data replace Quorate's without asking.
+    // An embedded etcd ignores the fence, and Quorate 0.5 made none. So etcd may have bootstrapped an empty cluster
+    // here by mistake. Do not let that cluster's data replace Quorate's without asking.
     if (server::is_bootstrapped(data_) && !membership->began_with_restore) {
       return refuse(", next to Quorate's data. To keep Quorate's data, run: " + keep_command() +
                     ". To import etcd's, run ");
@@ -199,7 +217,7 @@ class RestoredFolder {
       return join(one.peer_urls, ",", [&one](const server::Url& url) { return one.name + "=" + url.text(); });
     });
     return "`quorate import etcd '" + restored_member_of(data_).parent_path().string() + "' --data-dir='" +
-           (data_ / "imported").string() + "' --name='" + options_.name + "' --initial-cluster='" + members +
+           (data_ / kImportedFolder).string() + "' --name='" + options_.name + "' --initial-cluster='" + members +
            "' --initial-cluster-token='" + options_.initial_cluster_token + "'" + flags +
            "`, and start with that --data-dir" + (wal_.empty() ? "" : " and an empty --wal-dir");
   }
@@ -212,8 +230,11 @@ class RestoredFolder {
   // ---- the three steps: build the new member, set the old data aside, move the new member into place
 
   Status build() {
+    Result<posix::Descriptor> database_lock = lock_etcd_database(restored_member_of(data_) / "snap" / "db");
     Result<RestoreOptions> source = read_source();
-    QUORATE_TRY(source);
+    QUORATE_TRY(source);  // first, because its errors say more
+    QUORATE_TRY(database_lock);
+    database_lock_ = std::move(*database_lock);
     if (const std::string other = other_data_in(data_, others_); !other.empty()) {
       return fail(ErrorCode::foreign,
                   "data directory '" + data_.string() + "' has a restored folder `member`, and also " + other +
@@ -248,6 +269,7 @@ class RestoredFolder {
     const Result<RestoredMember> built = restore_snapshot(*source);
     QUORATE_TRY(built);
     revision_ = built->revision;
+    is_unused_restore_ = source->content_hash.has_value();
     replayed_requests_ = source->commands_to_replay.size();
     return {};
   }
@@ -295,6 +317,7 @@ class RestoredFolder {
     Result<std::vector<std::string>> names = movable_names(folder);
     QUORATE_TRY(names);
     std::erase(*names, "lock");
+    std::erase_if(*names, server::is_etcd_fence_name);  // the data directory has them already
     if (!wal_.empty()) {
       std::erase(*names, "log");
       const Result<std::vector<std::string>> of_log = movable_names(wal_ / kNewLogFolder);
@@ -305,15 +328,25 @@ class RestoredFolder {
     // Move the `identity` file last, so that after a crash an older Quorate version does not start on incomplete data.
     std::ranges::stable_partition(*names, [](const std::string& name) { return name != "identity"; });
     QUORATE_TRY(move_entries(folder, *names, data_));
+    log_takeover();
+    discard(kMovingFolder);
+    return server::sync_directory(data_);
+  }
+
+  void log_takeover() const {
     std::vector<server::Field> fields = {{"from", (data_ / "member").string()}};
     if (revision_) {
       fields.emplace_back("revision", std::to_string(*revision_));
       fields.emplace_back("later requests", std::to_string(replayed_requests_));
     }
     fields.emplace_back("old data", path_exists(data_ / aside_) ? (data_ / aside_).string() : "none");
-    log_.write_line(server::Level::warn, "took over a restored snapshot", fields);
-    discard(kMovingFolder);
-    return server::sync_directory(data_);
+    fields.emplace_back("etcd's files", (data_ / "member" / aside_).string());
+    fields.emplace_back("means", "etcd's files get no more writes, so etcd now refuses to start in this directory");
+    fields.emplace_back("way back", "stop this member, run `quorate snapshot save FILE --data-dir='" + data_.string() +
+        "'` and `etcdutl snapshot restore FILE`, and start etcd on the new directory: "
+        "docs/etcd/moving-from-etcd.md#migrating-back-to-etcd");
+    const char* const message = is_unused_restore_ ? "took over a restored snapshot" : "took over etcd's data directory";
+    log_.write_line(server::Level::warn, message, fields);
   }
 
   const server::MemberOptions& options_;
@@ -324,6 +357,8 @@ class RestoredFolder {
   std::string aside_;                     ///< the name of the folders to which replaced data is moved
   std::optional<std::int64_t> revision_;  ///< the restored revision; unset if an earlier start built the member
   std::size_t replayed_requests_ = 0;     ///< requests replayed from etcd's log
+  bool is_unused_restore_ = false;  ///< it is known that etcd has not run on the data
+  posix::Descriptor database_lock_;  ///< keeps a restarted etcd from accepting writes that the conversion would miss
 };
 
 }  // namespace

@@ -7,6 +7,7 @@
 //   2. If the node refuses to start, the directory is unchanged.
 //   3. The data is imported once. After a crash at any step, the next start finishes or restarts the import.
 //   4. None of the operator's files are deleted. Old data and etcd's files are set aside, each on its own disk.
+//   5. At every step, etcd either finds all its files or refuses to start (server/data/etcd_fence.h).
 // Blocking. docs/internals/formats/data_directory.md lists the steps.
 
 #include <string>

@@ -67,6 +67,9 @@ struct MemberOptions {
   std::string members_file;
   std::optional<ServerFile> server_file;  ///< set if `initial_cluster` was read from a file
   bool has_restored_data = false;         ///< the data directory contains a backup that a product will restore
+
+  /// False with a zoo.cfg, where neither etcd nor its tools ever see the data directory.
+  [[nodiscard]] bool may_replace_etcd() const { return !server_file || server_file->is_authoritative; }
 };
 
 struct TlsOptions {

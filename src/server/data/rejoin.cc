@@ -12,6 +12,7 @@
 #include "env/posix/loop.h"
 #include "group/host/host.h"
 #include "server/data/dry_run_file_system.h"
+#include "server/data/etcd_fence.h"
 #include "server/data/wal_directory.h"
 
 namespace quorate::server {
@@ -36,7 +37,7 @@ void move_data(const fs::path& data, const fs::path& aside) {
   }
   std::vector<fs::path> copied;
   for (const fs::path& file : std::vector<fs::path>(fs::directory_iterator(data / "log"), {})) {
-    if (!fs::is_regular_file(file) || file.filename() == "owner") {
+    if (!fs::is_regular_file(file) || file.filename() == "owner" || is_etcd_fence_name(file.filename().string())) {
       continue;
     }
     std::error_code other_device;

@@ -32,16 +32,7 @@ std::unexpected<Error> refused(const std::string& what) { return std::unexpected
 
 /// Atomically writes the `owner` file, which names the data directory that this WAL belongs to.
 Status write_owner(const fs::path& directory, std::uint64_t data_dir_id) {
-  const std::string text = owner_text(data_dir_id);
-  const fs::path unfinished = directory / "owner.new";
-  const posix::Descriptor file(::open(unfinished.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600));
-  errno = 0;
-  if (!file.is_open() || ::write(file.get(), text.data(), text.size()) != static_cast<ssize_t>(text.size()) ||
-      ::fsync(file.get()) != 0 || ::rename(unfinished.c_str(), (directory / "owner").c_str()) != 0) {
-    errno = errno == 0 ? ENOSPC : errno;  // a short write sets no errno
-    return refused("write '" + (directory / "owner").string() + "'");
-  }
-  return sync_directory(directory);
+  return write_file_durably(directory / "owner", owner_text(data_dir_id));
 }
 
 /// An absolute path without a trailing slash.
@@ -211,6 +202,20 @@ Result<posix::Descriptor> prepare_wal_directory(const std::string& data_dir, con
 Status sync_directory(const std::string& directory) {
   const posix::Descriptor opened(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   return opened.is_open() && ::fsync(opened.get()) == 0 ? Status() : refused("sync '" + directory + "'");
+}
+
+Status write_file_durably(const std::string& path, std::string_view text) {
+  const std::string unfinished = path + ".new";
+  const posix::Descriptor file(::open(unfinished.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600));
+  if (!file.is_open()) {
+    return refused("create '" + path + "'");
+  }
+  errno = ENOSPC;  // a short write sets no errno
+  if (::write(file.get(), text.data(), text.size()) != static_cast<ssize_t>(text.size()) ||
+      ::fsync(file.get()) != 0 || ::rename(unfinished.c_str(), path.c_str()) != 0) {
+    return refused("write '" + path + "'");
+  }
+  return sync_directory(fs::absolute(path).parent_path());
 }
 
 bool has_own_wal(const std::string& data_dir, std::uint64_t data_dir_id) {

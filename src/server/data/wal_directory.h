@@ -34,4 +34,7 @@ inline constexpr std::string_view kRemovedPrefix = "removed-member-";
 /// Makes the entries of a directory durable.
 [[nodiscard]] Status sync_directory(const std::string& directory);
 
+/// Writes a small file atomically, by renaming `path`.new.
+[[nodiscard]] Status write_file_durably(const std::string& path, std::string_view text);
+
 }  // namespace quorate::server

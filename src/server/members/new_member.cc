@@ -14,6 +14,7 @@
 #include "group/restored_log.h"
 #include "server/config/consensus_protocol.h"
 #include "server/config/quorum_sizes.h"
+#include "server/data/etcd_fence.h"
 #include "server/data/wal_directory.h"
 #include "server/members/identity_resolution.h"
 #include "wal/log.h"
@@ -67,6 +68,9 @@ class NewDirectory final : wal::LogEvents {
     const Result<posix::Descriptor> log_lock =
         prepare_wal_directory(path_, plan.options->wal_dir, directory->data_dir_id());
     QUORATE_TRY(log_lock);
+    if (plan.options->may_replace_etcd()) {
+      QUORATE_TRY(fence_etcd(path_));
+    }
     if (!plan.engine.empty() && ::rename(plan.engine.c_str(), (path_ + "/engine").c_str()) != 0) {
       return std::unexpected(posix::system_error("move '" + plan.engine + "' into '" + path_ + "'", errno));
     }

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "env/posix/entropy.h"
 #include "server/data/unused_directory.h"
+#include "server/data/etcd_fence.h"
 #include "server/data/wal_directory.h"
 
 namespace quorate::server {
@@ -45,13 +46,16 @@ Result<NodeResources> open_node_resources(const MemberOptions& options, ClusterI
                                 .quorum_sizes = identity.quorum_sizes};
   Result<posix::DataDirectory> directory = posix::DataDirectory::open(
       options.data_dir, who, origin_of(identity), [&options] { return is_unused(options.data_dir); },
-      {.allows_foreign_files = true, .has_marker = !options.server_file || options.server_file->is_authoritative});
+      {.allows_foreign_files = true, .has_marker = options.may_replace_etcd()});
   QUORATE_TRY(directory);
   resources.directory = std::move(*directory);
   Result<posix::Descriptor> log_lock =
       prepare_wal_directory(options.data_dir, options.wal_dir, resources.directory->data_dir_id());
   QUORATE_TRY(log_lock);
   resources.log_lock = std::move(*log_lock);
+  if (options.may_replace_etcd()) {
+    QUORATE_TRY(fence_etcd(options.data_dir));
+  }
   identity.cluster = resources.directory->cluster();
   resources.instance = {resources.directory->incarnation(), resources.directory->data_dir_id(),
                         posix::SystemEntropy().next()};

@@ -24,6 +24,7 @@
 #include "zookeeper/config/setting_parsers.h"
 #include "zookeeper/config/shell_script.h"
 #include "zookeeper/config/weights.h"
+#include "zookeeper/config/zookeeper_fence.h"
 
 namespace quorate::zookeeper {
 namespace {
@@ -414,7 +415,8 @@ std::string find_zookeeper_file(const std::string& directory) {
   const fs::path folder = fs::path(directory) / "version-2";
   for (fs::directory_iterator at(folder, error); !error && at != fs::directory_iterator(); at.increment(error)) {
     const std::string name = at->path().filename().string();
-    if (name.starts_with("snapshot.") || name.starts_with("log.")) {
+    const bool is_log = name.starts_with("log.") && !name.starts_with(kFenceLog);
+    if (is_log || name.starts_with("snapshot.")) {
       return at->path().string();
     }
   }

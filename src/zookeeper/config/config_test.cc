@@ -470,6 +470,7 @@ TEST_F(ZookeeperConfigTest, NeverBeginsEmptyBesideDataOfZooKeeper) {
   const Configured options = read("clientPort=2181\n");
   EXPECT_TRUE(check_zookeeper_data(options.zookeeper, options.member.data_dir));
   write("version-2/acceptedEpoch", "1");
+  write("version-2/log.7fffffffffffffff", "the fence");
   EXPECT_TRUE(check_zookeeper_data(options.zookeeper, options.member.data_dir));
   write("version-2/snapshot.0", "");
   const Status refused = check_zookeeper_data(options.zookeeper, options.member.data_dir);

@@ -17,8 +17,10 @@
 #include "env/posix/system_error.h"
 #include "env/rocksdb/store.h"
 #include "server/data/stopped_member.h"
+#include "server/data/wal_directory.h"
 #include "wal/log.h"
 #include "zookeeper/config/consensus_protocol.h"
+#include "zookeeper/config/zookeeper_fence.h"
 #include "zookeeper/files/format/server_state.h"
 #include "zookeeper/files/format/snapshot.h"
 #include "zookeeper/tree/store.h"
@@ -99,6 +101,17 @@ class StoppedTree {
   std::unique_ptr<tree::Store> store_;
 };
 
+/// True if `folder` has anything but the fence.
+bool has_zookeeper_files(const std::string& folder) {
+  std::error_code error;
+  for (fs::directory_iterator at(folder, error); !error && at != fs::directory_iterator(); at.increment(error)) {
+    if (at->path().filename() != kFenceLog) {
+      return true;
+    }
+  }
+  return false;
+}
+
 /// Writes the file atomically.
 Status write_file(const std::string& path, const files::SnapshotContent& content) {
   const std::string unfinished = path + ".unfinished";
@@ -128,7 +141,7 @@ Status write_file(const std::string& path, const files::SnapshotContent& content
 Result<ExportedTree> export_zookeeper(std::span<const std::string> directories, const std::string& target) {
   const std::string folder = target + "/version-2";
   std::error_code error;
-  if (fs::exists(folder, error) && !fs::is_empty(folder, error)) {
+  if (has_zookeeper_files(folder)) {
     return fail(ErrorCode::already_exists, "'" + folder + "' is not empty: specify an empty dataDir");
   }
   std::vector<TreeLog> logs;
@@ -154,6 +167,10 @@ Result<ExportedTree> export_zookeeper(std::span<const std::string> directories, 
   fs::create_directories(folder, error);
   result.file = folder + "/" + files::snapshot_name(store.zxid());
   QUORATE_TRY(write_file(result.file, content));
+  QUORATE_TRY(server::sync_directory(folder));  // the snapshot must be durable before ZooKeeper may start
+  if (const fs::path fence = fs::path(folder) / kFenceLog; !fs::remove(fence, error) && error) {
+    return std::unexpected(posix::system_error("remove '" + fence.string() + "'", error.value()));
+  }
   result.nodes = store.tree().nodes().size();
   result.ephemerals = store.tree().ephemerals();
   result.with_time_to_live = store.tree().owned_by(tree::Tree::kTimeToLive).size();

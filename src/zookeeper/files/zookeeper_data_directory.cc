@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "zookeeper/config/zookeeper_fence.h"
 #include "zookeeper/files/format/log_file.h"
 #include "zookeeper/files/format/snapshot.h"
 #include "zookeeper/files/snapshot_file.h"
@@ -42,7 +43,7 @@ std::vector<DataFile> files_of(const std::string& folder, std::string_view prefi
   for (fs::directory_iterator at(folder, error); !error && at != fs::directory_iterator(); at.increment(error)) {
     const std::string name = at->path().filename().string();
     std::uint64_t zxid = 0;
-    if (name.starts_with(prefix)) {
+    if (name.starts_with(prefix) && name != kFenceLog) {
       const char* const end = name.data() + name.size();
       const auto number = std::from_chars(name.data() + prefix.size(), end, zxid, 16);
       const std::string_view rest(number.ptr, end);
@@ -248,6 +249,7 @@ Result<ZookeeperDirectory> read_zookeeper_directory(const std::string& path, con
     }
   }
   ZookeeperDirectory result{.path = path};
+  result.is_fenced = fs::exists(fs::path(folder) / kFenceLog, error);
   QUORATE_TRY(Reader(result, folder, log_folder).read());
   return result;
 }

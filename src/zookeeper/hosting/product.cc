@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "zookeeper/config/config.h"
 #include "zookeeper/config/consensus_protocol.h"
+#include "zookeeper/config/zookeeper_fence.h"
 #include "zookeeper/hosting/service.h"
 
 namespace quorate::zookeeper {
@@ -143,6 +144,13 @@ Result<std::unique_ptr<server::HostedService>> ZookeeperProduct::make_service(co
   if (is_wanted() && !context.protocol.keeps_log()) {
     return fail(ErrorCode::invalid, "--zookeeper-listen needs a protocol with a log; " +
                                         std::string(context.protocol.name()) + " has none");
+  }
+  // Only now does the data directory exist. `version-2` may belong to another user, which must not stop the member.
+  if (const Result<std::string> notice = fence_zookeeper(settings_, context.member.data_dir); !notice) {
+    context.log.warn("ZooKeeper could still start in this dataDir, without Quorate's writes",
+                     {{"error", notice.error().text}, {"next", "make that folder writable, and restart"}});
+  } else if (!notice->empty()) {
+    context.log.info("ZooKeeper now refuses to start in this dataDir", {{"why", *notice}});
   }
   return is_wanted() ? std::make_unique<ZookeeperService>(context, settings_) : nullptr;
 }
