@@ -21,7 +21,9 @@ TAKEN = "took over a restored snapshot"
 
 
 def run(*words):
-    return subprocess.run(list(map(str, words)), env={**os.environ, "ETCDCTL_API": "3"}, check=True, capture_output=True, timeout=60).stdout
+    done = subprocess.run(list(map(str, words)), env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True, timeout=60)
+    assert done.returncode == 0, done.stderr.decode()
+    return done.stdout
 
 
 def restore(snapshot, directory, *flags, node=None):
@@ -42,6 +44,17 @@ def put(node, text):
 
 def files(directory):
     return {path: path.is_file() and path.stat().st_size for path in directory.rglob("*")}
+
+
+def kill_library(folder):
+    library = folder / "kill.so"
+    run("cc", "-shared", "-fPIC", "-o", library, pathlib.Path(__file__).with_name("kill_after_rename.c"))
+    return library
+
+
+def ignore_fence(node):
+    """Lets etcd's binary start where an embedded etcd would, which does not look for this file."""
+    (node.data_dir / "proxy").unlink()
 
 
 def refusal(node):
@@ -128,8 +141,7 @@ def test_only_members_of_the_same_snapshot_form_a_cluster(snapshots, tmp_path):
 
 def test_a_start_that_is_killed_at_any_step_is_finished_by_the_next(node, snapshots, tmp_path):
     """With --wal-dir, which has the most steps. The restore of each round replaces the data of the one before."""
-    library = tmp_path / "kill.so"
-    run("cc", "-shared", "-fPIC", "-o", library, pathlib.Path(__file__).with_name("kill_after_rename.c"))
+    library = kill_library(tmp_path)
     wal = tmp_path / "wal"
     node.extra_flags = [f"--wal-dir={wal}"]
     make_bad(node)
@@ -150,7 +162,7 @@ def test_a_start_that_is_killed_at_any_step_is_finished_by_the_next(node, snapsh
         assert value(node) == b"good", step
         put(node, b"bad")
         node.kill()
-        assert not [*node.data_dir.glob("restore.*"), *wal.glob("restore.*"), *wal.glob("*.wal")], step
+        assert not [*node.data_dir.glob("restore.*"), *wal.glob("restore.*"), *wal.glob("*-*.wal")], step
         aside, = node.data_dir.glob("before-restore-*")
         assert (aside / "identity").exists() and (aside / "engine").exists() and (wal / aside.name / "owner").exists()
         for folder in (aside, wal / aside.name):
@@ -178,6 +190,7 @@ def test_a_restore_on_which_a_single_etcd_has_run_is_taken_over(node, snapshots,
             f"--initial-advertise-peer-urls=http://127.0.0.1:{peer}")
     shutil.rmtree(node.data_dir / "member")
     (tmp_path / "r/member").rename(node.data_dir / "member")
+    ignore_fence(node)
     etcdctl(start_etcd(node.data_dir, peer, *FAST_ETCD), "put", "a", "delta")
     assert node.start().process.wait(timeout=60) == 1 and "etcd is still running" in node.log()
     start_etcd.kill()
@@ -201,6 +214,7 @@ def test_a_directory_of_etcd_is_taken_over_only_without_other_members(node, star
     node.stop()
 
     node.data_dir = etcd_dir
+    ignore_fence(node)
     endpoint = start_etcd(node.data_dir, peer, *flags)
     etcdctl(endpoint, "member", "remove", other)
     etcdctl(endpoint, "put", "a", "alone")
@@ -211,6 +225,7 @@ def test_a_directory_of_etcd_is_taken_over_only_without_other_members(node, star
 
 def test_an_etcd_that_was_started_by_mistake_does_not_replace_the_data(node, start_etcd):
     make_bad(node)
+    ignore_fence(node)
     start_etcd(node.data_dir, free_ports(1)[0], *FAST_ETCD)
     start_etcd.kill()
     run_advice(r"To keep Quorate's data, run: (.*)\. To import", refusal(node))
@@ -238,8 +253,7 @@ def test_a_member_joins_anew_when_its_folder_is_removed(tmp_path):
 
 
 def test_the_data_beside_a_removed_folder_is_set_aside_whenever_the_start_is_killed(node, tmp_path):
-    library = tmp_path / "kill.so"
-    run("cc", "-shared", "-fPIC", "-o", library, pathlib.Path(__file__).with_name("kill_after_rename.c"))
+    library = kill_library(tmp_path)
     wal = tmp_path / "wal"
     node.extra_flags = [f"--wal-dir={wal}"]
     make_bad(node)

@@ -15,7 +15,7 @@ set(short_list system/kill system/leader_leaves system/pause system/power_loss c
 set(slow_modules
   system/dev system/saved_index
   compat/follow_etcd compat/import_etcd compat/import_zookeeper compat/tikv_oldest_client compat/zookeeper_config
-  compat/zookeeper_replacement
+  compat/zookeeper_replacement compat/going_back_to_zookeeper
   packages/chart packages/compose
   web/accessibility web/learn web/operate web/play web/without_server)
 

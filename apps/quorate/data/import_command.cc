@@ -90,7 +90,8 @@ int import_etcd(ImportOptions& options) {
               source.path.c_str(), static_cast<long long>(member->revision), source.commands_to_replay.size(),
               options.server.member.data_dir.c_str(), options.server.member.name.c_str(),
               hex(member->member.value()).c_str(), hex(member->cluster.value()).c_str());
-  std::puts("etcd's files are unchanged, and will lack Quorate's writes. To go back to etcd with those, see "
+  std::puts(
+      "etcd's files are unchanged, and will lack Quorate's writes. To go back to etcd with those, see "
       "docs/etcd/moving-from-etcd.md#migrating-back-to-etcd");
   if (const std::size_t members = options.server.member.initial_cluster.size(); members > 1) {
     std::printf("Import the same directory on each of the %zu members, with the same --initial-cluster.\n", members);

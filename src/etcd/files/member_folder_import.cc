@@ -11,8 +11,8 @@
 #include "env/posix/data_directory.h"
 #include "etcd/files/etcd_data_directory.h"
 #include "etcd/files/restore.h"
-#include "server/data/unused_directory.h"
 #include "server/data/etcd_fence.h"
+#include "server/data/unused_directory.h"
 #include "server/data/wal_directory.h"
 #include "server/members/stored_identity.h"
 
@@ -343,9 +343,10 @@ class RestoredFolder {
     fields.emplace_back("etcd's files", (data_ / "member" / aside_).string());
     fields.emplace_back("means", "etcd's files get no more writes, so etcd now refuses to start in this directory");
     fields.emplace_back("way back", "stop this member, run `quorate snapshot save FILE --data-dir='" + data_.string() +
-        "'` and `etcdutl snapshot restore FILE`, and start etcd on the new directory: "
-        "docs/etcd/moving-from-etcd.md#migrating-back-to-etcd");
-    const char* const message = is_unused_restore_ ? "took over a restored snapshot" : "took over etcd's data directory";
+                                        "'` and `etcdutl snapshot restore FILE`, and start etcd on the new directory: "
+                                        "docs/etcd/moving-from-etcd.md#migrating-back-to-etcd");
+    const char* const message =
+        is_unused_restore_ ? "took over a restored snapshot" : "took over etcd's data directory";
     log_.write_line(server::Level::warn, message, fields);
   }
 
@@ -357,7 +358,7 @@ class RestoredFolder {
   std::string aside_;                     ///< the name of the folders to which replaced data is moved
   std::optional<std::int64_t> revision_;  ///< the restored revision; unset if an earlier start built the member
   std::size_t replayed_requests_ = 0;     ///< requests replayed from etcd's log
-  bool is_unused_restore_ = false;  ///< it is known that etcd has not run on the data
+  bool is_unused_restore_ = false;        ///< it is known that etcd has not run on the data
   posix::Descriptor database_lock_;  ///< keeps a restarted etcd from accepting writes that the conversion would miss
 };
 

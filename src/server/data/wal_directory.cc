@@ -211,8 +211,8 @@ Status write_file_durably(const std::string& path, std::string_view text) {
     return refused("create '" + path + "'");
   }
   errno = ENOSPC;  // a short write sets no errno
-  if (::write(file.get(), text.data(), text.size()) != static_cast<ssize_t>(text.size()) ||
-      ::fsync(file.get()) != 0 || ::rename(unfinished.c_str(), path.c_str()) != 0) {
+  if (::write(file.get(), text.data(), text.size()) != static_cast<ssize_t>(text.size()) || ::fsync(file.get()) != 0 ||
+      ::rename(unfinished.c_str(), path.c_str()) != 0) {
     return refused("write '" + path + "'");
   }
   return sync_directory(fs::absolute(path).parent_path());

@@ -7,8 +7,8 @@
 
 #include "base/text.h"
 #include "env/posix/entropy.h"
-#include "server/data/unused_directory.h"
 #include "server/data/etcd_fence.h"
+#include "server/data/unused_directory.h"
 #include "server/data/wal_directory.h"
 
 namespace quorate::server {

@@ -20,7 +20,7 @@ struct ZookeeperDirectory {
   std::unique_ptr<files::ServerState> state;  ///< the state after the last transaction
   std::string snapshot;                       ///< path of the snapshot that was used; empty: only the log was replayed
   bool has_log = true;                        ///< false for a backup, which has only a snapshot
-  bool is_fenced = false;  ///< Quorate has taken the directory over, and may have later writes
+  bool is_fenced = false;                     ///< Quorate has taken the directory over, and may have later writes
   std::int64_t epoch = 0;                     ///< the server's last epoch
   std::int64_t digest = 0;                    ///< see files::digest_of()
   std::optional<std::int64_t> logged_digest;  ///< ZooKeeper's digest after the last transaction
