@@ -7,6 +7,8 @@ import secrets
 import shutil
 import string
 
+import yaml
+
 from kube import host, images, programs
 from kube.commands import SECONDS, Operator, poll
 from kube.node import BRIDGE, GATEWAY, PAUSE_IMAGE, Node
@@ -63,12 +65,14 @@ class Cluster(Operator):
                             *(f"registry.k8s.io/{name}:v{self.version}" for name in CONTROL_PLANE))
         return node
 
-    def init(self, node):
-        """Creates the cluster. All its clients use this node's API server."""
+    def init(self, node, configuration=None):
+        """Creates the cluster. All its clients use this node's API server. `configuration`: more fields of the ClusterConfiguration."""
         self._endpoint = f"{node.address}:6443"
         settings = {"kind": "InitConfiguration", "bootstrapTokens": [{"token": self._token}], "certificateKey": self._certificate_key,
                     "skipPhases": ["preflight", "addon"]}
         shared = string.Template((HERE / "kubeadm.yaml").read_text()).substitute(version=self.version, address=node.address)
+        of_cluster, of_kubelet = yaml.safe_load_all(shared)
+        shared = yaml.safe_dump_all([of_cluster | (configuration or {}), of_kubelet])
         node.run("kubeadm", "init", "--upload-certs", "--config", _write_kubeadm_config(node, settings, shared))
         shutil.copy(node.path("/etc/kubernetes/admin.conf"), self.kubeconfig)
         self.run("ip", "route", "add", SERVICE_NETWORK, "via", node.address)
