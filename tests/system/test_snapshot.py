@@ -5,6 +5,7 @@ killed, or the receiver's disk loses power.
 """
 
 import hashlib
+import re
 import threading
 
 import pytest
@@ -52,6 +53,12 @@ def log_bytes(node):
 def said(node, message):
     """How often the node has logged this message since its last start."""
     return node.log()[node.log_start:].count(message)
+
+
+def wire_ratio(node):
+    """The bytes that arrived for each byte of the last installed snapshot."""
+    plain, wire = re.findall(r"snapshot installed.*\bbytes\W+(\d+).*wire_bytes\W+(\d+)", node.log())[-1]
+    return int(wire) / int(plain)
 
 
 def hash_of(client, revision):
@@ -107,6 +114,7 @@ def test_logs_stay_bounded_and_the_member_comes_back(tmp_path):
         wait_for(lambda: said(away, "snapshot installed"), 60, f"a snapshot installed; {away.log()[-2000:]}")
         revision = wait_equal(cluster)
         assert revision > 2100
+        assert wire_ratio(away) < 0.1
         assert any(said(node, "snapshot sent") for node in cluster.nodes if node is not away)
         # It now has its own copy: it can restart from it, and continues with the others.
         away.kill()
