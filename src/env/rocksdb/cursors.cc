@@ -193,9 +193,9 @@ class SelectionCursor final : public RecordCursor {
 /// is keyed by revision, that would be nearly all files.
 class ScanCursor final : public RecordCursor {
  public:
-  ScanCursor(rocksdb::DB& db, ByteView from, ByteView to) : from_(from), to_(to) {
+  ScanCursor(rocksdb::DB& db, ByteView from, std::optional<ByteView> to) : from_(from), to_(to.value_or("")) {
     rocksdb::ReadOptions options = cursor_options();
-    options.iterate_upper_bound = &upper_;
+    options.iterate_upper_bound = to ? &upper_ : nullptr;
     options.adaptive_readahead = true;
     iterator_.reset(db.NewIterator(options));
   }
@@ -232,8 +232,8 @@ std::unique_ptr<RecordCursor> open_selection(rocksdb::DB& db, Selection selectio
   return std::make_unique<SelectionCursor>(db, std::move(selection));
 }
 
-std::unique_ptr<RecordCursor> open_scan(rocksdb::DB& db, ByteView from, ByteView to) {
-  return from < to ? std::make_unique<ScanCursor>(db, from, to) : open_selection(db, {});
+std::unique_ptr<RecordCursor> open_scan(rocksdb::DB& db, ByteView from, std::optional<ByteView> to) {
+  return !to || from < *to ? std::make_unique<ScanCursor>(db, from, to) : open_selection(db, {});
 }
 
 }  // namespace quorate::env

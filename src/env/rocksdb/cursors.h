@@ -2,9 +2,10 @@
 // The cursors of RecordStore::select() and scan() on RocksDB. The loop reads a selection until the first block cache
 // miss. Another thread then continues on the same snapshot.
 //
-// Used by store.cc only. One thread at a time uses a cursor; it must not outlive the database.
+// Used in this folder only. One thread at a time uses a cursor; it must not outlive the database.
 
 #include <memory>
+#include <optional>
 
 #include <rocksdb/db.h>
 #include <rocksdb/statistics.h>
@@ -19,6 +20,7 @@ namespace quorate::env {
 
 [[nodiscard]] std::unique_ptr<RecordCursor> open_selection(rocksdb::DB& db, Selection selection);
 /// Opens a point-in-time cursor over [from, to). It reads nothing before the first valid(); is_cached() is never true.
-[[nodiscard]] std::unique_ptr<RecordCursor> open_scan(rocksdb::DB& db, ByteView from, ByteView to);
+/// Without `to`, it ends after the last record.
+[[nodiscard]] std::unique_ptr<RecordCursor> open_scan(rocksdb::DB& db, ByteView from, std::optional<ByteView> to);
 
 }  // namespace quorate::env

@@ -62,6 +62,7 @@ rocksdb::Options make_rocksdb_options(const EngineOptions& options) {
   // Leveled compaction is cheap for ascending keys: their files do not overlap, so they move down without a rewrite.
   out.compaction_style = rocksdb::kCompactionStyleLevel;
   out.level_compaction_dynamic_level_bytes = true;
+  out.periodic_compaction_seconds = 0;  // with a compaction filter, the default rewrites all files every 30 days
   out.target_file_size_base = options.memtable_bytes;
   out.max_compaction_bytes = 12 * options.memtable_bytes;  // its output must fit into the disk's reserve
   // Keep the base level small, because each compaction from level 0 rewrites all of it: every flushed file also holds
@@ -76,7 +77,7 @@ rocksdb::Options make_rocksdb_options(const EngineOptions& options) {
   sample_records(out, options.memtable_bytes / 64 + 1);
 
   // The store enables blob files once the cluster version allows them, and collects their garbage itself.
-  out.min_blob_size = 2U << 10;  // smaller values compress much better together with their neighbors
+  out.min_blob_size = kMinBlobBytes;
   out.blob_file_size = options.memtable_bytes;
   out.blob_compression_type = out.compression;
   out.blob_cache = table.block_cache;
@@ -96,6 +97,13 @@ Error engine_error(const char* what, const rocksdb::Status& status) {
                          : status.IsBusy()     ? ErrorCode::busy
                                                : ErrorCode::io;
   return {code, "the record store cannot " + std::string(what) + ": " + status.ToString()};
+}
+
+Status flush_memtables(rocksdb::DB& db) {
+  rocksdb::FlushOptions options;
+  options.allow_write_stall = true;  // otherwise Flush() would wait until it can run without stalling writes
+  const rocksdb::Status status = db.Flush(options);
+  return status.ok() ? Status() : std::unexpected(engine_error("flush", status));
 }
 
 Result<std::unique_ptr<rocksdb::DB>> open_database(const rocksdb::Options& options, const std::string& directory,

@@ -21,11 +21,20 @@ constexpr double kMinBlobGarbageShare = 0.02;
 constexpr int kReclaimPeriod = 5;
 constexpr std::size_t kMaxDefragmentations = 16;
 constexpr auto kDefragmentationPoll = std::chrono::milliseconds(200);
+/// The bytes of large values between two trainings. The period grows from the first to the longest.
+constexpr std::uint64_t kFirstTrainingPeriodBytes = 3U << 20;
+constexpr std::uint64_t kMaxTrainingPeriodBytes = 1U << 30;
+/// All dictionaries stay in memory. With this many, they are renewed.
+constexpr std::size_t kMaxDictionaries = 32;
 
 }  // namespace
 
-SpaceReclaimer::SpaceReclaimer(rocksdb::DB& db, std::uint64_t min_garbage_bytes, Post post)
-    : db_(db), min_garbage_bytes_(min_garbage_bytes), post_(std::move(post)) {}
+SpaceReclaimer::SpaceReclaimer(rocksdb::DB& db, ValueCodec& codec, std::uint64_t min_garbage_bytes, Post post)
+    : db_(db),
+      codec_(codec),
+      min_garbage_bytes_(min_garbage_bytes),
+      post_(std::move(post)),
+      training_period_bytes_(kFirstTrainingPeriodBytes) {}
 
 SpaceReclaimer::~SpaceReclaimer() {
   *alive_ = false;
@@ -38,6 +47,39 @@ void SpaceReclaimer::on_written(const RecordBatch& batch) {
     has_erased_ = true;
   }
   idle_checks_ = 0;
+}
+
+void SpaceReclaimer::learn_from(const RecordBatch& batch) {
+  for (const RecordBatch::Op& op : batch.ops) {
+    if (op.kind == RecordBatch::Op::Kind::put && suits_dictionary(op.value.view())) {
+      sample_.offer(op.value.view());
+      offered_bytes_ += op.value.size();
+    }
+  }
+  if (offered_bytes_ < training_period_bytes_ || is_training_) {
+    return;
+  }
+  offered_bytes_ = 0;
+  training_period_bytes_ = std::min(4 * training_period_bytes_, kMaxTrainingPeriodBytes);
+  is_training_ = true;
+  thread_.add([this, sample = std::exchange(sample_, {})] {
+    static_cast<void>(train_dictionary(sample));  // the next period tries again
+    is_training_ = false;
+  });
+}
+
+Status SpaceReclaimer::train_dictionary(const ValueSample& sample) {
+  if (codec_.dictionary_count() >= kMaxDictionaries) {
+    return renew_dictionaries();
+  }
+  std::string better = sample.train(codec_.newest_dictionary());
+  return better.empty() ? Status() : codec_.add_dictionary(db_, std::move(better));
+}
+
+Status SpaceReclaimer::renew_dictionaries() {
+  const auto rewrite_tables = [this] { return compact_tables(LastLevel::kForceOptimized); };
+  QUORATE_TRY(codec_.renew(db_, rewrite_tables, is_closing_));
+  return compact_tables();  // drops the record with the old dictionaries
 }
 
 void SpaceReclaimer::reclaim(FreeSpace free) {
@@ -79,13 +121,20 @@ void SpaceReclaimer::defragment(std::function<void(const Status&)> done) {
     return;
   }
   defragmentations_.push_back(std::move(done));
+  // The sample and the dictionaries may have parts of erased values, which must not outlast a defragmentation.
+  sample_ = {};
+  offered_bytes_ = 0;
   thread_.add([this] {
     // The erasures of an acknowledged deletion arrive later, and in slices. Wait up to two seconds for their end.
     has_erased_ = true;
     for (int i = 0; i < 10 && has_erased_.exchange(false); ++i) {
       std::this_thread::sleep_for(kDefragmentationPoll);
     }
-    finish_defragmentation(compact_tables());
+    Status tables = compact_tables();
+    if (tables && codec_.dictionary_count() > 0) {
+      tables = renew_dictionaries();
+    }
+    finish_defragmentation(tables);
   });
 }
 
@@ -109,16 +158,15 @@ void SpaceReclaimer::finish_defragmentation(const Status& tables) {
 
 /// Compacts in slices. Given all keys at once, RocksDB may pick two distant files and rewrite everything between them
 /// in one job, whose output does not fit on a full disk.
-Status SpaceReclaimer::compact_tables() {
+Status SpaceReclaimer::compact_tables(LastLevel last_level) {
   constexpr std::size_t kFilesOfASlice = 4;
   rocksdb::CompactRangeOptions options;
   options.exclusive_manual_compaction = false;
   options.allow_write_stall = true;
   options.canceled = &is_closing_;
+  options.bottommost_level_compaction = last_level;
   has_erased_ = false;
-  rocksdb::FlushOptions flush_options;
-  flush_options.allow_write_stall = true;
-  static_cast<void>(db_.Flush(flush_options));  // the store reports a failure
+  static_cast<void>(flush_memtables(db_));  // the store reports a failure
   std::vector<rocksdb::LiveFileMetaData> files;
   db_.GetLiveFilesMetaData(&files);
   std::ranges::sort(files, {}, &rocksdb::LiveFileMetaData::largestkey);

@@ -1,5 +1,6 @@
 #pragma once
-// Frees the disk space of erased and replaced records, which RocksDB's own compactions may never reach.
+// Frees the disk space of erased and replaced records, which RocksDB's own compactions may never reach. It also
+// decides when to train and to renew the dictionaries of value_codec.h.
 //
 // The work runs on a thread of its own. All functions are called on the loop. Used in this folder only.
 
@@ -15,6 +16,8 @@
 #include "base/result.h"
 #include "env/posix/worker_thread.h"
 #include "env/record_store.h"
+#include "env/rocksdb/dictionary.h"
+#include "env/rocksdb/value_codec.h"
 
 namespace quorate::env {
 
@@ -23,8 +26,8 @@ class SpaceReclaimer {
   /// Runs work on the loop. Called on any thread.
   using Post = std::function<void(std::function<void()>)>;
 
-  /// `db` must outlive this object. Less garbage than `min_garbage_bytes` is left to defragment().
-  SpaceReclaimer(rocksdb::DB& db, std::uint64_t min_garbage_bytes, Post post);
+  /// `db` and `codec` must outlive this object. Less garbage than `min_garbage_bytes` is left to defragment().
+  SpaceReclaimer(rocksdb::DB& db, ValueCodec& codec, std::uint64_t min_garbage_bytes, Post post);
   /// Cancels the work and its callbacks.
   ~SpaceReclaimer();
   SpaceReclaimer(const SpaceReclaimer&) = delete;
@@ -32,6 +35,8 @@ class SpaceReclaimer {
 
   /// Call it after each write to the database.
   void on_written(const RecordBatch& batch);
+  /// Samples the values, and now and then trains a dictionary. Call it only if the store may have dictionaries.
+  void learn_from(const RecordBatch& batch);
   /// See RecordStore::reclaim_space().
   void reclaim(FreeSpace free);
   /// See RecordStore::defragment(). It waits while scans pin so many obsolete files that more work would only take
@@ -39,16 +44,25 @@ class SpaceReclaimer {
   void defragment(std::function<void(const Status&)> done);
 
  private:
+  using LastLevel = rocksdb::BottommostLevelCompaction;
+
   // These run on the thread.
   void finish_defragmentation(const Status& tables);
-  [[nodiscard]] Status compact_tables();
+  [[nodiscard]] Status train_dictionary(const ValueSample& sample);
+  [[nodiscard]] Status renew_dictionaries();
+  [[nodiscard]] Status compact_tables(LastLevel last_level = LastLevel::kSkip);
   rocksdb::Status compact_blob_files(std::uint64_t max_garbage_bytes, double max_garbage_share);
 
   rocksdb::DB& db_;
+  ValueCodec& codec_;
   const std::uint64_t min_garbage_bytes_;
   const Post post_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< false after destruction; loop thread only
   std::deque<std::function<void(const Status&)>> defragmentations_;
+  ValueSample sample_;
+  std::uint64_t offered_bytes_ = 0;  ///< the size of the values that `sample_` stands for
+  std::uint64_t training_period_bytes_;
+  std::atomic<bool> is_training_ = false;
   FreeSpace free_space_ = FreeSpace::ample;  ///< at the last call of reclaim()
   std::uint64_t checked_unix_s_ = 0;         ///< when reclaim() last looked for garbage
   int idle_checks_ = 0;                      ///< how often it has done so since the last write

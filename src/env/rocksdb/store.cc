@@ -33,6 +33,7 @@
 #include "env/rocksdb/options.h"
 #include "env/rocksdb/space_guard.h"
 #include "env/rocksdb/space_reclaimer.h"
+#include "env/rocksdb/value_codec.h"
 
 namespace quorate::env {
 namespace {
@@ -55,6 +56,8 @@ constexpr std::size_t kMaxErasedRanges = 256;
 constexpr std::size_t kMaxKeptBatchBytes = 8U << 20;
 /// Earlier versions can read blob files, but would not count, verify or reclaim them.
 constexpr Version kFirstVersionWithBlobFiles = 4;
+/// Earlier versions would take compressed values for damaged records.
+constexpr Version kFirstVersionWithDictionaries = 5;
 /// RocksDB 9.4 to 9.7 can keep deleted blob files open, so that their space is never freed.
 constexpr bool kLeaksBlobFiles = ROCKSDB_MAJOR == 9 && ROCKSDB_MINOR >= 4 && ROCKSDB_MINOR <= 7;
 /// Pause between files during verification.
@@ -218,17 +221,21 @@ class RocksDbStore final : public RecordStore {
         }
       });
     });
+    settings.compaction_filter_factory = codec_;
     settings.listeners.push_back(watcher_);
     limit_background_work(settings, [watcher = watcher_] { return watcher->backlog(); });
     Result<std::unique_ptr<rocksdb::DB>> db = open_database(settings, directory, DatabaseAccess::read_write);
     QUORATE_TRY(db);
     db_ = std::move(*db);
+    QUORATE_TRY(codec_->load(*db_));
+    codec_->set_min_blob_size(*db_);
     inode_wait_.set_enabled(true);  // only now, so that a start without inodes fails and gives the reason
     watcher_->look(db_.get());
     scanner_ = std::make_unique<posix::WorkerThread>("engine-scan");
     flusher_ = std::make_unique<posix::WorkerThread>("engine-flush");
     verifier_ = std::make_unique<posix::WorkerThread>("engine-verify");
-    reclaimer_ = std::make_unique<SpaceReclaimer>(*db_, options.memtable_bytes / 8, hooks_.post);
+    reclaimer_ = std::make_unique<SpaceReclaimer>(*db_, *codec_, options.memtable_bytes / 8, hooks_.post);
+    wants_dictionaries_ = !options.has_scattered_writes;
     wants_blob_files_ = !options.has_scattered_writes && !kLeaksBlobFiles;
     if (wants_blob_files_ && !live_files(*db_).blob_files.empty()) {
       enable_blob_files();  // the cluster version never decreases
@@ -240,12 +247,12 @@ class RocksDbStore final : public RecordStore {
   void prefetch(std::vector<std::string> keys) override;
   [[nodiscard]] Result<std::optional<Buffer>> get_blocking(ByteView key) override;
   [[nodiscard]] std::unique_ptr<RecordCursor> scan(ByteView from, ByteView to) override {
-    return open_scan(*db_, from, to);
+    return codec_->scan(*db_, from, to);
   }
   void read_page_async(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
                        Callback<Result<RecordPage>> done) override;
   [[nodiscard]] std::unique_ptr<RecordCursor> select(Selection selection) override {
-    return open_selection(*db_, std::move(selection));
+    return codec_->select(*db_, std::move(selection));
   }
   void read_page_for_client(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
                             Callback<Result<RecordPage>> done) override;
@@ -288,6 +295,7 @@ class RocksDbStore final : public RecordStore {
   rocksdb::WriteBatch write_batch_;  ///< reused, because allocating each batch causes many page faults
   rocksdb::ReadOptions cached_only_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< false after destruction; loop thread only
+  const std::shared_ptr<ValueCodec> codec_ = std::make_shared<ValueCodec>();
   std::shared_ptr<Watcher> watcher_;
   posix::InodeWait inode_wait_;
   std::unique_ptr<rocksdb::Env> space_guard_;  ///< may be null
@@ -306,6 +314,7 @@ class RocksDbStore final : public RecordStore {
   std::unique_ptr<posix::WorkerThread> flusher_;
   std::unique_ptr<posix::WorkerThread> verifier_;
   std::unique_ptr<SpaceReclaimer> reclaimer_;
+  bool wants_dictionaries_ = false;
   bool wants_blob_files_ = false;         ///< true until they are enabled
   std::atomic<bool> is_closing_ = false;  ///< tells the verifier to stop
 };
@@ -317,10 +326,13 @@ Lookup RocksDbStore::get(ByteView key, Callback<> ready) {
     fetches_.erase(fetch);
     return found.has_value() ? Lookup{Lookup::State::value, std::move(*found)} : Lookup{Lookup::State::absent, {}};
   }
+  ValueCodec::Decoder decoder(*codec_);
   rocksdb::PinnableSlice value;
   const rocksdb::Status status = db_->Get(cached_only_, db_->DefaultColumnFamily(), slice_of(key), &value);
   if (status.ok()) {
-    return {Lookup::State::value, Buffer::copy_of(view_of(value))};
+    if (const Result<ByteView> decoded = decoder.decode(view_of(value))) {
+      return {Lookup::State::value, Buffer::copy_of(*decoded)};
+    }
   }
   if (status.IsNotFound()) {
     return {Lookup::State::absent, {}};
@@ -402,10 +414,13 @@ void RocksDbStore::forget(ByteView from, ByteView to) {
 }
 
 Result<std::optional<Buffer>> RocksDbStore::get_blocking(ByteView key) {
+  ValueCodec::Decoder decoder(*codec_);
   rocksdb::PinnableSlice value;
   const rocksdb::Status status = db_->Get(rocksdb::ReadOptions(), db_->DefaultColumnFamily(), slice_of(key), &value);
   if (status.ok()) {
-    return Buffer::copy_of(view_of(value));
+    const Result<ByteView> decoded = decoder.decode(view_of(value));
+    QUORATE_TRY(decoded);
+    return Buffer::copy_of(*decoded);
   }
   if (status.IsNotFound()) {
     return std::nullopt;
@@ -477,11 +492,15 @@ Result<RecordPage> RocksDbStore::read_records(std::span<const Buffer> keys) cons
   constexpr std::size_t kFreeSeeks = 2;
   rocksdb::ReadOptions options;
   options.fill_cache = false;
+  ValueCodec::Decoder decoder(*codec_);
   const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(options));
   RecordPage page;
-  const auto add = [&page](const Buffer& key, const rocksdb::Slice& value) {
-    page.sizes.push_back({static_cast<std::uint32_t>(key.size()), static_cast<std::uint32_t>(value.size())});
-    page.bytes.append(key.view()).append(view_of(value));
+  const auto add = [&](const Buffer& key, const rocksdb::Slice& stored) -> Status {
+    const Result<ByteView> value = decoder.decode(view_of(stored));
+    QUORATE_TRY(value);
+    page.sizes.push_back({static_cast<std::uint32_t>(key.size()), static_cast<std::uint32_t>(value->size())});
+    page.bytes.append(key.view()).append(*value);
+    return {};
   };
   auto key = keys.begin();
   const auto is_found = [&] { return at->Valid() && view_of(at->key()) == key->view(); };
@@ -496,7 +515,7 @@ Result<RecordPage> RocksDbStore::read_records(std::span<const Buffer> keys) cons
     if (!is_found()) {
       break;
     }
-    add(*key, at->value());
+    QUORATE_TRY(add(*key, at->value()));
   }
   rocksdb::Status status = at->status();
   options.fill_cache = true;  // a block has hundreds of small records or blob references, and later reads need the rest
@@ -504,7 +523,7 @@ Result<RecordPage> RocksDbStore::read_records(std::span<const Buffer> keys) cons
     rocksdb::PinnableSlice value;
     status = db_->Get(options, db_->DefaultColumnFamily(), slice_of(key->view()), &value);
     if (status.ok()) {
-      add(*key, value);
+      QUORATE_TRY(add(*key, value));
     } else if (status.IsNotFound()) {
       status = rocksdb::Status::OK();
     }
@@ -530,6 +549,7 @@ Status RocksDbStore::write(RecordBatch batch) {
   rocksdb::WriteBatch& out = write_batch_;
   out.Clear();
   for (const RecordBatch::Op& op : batch.ops) {
+    QUORATE_ASSERT(!op.key.empty(), "the empty key is reserved for the dictionaries");
     const rocksdb::Slice key = slice_of(op.key.view());
     rocksdb::Status status;
     switch (op.kind) {
@@ -552,6 +572,9 @@ Status RocksDbStore::write(RecordBatch batch) {
     return std::unexpected(engine_error("write", status));
   }
   reclaimer_->on_written(batch);
+  if (wants_dictionaries_ && hooks_.cluster_version() >= kFirstVersionWithDictionaries) {
+    reclaimer_->learn_from(batch);
+  }
   if (out.Data().capacity() > kMaxKeptBatchBytes) {
     out = rocksdb::WriteBatch();
   }
@@ -565,15 +588,12 @@ Status RocksDbStore::write(RecordBatch batch) {
 void RocksDbStore::flush(Callback<Status> done) {
   erased_ranges_ = 0;
   flusher_->add([this, done, covered = unflushed_bytes_, alive = alive_] {
-    rocksdb::FlushOptions options;
-    options.wait = true;
-    options.allow_write_stall = true;  // otherwise Flush() would wait until it can run without stalling writes
-    const rocksdb::Status status = db_->Flush(options);
+    const Status status = flush_memtables(*db_);
     hooks_.post([this, done, covered, alive, status] {
       if (*alive) {
         unflushed_bytes_ -= std::min(unflushed_bytes_, covered);
         if (done) {
-          done(status.ok() ? Status{} : std::unexpected(engine_error("flush", status)));
+          done(status);
         }
       }
     });
@@ -644,6 +664,7 @@ static Result<std::unique_ptr<rocksdb::DB>> open_unchanged(const std::string& di
   rocksdb::Options settings = make_rocksdb_options({});
   settings.env = &env;
   settings.create_if_missing = false;
+  settings.max_open_files = 256;  // without a limit, RocksDB may choose a mode whose Get() cannot read blob files
   settings.info_log = std::make_shared<NoLog>();
   return open_database(settings, directory, DatabaseAccess::read_only);
 }
@@ -653,7 +674,9 @@ Status scan_rocksdb_files(const std::string& directory, ByteView from, ByteView 
   NoDeletions env;
   const Result<std::unique_ptr<rocksdb::DB>> opened = open_unchanged(directory, env);
   QUORATE_TRY(opened);
-  const std::unique_ptr<RecordCursor> cursor = open_scan(**opened, from, to);
+  ValueCodec values;
+  QUORATE_TRY(values.load(**opened));
+  const std::unique_ptr<RecordCursor> cursor = values.scan(**opened, from, to);
   for (; cursor->valid(); cursor->next()) {
     QUORATE_TRY(visit(cursor->key(), cursor->value()));
   }

@@ -7,6 +7,7 @@
 // on the flusher thread. Range reads that clients are waiting for (select()) have their own threads.
 // stalled() is true long before RocksDB would delay a write.
 // A record that cannot be read is never reported as absent: `failed` is called, and the lookup stays pending.
+// The empty key is reserved for value_codec.h.
 // Owned by `server`, on the loop; cursors must not outlive it.
 
 #include <cstdint>
@@ -25,7 +26,8 @@ struct EngineOptions {
   std::size_t block_cache_bytes = 256U << 20;
   int background_jobs = 2;
   /// Set if many writes arrive in random key order. Compactions are then larger, which increases write amplification
-  /// under light load. Large values stay in the table files, which keep them in key order for scans.
+  /// under light load. Large values stay in the table files, which keep them in key order for scans,
+  /// and get no dictionary.
   bool has_scattered_writes = false;
   bool guards_space = false;  ///< compactions leave room for flushes; see space_guard.h
   /// For tests: closing the store loses everything that was not flushed, like a crash.
@@ -38,8 +40,8 @@ struct EngineHooks {
   std::function<void(std::function<void()>)> post;
   /// Called on the loop when the engine cannot continue: it found damage, or a background write failed.
   std::function<void(const Error&)> failed;
-  /// Returns the cluster version, or 0 while it is unknown. It decides whether blob files may be written. Called on the
-  /// loop.
+  /// Returns the cluster version, or 0 while it is unknown. It decides whether blob files and dictionaries may be
+  /// written. Called on the loop.
   std::function<Version()> cluster_version = [] { return Version{0}; };
 };
 

@@ -11,6 +11,7 @@
 #include <iterator>
 #include <mutex>
 #include <random>
+#include <ranges>
 #include <set>
 
 #include <gtest/gtest.h>
@@ -232,13 +233,13 @@ TEST(RocksDbStore, ADamagedRecordIsNeverAbsent) {
   for (const auto& file : std::filesystem::directory_iterator(path)) {
     if (file.path().extension() == ".sst") {
       std::fstream damage(file.path(), std::ios::in | std::ios::out | std::ios::binary);
-      damage.seekp(300);
+      damage.seekp(1800);  // in the second block; the first is read on opening
       damage.write("damage", 6);
     }
   }
   auto store = open_rocksdb_store(path, options, posted.hooks());
   ASSERT_TRUE(store.has_value()) << store.error().text;
-  const auto found = (*store)->get("key10001", Callback<>::to<&CompletionRecorder::on_ready>(&reported));
+  const auto found = (*store)->get("key10220", Callback<>::to<&CompletionRecorder::on_ready>(&reported));
   EXPECT_EQ(found.state, Lookup::State::pending);
   for (int i = 0; i < 50 && !posted.failure.has_value(); ++i) {
     posted.run_one();
@@ -331,14 +332,16 @@ class RocksDbLargeValues : public ::testing::Test {
   static constexpr std::uint64_t kValueBytes = 4096;
 
   static std::string key_of(unsigned number) { return "revision" + std::to_string(10000 + number); }
-  static std::string value_of(unsigned number) {
+  [[nodiscard]] virtual std::string value_of(unsigned number) const { return random_value(number); }
+  static std::string random_value(unsigned number) {
     std::minstd_rand random(number + 1);
     std::string value(kValueBytes, '\0');
     std::ranges::generate(value, [&] { return static_cast<char>(random() >> 8); });
     return value;
   }
   Result<std::unique_ptr<RecordStore>> open() {
-    return open_rocksdb_store(directory_.path, {.memtable_bytes = 256U << 10}, posted_.hooks());
+    return open_rocksdb_store(directory_.path, {.memtable_bytes = 256U << 10, .lose_unflushed_on_close = true},
+                              posted_.hooks());
   }
   bool run_until(const std::function<bool()>& is_done) {
     for (int waits = 0; waits < 1200 && !is_done(); ++waits) {
@@ -539,6 +542,131 @@ TEST_F(RocksDbLargeValues, DamageIsFound) {
   EXPECT_TRUE(is_corrupt(open()));
   std::filesystem::remove(path);
   EXPECT_TRUE(is_corrupt(open()));
+}
+
+/// Half of a value is zeros, which LZ4 removes too. Most of the rest is the same in 1,000 consecutive values.
+class RocksDbSimilarValues : public RocksDbLargeValues {
+ protected:
+  static std::string common_part(unsigned number) { return random_value(100'000 + number / 1000).substr(0, 1800); }
+  [[nodiscard]] std::string value_of(unsigned number) const override {
+    if (number % 50 == 49) {
+      return random_value(number);
+    }
+    return common_part(number) + random_value(number).substr(0, 248) + std::string(2048, '\0');
+  }
+  /// The training precedes the defragmentation on its thread.
+  void fill_and_train() {
+    append(4, 200);
+    defragment();
+  }
+  void crash_and_reopen() {
+    store_.reset();
+    posted_.cluster_version = 0;
+    store_ = open().value();
+  }
+  [[nodiscard]] std::string all_records() const {
+    std::string bytes;
+    for (unsigned number = 0; number < count_; ++number) {
+      bytes += key_of(number) + value_of(number);
+    }
+    return bytes;
+  }
+  /// True if a file has any part of `text`.
+  [[nodiscard]] bool is_in_a_file(ByteView text) const {
+    return std::ranges::any_of(std::filesystem::directory_iterator(directory_.path), [&](const auto& entry) {
+      std::ifstream file(entry.path(), std::ios::binary);
+      const std::string bytes(std::istreambuf_iterator<char>(file), {});
+      return std::ranges::any_of(std::views::iota(0UZ, text.size() / 12),
+                                 [&](std::size_t part) { return bytes.contains(text.substr(12 * part, 12)); });
+    });
+  }
+};
+
+TEST_F(RocksDbSimilarValues, GetNoDictionaryWhileADowngradeIsPossible) {
+  posted_.cluster_version = 4;
+  fill_and_train();
+  EXPECT_GE(percent_stored(), 50U);
+  posted_.cluster_version = 5;
+  fill_and_train();
+  EXPECT_LE(percent_stored(), 15U) << "this includes the values of the old blob files";
+  expect_values_beyond_tenths(0);
+}
+
+TEST_F(RocksDbSimilarValues, AreCompressedByFlushesAndReadInEveryWay) {
+  fill_and_train();
+  crash_and_reopen();
+  append(1, 200);
+  crash_and_reopen();
+  EXPECT_LE(percent_stored(), 15U);
+
+  expect_values_beyond_tenths(0);
+  CompletionRecorder reported;
+  EXPECT_EQ(store_->get(key_of(1), Callback<>::to<&CompletionRecorder::on_ready>(&reported)).value.view(), value_of(1));
+  EXPECT_TRUE(read_page(*store_->scan("", "z"), SIZE_MAX).value().bytes == "meta" + all_records());
+  EXPECT_TRUE(read_page(*store_->select({{{"r", "s"}}}), SIZE_MAX).value().bytes == all_records());
+  for (const unsigned stride : {1U, 7U}) {  // by an iterator, and by lookups
+    struct Read {
+      std::optional<RecordPage> page;
+      void on_done(std::uint64_t, Result<RecordPage> result) { page = result.value(); }
+    } read;
+    std::vector<Buffer> keys;
+    std::string expected;
+    for (unsigned number = 0; number < count_; number += stride) {
+      keys.push_back(Buffer::adopt(key_of(number)));
+      expected += key_of(number) + value_of(number);
+    }
+    store_->read_async(keys, Callback<Result<RecordPage>>::to<&Read::on_done>(&read));
+    ASSERT_TRUE(run_until([&] { return read.page.has_value(); }));
+    EXPECT_TRUE(read.page->bytes == expected);
+  }
+
+  store_.reset();
+  std::string offline;
+  const auto collect = [&](ByteView key, ByteView value) {
+    offline.append(key).append(value);
+    return Status();
+  };
+  EXPECT_TRUE(scan_rocksdb_files(directory_.path, "r", "s", collect).has_value());
+  EXPECT_TRUE(offline == all_records());
+  EXPECT_TRUE(check_rocksdb_files(directory_.path).has_value());
+}
+
+TEST_F(RocksDbSimilarValues, StayReadableInOpenCursorsWhileTheirDictionaryIsReplaced) {
+  fill_and_train();
+  const std::string expected = all_records();
+  const auto scan = store_->scan("r", "s");               // keeps the old files
+  const auto selection = store_->select({{{"r", "s"}}});  // reads the new files
+  append(2, 200);
+  change_tenths(3, &RecordBatch::erase);
+  defragment();
+  EXPECT_TRUE(read_page(*scan, SIZE_MAX).value().bytes == expected);
+  EXPECT_TRUE(read_page(*selection, SIZE_MAX).value().bytes == expected);
+}
+
+TEST_F(RocksDbSimilarValues, SurviveARenewalDuringFlushes) {
+  fill_and_train();
+  std::optional<Status> result;
+  store_->defragment([&](const Status& status) { result = status; });
+  while (!result && !HasFailure()) {
+    append(1, 2);
+  }
+  EXPECT_TRUE(result.value().has_value());
+  crash_and_reopen();
+  expect_values_beyond_tenths(0);
+}
+
+TEST_F(RocksDbSimilarValues, LeaveNoPartInADictionaryAfterADefragmentation) {
+  append(1, 210);
+  fill_and_train();
+  const std::string secret = common_part(0);
+  ASSERT_TRUE(is_in_a_file(secret));
+  RecordBatch batch;
+  batch.erase_range(Buffer::adopt(key_of(0)), Buffer::adopt(key_of(1000)));
+  write_and_flush(std::move(batch));
+  defragment();
+  EXPECT_TRUE(run_until([&] { return !is_in_a_file(secret); }));
+  crash_and_reopen();
+  EXPECT_EQ(store_->get_blocking(key_of(1000)).value().value().view(), value_of(1000));
 }
 
 }  // namespace
