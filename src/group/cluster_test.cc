@@ -582,6 +582,7 @@ TEST_P(SnapshotTest, IsCompressedOnlyIfTheClusterVersionAndTheReceiverAllowIt) {
     ASSERT_FALSE(events.empty());
     EXPECT_EQ(events.back().what, SnapshotEvent::What::received);
     EXPECT_EQ(events.back().wire_bytes < events.back().bytes, row.is_compressed);
+    EXPECT_EQ(cluster_.process(3).host->known_cluster_version() == 5, row.is_compressed);
   }
   EXPECT_EQ(count("group.snapshot_refused"), 0);
 }

@@ -101,6 +101,7 @@ struct HostContext {
   env::Compressor* compressor = nullptr;  ///< see Environment
   Version version = kNewestVersion;       ///< the version that this node runs
   Version cluster_version = 0;
+  Version snapshot_version = 0;  ///< the format of an incoming snapshot has shown that the cluster has this version
   peer::Mesh* mesh = nullptr;
   std::size_t proposed_bytes = 0;          ///< total size of all replicas' proposals that are not applied yet
   std::uint64_t postponed_appliers = 0;    ///< number of appliers that continue in the next loop iteration

@@ -295,14 +295,11 @@ Status Daemon::open_records() {
 /// Returns the version whose file formats the storage engine may use. An older program would take such files for
 /// damage, and set them aside. So the directory must refuse it first.
 Version Daemon::record_cluster_version() {
-  if (!was_ready_ || node_ == nullptr || !ended_ || !protocol_.keeps_log()) {
+  const bool is_running = resource_monitor_ != nullptr && ended_.has_value();
+  if (!is_running || !protocol_.keeps_log()) {
     return 0;
   }
-  const GroupId membership = node_->member_group() != nullptr ? node::MemberGroup::kGroup : node::kFirstGroup;
-  if (!node_->host().has_group(membership)) {
-    return 0;
-  }
-  const Version version = node_->host().replica(membership).cluster_version();
+  const Version version = node_->host().known_cluster_version();
   if (const Status recorded = resources_.directory->require_version(version); !recorded) {
     on_failed(recorded.error());
     return 0;

@@ -71,6 +71,9 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   }
   [[nodiscard]] std::vector<GroupId> groups() const override { return groups_.ids(); }
   [[nodiscard]] bool has_group(GroupId group) const override { return groups_.find(group) != nullptr; }
+  [[nodiscard]] Version known_cluster_version() const override {
+    return std::max(node_.cluster_version, node_.snapshot_version);
+  }
   Status start() override;
   void quarantine(peer::Divergence divergence) override;
   [[nodiscard]] HistoryStatus history() const override { return history_.status(); }

@@ -153,6 +153,9 @@ class Host {
   /// The groups that have a tombstone, in ascending order. absent_groups() does not list them. remove_group() deletes a
   /// tombstone.
   [[nodiscard]] virtual std::vector<GroupId> retired_groups() const = 0;
+  /// A version that the cluster has reached. While a snapshot arrives, it may be above Replica::cluster_version(), so
+  /// use it only for the formats of local files.
+  [[nodiscard]] virtual Version known_cluster_version() const = 0;
   /// The groups that have a replica here, ascending.
   [[nodiscard]] virtual std::vector<GroupId> groups() const = 0;
   [[nodiscard]] virtual bool has_group(GroupId group) const = 0;

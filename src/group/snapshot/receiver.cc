@@ -161,6 +161,7 @@ void SnapshotReceiver::on_chunk(NodeId from, SnapshotSession session, ReceiveWin
   }
   if (std::holds_alternative<CompressedChunk>(chunk)) {
     node_.traces.trace({"group.snapshot_chunk_compressed", group_.value(), from.value()});
+    node_.snapshot_version = kFirstVersionWithCompressedChunks;
   }
   if (!is_arriving() || !incoming_->window.add(std::move(chunk))) {
     node_.traces.trace({"group.snapshot_chunk_out_of_place", group_.value(), incoming_->window.next()});
