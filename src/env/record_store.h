@@ -110,6 +110,9 @@ struct RecordPage {
   return page;
 }
 
+/// The values of some records, in the order of their keys.
+using RecordValues = std::vector<Buffer>;
+
 enum class FreeSpace : std::uint8_t { ample, low, critical };
 
 class RecordStore {
@@ -144,7 +147,7 @@ class RecordStore {
   /// Reads the records with these keys on another thread, then calls `done` on the loop. A store that does not block
   /// calls `done` immediately. The keys must be in ascending order, and should exist: missing keys are omitted from the
   /// result.
-  virtual void read_async(std::vector<Buffer> keys, Callback<Result<RecordPage>> done);
+  virtual void read_async(std::vector<Buffer> keys, Callback<Result<RecordValues>> done);
 
   /// Applies the batch in memory; a later flush makes it durable. Fails only if the engine cannot continue.
   [[nodiscard]] virtual Status write(RecordBatch batch) = 0;
@@ -171,8 +174,8 @@ class RecordStore {
   [[nodiscard]] virtual std::uint64_t size_bytes() const = 0;
 };
 
-inline void RecordStore::read_async(std::vector<Buffer> keys, Callback<Result<RecordPage>> done) {
-  RecordPage page;
+inline void RecordStore::read_async(std::vector<Buffer> keys, Callback<Result<RecordValues>> done) {
+  RecordValues values;
   for (const Buffer& key : keys) {
     const Result<std::optional<Buffer>> value = get_blocking(key.view());
     if (!value) {
@@ -180,11 +183,10 @@ inline void RecordStore::read_async(std::vector<Buffer> keys, Callback<Result<Re
       return;
     }
     if (value->has_value()) {
-      page.sizes.push_back({static_cast<std::uint32_t>(key.size()), static_cast<std::uint32_t>((*value)->size())});
-      page.bytes.append(key.view()).append((*value)->view());
+      values.push_back(**value);
     }
   }
-  done(std::move(page));
+  done(std::move(values));
 }
 
 }  // namespace quorate::env

@@ -179,7 +179,7 @@ Result<std::optional<Buffer>> RemappingStore::get_blocking(ByteView key) {
   return row == nullptr ? std::optional<Buffer>() : base_.get_blocking(key_in(row->base_prefix, key));
 }
 
-void RemappingStore::read_async(std::vector<Buffer> keys, Callback<Result<RecordPage>> done) {
+void RemappingStore::read_async(std::vector<Buffer> keys, Callback<Result<RecordValues>> done) {
   QUORATE_ASSERT(keys.empty() || !is_movable(keys.back().view()), "records that can move are read with select()");
   base_.read_async(std::move(keys), done);
 }

@@ -42,7 +42,7 @@ class RemappingStore final : public RecordStore {
   [[nodiscard]] Result<std::optional<Buffer>> get_blocking(ByteView key) override;
   [[nodiscard]] std::unique_ptr<RecordCursor> scan(ByteView from, ByteView to) override;
   [[nodiscard]] std::unique_ptr<RecordCursor> select(Selection selection) override;
-  void read_async(std::vector<Buffer> keys, Callback<Result<RecordPage>> done) override;
+  void read_async(std::vector<Buffer> keys, Callback<Result<RecordValues>> done) override;
   [[nodiscard]] Status write(RecordBatch batch) override;
 
   void read_page_async(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,

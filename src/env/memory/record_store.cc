@@ -40,7 +40,10 @@ void MemoryRecordStore::on_fetched(std::uint64_t token) {
   node.mapped().ready();
 }
 
-Result<std::optional<Buffer>> MemoryRecordStore::get_blocking(ByteView key) { return records_.find(key); }
+/// Returns a copy, like an engine on disk, so that tests see the memory that a reader holds.
+Result<std::optional<Buffer>> MemoryRecordStore::get_blocking(ByteView key) {
+  return records_.find(key).transform([](const Buffer& value) { return Buffer::copy_of(value.view()); });
+}
 
 std::unique_ptr<RecordCursor> MemoryRecordStore::scan(ByteView from, ByteView to) { return records_.scan(from, to); }
 

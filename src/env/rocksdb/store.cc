@@ -163,23 +163,18 @@ class NoDeletions final : public rocksdb::EnvWrapper {
 /// A read of many records. Each client reader thread reads a part, so that their waits for the disk overlap.
 struct SharedRead {
   std::vector<Buffer> keys;
-  std::array<Result<RecordPage>, kClientReaders> parts;
+  std::array<Result<RecordValues>, kClientReaders> parts;
   std::atomic<std::size_t> parts_left = kClientReaders;
 
   [[nodiscard]] std::span<const Buffer> keys_of(std::size_t part) const {
     return {keys.data() + keys.size() * part / parts.size(), keys.data() + keys.size() * (part + 1) / parts.size()};
   }
-  [[nodiscard]] Result<RecordPage> join() const {
-    RecordPage all;
-    std::size_t bytes = 0;
-    for (const Result<RecordPage>& part : parts) {
+  [[nodiscard]] Result<RecordValues> join() {
+    RecordValues all;
+    all.reserve(keys.size());
+    for (Result<RecordValues>& part : parts) {
       QUORATE_TRY(part);
-      bytes += part->bytes.size();
-    }
-    all.bytes.reserve(bytes);
-    for (const Result<RecordPage>& part : parts) {
-      all.bytes += part->bytes;
-      all.sizes.insert(all.sizes.end(), part->sizes.begin(), part->sizes.end());
+      std::ranges::move(*part, std::back_inserter(all));
     }
     return all;
   }
@@ -256,7 +251,7 @@ class RocksDbStore final : public RecordStore {
   }
   void read_page_for_client(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
                             Callback<Result<RecordPage>> done) override;
-  void read_async(std::vector<Buffer> keys, Callback<Result<RecordPage>> done) override;
+  void read_async(std::vector<Buffer> keys, Callback<Result<RecordValues>> done) override;
   [[nodiscard]] Status write(RecordBatch batch) override;
   void flush(Callback<Status> done) override;
   void verify(Callback<Status> done) override;
@@ -285,7 +280,7 @@ class RocksDbStore final : public RecordStore {
   void start_fetch(const std::string& key);
   void on_fetched(const std::string& key, const Result<std::optional<Buffer>>& value);
   void forget(ByteView from, ByteView to);
-  [[nodiscard]] Result<RecordPage> read_records(std::span<const Buffer> keys) const;
+  [[nodiscard]] Result<RecordValues> read_records(std::span<const Buffer> keys) const;
   [[nodiscard]] posix::WorkerThread& next_client_reader();
   [[nodiscard]] Status verify_files() const;
   void enable_blob_files();
@@ -463,7 +458,7 @@ void RocksDbStore::read_page_for_client(std::shared_ptr<RecordCursor> cursor, st
   });
 }
 
-void RocksDbStore::read_async(std::vector<Buffer> keys, Callback<Result<RecordPage>> done) {
+void RocksDbStore::read_async(std::vector<Buffer> keys, Callback<Result<RecordValues>> done) {
   const auto read = std::make_shared<SharedRead>();
   read->keys = std::move(keys);
   for (std::size_t part = 0; part < kClientReaders; ++part) {
@@ -472,14 +467,14 @@ void RocksDbStore::read_async(std::vector<Buffer> keys, Callback<Result<RecordPa
       if (--read->parts_left > 0) {
         return;
       }
-      hooks_.post([this, done, alive, page = read->join()]() mutable {
+      hooks_.post([this, done, alive, values = read->join()]() mutable {
         if (!*alive) {
           return;
         }
-        if (!page && hooks_.failed) {
-          hooks_.failed(page.error());
+        if (!values && hooks_.failed) {
+          hooks_.failed(values.error());
         }
-        done(std::move(page));
+        done(std::move(values));
       });
     });
   }
@@ -487,24 +482,23 @@ void RocksDbStore::read_async(std::vector<Buffer> keys, Callback<Result<RecordPa
 
 /// Reads the records of `keys`. Starts with an iterator, because the keys are often adjacent. If that needs too many
 /// seeks, switches to point lookups: a seek reads one block per level, a point lookup only one block.
-Result<RecordPage> RocksDbStore::read_records(std::span<const Buffer> keys) const {
+Result<RecordValues> RocksDbStore::read_records(std::span<const Buffer> keys) const {
   constexpr std::size_t kRecordsPerSeek = 4;
   constexpr std::size_t kFreeSeeks = 2;
   rocksdb::ReadOptions options;
   options.fill_cache = false;
   ValueCodec::Decoder decoder(*codec_);
   const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(options));
-  RecordPage page;
-  const auto add = [&](const Buffer& key, const rocksdb::Slice& stored) -> Status {
+  RecordValues values;
+  const auto add = [&](const rocksdb::Slice& stored) -> Status {
     const Result<ByteView> value = decoder.decode(view_of(stored));
     QUORATE_TRY(value);
-    page.sizes.push_back({static_cast<std::uint32_t>(key.size()), static_cast<std::uint32_t>(value->size())});
-    page.bytes.append(key.view()).append(*value);
+    values.push_back(Buffer::copy_of(*value));
     return {};
   };
   auto key = keys.begin();
   const auto is_found = [&] { return at->Valid() && view_of(at->key()) == key->view(); };
-  for (std::size_t seeks = 0; key != keys.end() && seeks < kFreeSeeks + page.sizes.size() / kRecordsPerSeek; ++key) {
+  for (std::size_t seeks = 0; key != keys.end() && seeks < kFreeSeeks + values.size() / kRecordsPerSeek; ++key) {
     if (at->Valid()) {
       at->Next();
     }
@@ -515,7 +509,7 @@ Result<RecordPage> RocksDbStore::read_records(std::span<const Buffer> keys) cons
     if (!is_found()) {
       break;
     }
-    QUORATE_TRY(add(*key, at->value()));
+    QUORATE_TRY(add(at->value()));
   }
   rocksdb::Status status = at->status();
   options.fill_cache = true;  // a block has hundreds of small records or blob references, and later reads need the rest
@@ -523,7 +517,7 @@ Result<RecordPage> RocksDbStore::read_records(std::span<const Buffer> keys) cons
     rocksdb::PinnableSlice value;
     status = db_->Get(options, db_->DefaultColumnFamily(), slice_of(key->view()), &value);
     if (status.ok()) {
-      QUORATE_TRY(add(*key, value));
+      QUORATE_TRY(add(value));
     } else if (status.IsNotFound()) {
       status = rocksdb::Status::OK();
     }
@@ -531,7 +525,7 @@ Result<RecordPage> RocksDbStore::read_records(std::span<const Buffer> keys) cons
   if (!status.ok()) {
     return std::unexpected(engine_error("read", status));
   }
-  return page;
+  return values;
 }
 
 void RocksDbStore::enable_blob_files() {

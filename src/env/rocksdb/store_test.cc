@@ -606,18 +606,18 @@ TEST_F(RocksDbSimilarValues, AreCompressedByFlushesAndReadInEveryWay) {
   EXPECT_TRUE(read_page(*store_->select({{{"r", "s"}}}), SIZE_MAX).value().bytes == all_records());
   for (const unsigned stride : {1U, 7U}) {  // by an iterator, and by lookups
     struct Read {
-      std::optional<RecordPage> page;
-      void on_done(std::uint64_t, Result<RecordPage> result) { page = result.value(); }
+      std::optional<RecordValues> values;
+      void on_done(std::uint64_t, Result<RecordValues> result) { values = result.value(); }
     } read;
     std::vector<Buffer> keys;
-    std::string expected;
+    std::vector<std::string> expected;
     for (unsigned number = 0; number < count_; number += stride) {
       keys.push_back(Buffer::adopt(key_of(number)));
-      expected += key_of(number) + value_of(number);
+      expected.push_back(value_of(number));
     }
-    store_->read_async(keys, Callback<Result<RecordPage>>::to<&Read::on_done>(&read));
-    ASSERT_TRUE(run_until([&] { return read.page.has_value(); }));
-    EXPECT_TRUE(read.page->bytes == expected);
+    store_->read_async(keys, Callback<Result<RecordValues>>::to<&Read::on_done>(&read));
+    ASSERT_TRUE(run_until([&] { return read.values.has_value(); }));
+    EXPECT_TRUE(std::ranges::equal(*read.values, expected, {}, &Buffer::view));
   }
 
   store_.reset();

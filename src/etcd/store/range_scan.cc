@@ -252,23 +252,17 @@ void RangeScan::begin_batch(std::size_t begin, std::size_t limit, EntryOf entry_
   }
   batch_.is_fetching = true;
   self_ = shared_from_this();
-  source_.records.read_async(std::move(keys), Callback<Result<env::RecordPage>>::to<&RangeScan::on_records>(this));
+  source_.records.read_async(std::move(keys), Callback<Result<env::RecordValues>>::to<&RangeScan::on_records>(this));
 }
 
-void RangeScan::on_records(std::uint64_t, Result<env::RecordPage> page) {
+void RangeScan::on_records(std::uint64_t, Result<env::RecordValues> values) {
   const std::shared_ptr<RangeScan> self = std::move(self_);
   batch_.is_fetching = false;
-  if (!page || page->sizes.size() != batch_.missing.size()) {
+  if (!values || values->size() != batch_.missing.size()) {
     is_lost_ = true;
   } else {
-    // A sort keeps the page, so it drops the spare capacity.
-    const Buffer bytes =
-        stage_ == Stage::sort_runs ? Buffer::copy_of(page->bytes) : Buffer::adopt(std::move(page->bytes));
-    std::size_t at = 0;
-    for (std::size_t i = 0; i < page->sizes.size(); ++i) {
-      at += page->sizes[i].key;
-      batch_.records[batch_.missing[i].second] = bytes.slice(at, page->sizes[i].value);
-      at += page->sizes[i].value;
+    for (std::size_t i = 0; i < values->size(); ++i) {
+      batch_.records[batch_.missing[i].second] = std::move((*values)[i]);
     }
   }
   if (const Callback<> waiting = std::exchange(waiting_, {})) {

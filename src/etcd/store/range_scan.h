@@ -111,7 +111,7 @@ class RangeScan final : public IncrementalScan, public std::enable_shared_from_t
 
   template <class EntryOf>
   void begin_batch(std::size_t begin, std::size_t limit, EntryOf entry_of);
-  void on_records(std::uint64_t, Result<env::RecordPage> page);
+  void on_records(std::uint64_t, Result<env::RecordValues> values);
 
   const Source source_;
   RangeCountCache& count_cache_;

@@ -51,7 +51,7 @@ class FakeRecords final : public env::RecordStore {
                        Callback<Result<env::RecordPage>> done) override {
     pages_.push_back({std::move(cursor), max_bytes, done});
   }
-  void read_async(std::vector<Buffer> keys, Callback<Result<env::RecordPage>> done) override {
+  void read_async(std::vector<Buffer> keys, Callback<Result<env::RecordValues>> done) override {
     if (pending_percent == 0) {
       env::RecordStore::read_async(std::move(keys), done);
     } else {
@@ -137,7 +137,7 @@ class FakeRecords final : public env::RecordStore {
 
   Data data_;
   std::vector<PageRead> pages_;
-  std::vector<std::pair<std::vector<Buffer>, Callback<Result<env::RecordPage>>>> reads_;
+  std::vector<std::pair<std::vector<Buffer>, Callback<Result<env::RecordValues>>>> reads_;
   std::set<std::string> fetched_;
   std::vector<std::pair<std::string, Callback<>>> waiting_;
 };

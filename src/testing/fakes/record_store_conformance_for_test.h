@@ -128,31 +128,31 @@ class ConformanceRun {
 
   /// Reads a random subset of the records, both adjacent and non-adjacent ones, and some missing keys.
   void read_several() {
-    Model wanted;
+    std::vector<std::string> wanted;
     std::vector<Buffer> keys;
     for (const auto& [key, value] : model()) {
       if (random_() % 3 != 0) {
-        wanted.emplace(key, value);
+        wanted.push_back(value);
         keys.push_back(Buffer::copy_of(key));
       }
       if (const std::string missing = key + '\0'; random_() % 16 == 0 && !model().contains(missing)) {
         keys.push_back(Buffer::copy_of(missing));
       }
     }
-    page_.reset();
-    subject_.store().read_async(std::move(keys), Callback<Result<env::RecordPage>>::to<&ConformanceRun::on_page>(this));
-    for (int iteration = 0; !page_.has_value() && iteration < 100000; ++iteration) {
+    values_.reset();
+    subject_.store().read_async(std::move(keys),
+                                Callback<Result<env::RecordValues>>::to<&ConformanceRun::on_values>(this));
+    for (int iteration = 0; !values_.has_value() && iteration < 100000; ++iteration) {
       subject_.let_run();
     }
-    ASSERT_TRUE(page_.has_value() && page_->has_value()) << "records that are there are not read";
-    Model got;
-    std::size_t at = 0;
-    for (const env::RecordPage::Sizes& sizes : (*page_)->sizes) {
-      got.emplace((*page_)->bytes.substr(at, sizes.key), (*page_)->bytes.substr(at + sizes.key, sizes.value));
-      at += sizes.key + sizes.value;
+    ASSERT_TRUE(values_.has_value() && values_->has_value()) << "records that are there are not read";
+    std::vector<std::string> got;
+    for (const Buffer& value : **values_) {
+      got.emplace_back(value.view());
     }
     ASSERT_EQ(got, wanted);
   }
+  void on_values(std::uint64_t, Result<env::RecordValues> values) { values_ = std::move(values); }
   void on_page(std::uint64_t, Result<env::RecordPage> page) { page_ = std::move(page); }
 
   void scan_while_writing() {
@@ -271,6 +271,7 @@ class ConformanceRun {
   std::uint64_t flushes_done_ = 0;
   bool ready_ = false;
   std::optional<Result<env::RecordPage>> page_;
+  std::optional<Result<env::RecordValues>> values_;
 };
 
 inline void check_conformance(ConformanceSubject& subject, std::uint64_t seed, int steps) {
