@@ -168,8 +168,8 @@ class RecordStore {
   [[nodiscard]] virtual bool stalled() const = 0;
   /// May be true while stalled(), if the engine only waits for a compaction and has room left.
   [[nodiscard]] virtual bool accepts_small_writes() const { return !stalled(); }
-  /// True while so many writes wait in memory for a flush that even committed entries must not be applied.
-  [[nodiscard]] virtual bool has_full_memtables() const { return false; }
+  /// True while so many writes wait for a flush or a compaction that even committed entries must not be applied.
+  [[nodiscard]] virtual bool is_saturated() const { return false; }
   /// Estimated size on disk, for quotas and status.
   [[nodiscard]] virtual std::uint64_t size_bytes() const = 0;
 };

@@ -59,7 +59,7 @@ class RemappingStore final : public RecordStore {
   void defragment(std::function<void(const Status&)> done) override { base_.defragment(std::move(done)); }
   void drain(Callback<> done) override { base_.drain(done); }
   [[nodiscard]] bool stalled() const override { return base_.stalled(); }
-  [[nodiscard]] bool has_full_memtables() const override { return base_.has_full_memtables(); }
+  [[nodiscard]] bool is_saturated() const override { return base_.is_saturated(); }
   [[nodiscard]] bool accepts_small_writes() const override { return base_.accepts_small_writes(); }
   [[nodiscard]] std::uint64_t size_bytes() const override { return base_.size_bytes(); }
 

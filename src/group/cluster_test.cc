@@ -263,6 +263,26 @@ TEST_P(ClusterTest, AFollowerThatWasCutOffCatchesUpFromTheDisk) {
   EXPECT_GT(cluster_.traces.counts["group.send_fetches"], 0);
 }
 
+TEST_P(ClusterTest, AnEngineThatWorksOffABacklogDoesNotHang) {
+  cluster_.options.groups = 1;
+  cluster_.options.configure = [](HostConfig& config) { config.mesh.gossips = true; };
+  start_all();
+  Cluster::Process& follower = cluster_.process(follower_of(1));
+  env::MemoryStoreBehaviour& engine = follower.records->behaviour;
+  engine.stalled = true;
+  for (int second = 0; second < 12; ++second) {
+    engine.is_saturated = true;
+    propose(1, "backlog ");
+    cluster_.run(990ms);
+    engine.is_saturated = false;
+    cluster_.run(10ms);
+    ASSERT_FALSE(follower.host->conditions().has_hung_engine()) << second;
+  }
+  engine.is_saturated = true;
+  propose(1, "stuck ");
+  EXPECT_TRUE(cluster_.run_until([&] { return follower.host->conditions().has_hung_engine(); }, 12s));
+}
+
 TEST_P(ClusterTest, AFollowerWithASlowDiskDropsEntriesInsteadOfFillingItsMemory) {
   cluster_.options.groups = 1;
   cluster_.options.configure = [](HostConfig& config) { config.max_unsynced_bytes = 16U << 10; };

@@ -34,7 +34,7 @@ struct MemoryStoreBehaviour {
   bool accepts_small_writes = false;  ///< even while it is stalled
   Instant reads_hang_until{};
   Instant flushes_hang_until{};
-  bool has_full_memtables = false;
+  bool is_saturated = false;
 };
 
 struct MemoryStoreCounters {
@@ -56,7 +56,7 @@ class MemoryRecordStore final : public RecordStore {
   void flush(Callback<Status> done) override;
   void drain(Callback<> done) override;
   [[nodiscard]] bool stalled() const override { return behaviour.stalled; }
-  [[nodiscard]] bool has_full_memtables() const override { return behaviour.has_full_memtables; }
+  [[nodiscard]] bool is_saturated() const override { return behaviour.is_saturated; }
   [[nodiscard]] bool accepts_small_writes() const override { return !stalled() || behaviour.accepts_small_writes; }
   [[nodiscard]] std::uint64_t size_bytes() const override { return records_.bytes(); }
 

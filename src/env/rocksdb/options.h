@@ -23,6 +23,8 @@ inline constexpr int kSlowdownFiles = 64;
 inline constexpr int kStopFiles = 128;
 inline constexpr int kBackpressureMemtables = 3;  ///< stalled() is true once this many memtables await a flush
 inline constexpr int kMaxMemtables = 8;
+/// Nothing is applied from here on, because RocksDB's own slowdown would block the loop. Each memtable adds a file.
+inline constexpr int kSaturatedFiles = kSlowdownFiles - kMaxMemtables;
 /// Smaller values compress much better together with their neighbors.
 inline constexpr std::uint64_t kMinBlobBytes = 2U << 10;
 /// Values that a dictionary has shrunk are cheap to move, and tables keep less garbage than blob files.

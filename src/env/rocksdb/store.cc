@@ -263,8 +263,9 @@ class RocksDbStore final : public RecordStore {
   void defragment(std::function<void(const Status&)> done) override { reclaimer_->defragment(std::move(done)); }
   void drain(Callback<> done) override;
   [[nodiscard]] bool stalled() const override { return watcher_->stalled(kBackpressureFiles); }
-  [[nodiscard]] bool has_full_memtables() const override {
-    return watcher_->backlog().sealed_memtables > kBackpressureMemtables;
+  [[nodiscard]] bool is_saturated() const override {
+    const Backlog backlog = watcher_->backlog();
+    return backlog.sealed_memtables > kBackpressureMemtables || backlog.level0_files >= kSaturatedFiles;
   }
   [[nodiscard]] bool accepts_small_writes() const override { return !watcher_->stalled(kSmallWriteFiles); }
   [[nodiscard]] std::uint64_t size_bytes() const override { return watcher_->file_bytes() + unflushed_bytes_; }

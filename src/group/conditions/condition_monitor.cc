@@ -404,9 +404,9 @@ bool ConditionMonitor::admit_rewrite(GroupId group, const consensus::Membership&
 /// committed. Otherwise each service has an allowance. So a quiet one stays up to date, such as the range table that
 /// tells this node to delete replicas.
 bool ConditionMonitor::admit_data(GroupId group, const consensus::Membership& members, std::size_t bytes) {
-  // Entries would fill the memory of a hung engine, until its writes block the loop.
+  // Entries would pile up before a hung engine. One that only waits for a long compaction still has room.
   const auto works = [this](NodeId voter) { return peers_.contains(voter) && is_engine_behind(peers_.at(voter)); };
-  if (has_hung_engine() && node_.records.stalled() && config_.mesh.quorum_sizes.are_majorities() &&
+  if (has_hung_engine() && !node_.records.accepts_small_writes() && config_.mesh.quorum_sizes.are_majorities() &&
       quorum::has_quorum({members.voters, members.outgoing_voters, members.weights}, works)) {
     own_.drops_data = true;
     return false;

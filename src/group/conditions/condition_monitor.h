@@ -83,6 +83,8 @@ class ConditionMonitor {
   // ---- the storage engine
   /// Like env::RecordStore::stalled(). An engine that accepts writes now and then between two ticks makes progress.
   [[nodiscard]] bool poll_engine_stalled();
+  /// Called when a saturated engine has made room for more entries.
+  void note_engine_progress() { stalled_ticks_ = 0; }
   /// True if the engine has made no progress for a long time, whatever the peers' engines do.
   [[nodiscard]] bool has_hung_engine() const {
     return engine_stall() >= stall_limit() + 2 * config_.mesh.silence_limit;

@@ -209,17 +209,17 @@ TEST_F(HostTest, AFailedEngineStopsEveryReplica) {
   EXPECT_NE(process.stopped.find("the record store failed"), std::string::npos) << process.stopped;
 }
 
-TEST_F(HostTest, CommittedEntriesWaitForFullMemtables) {
+TEST_F(HostTest, CommittedEntriesWaitForASaturatedEngine) {
   start_both();
   Cluster::Process& process = cluster_.process(1);
-  process.records->behaviour.has_full_memtables = true;
+  process.records->behaviour.is_saturated = true;
   effects(1, 0, 1, [](FakeCore::Script& core) {
     core.persist({put(1, 1, "a")});
     core.emit(Commit{LogIndex(1)});
   });
   cluster_.run(100ms);
   EXPECT_EQ(process.host->replica(GroupId(1)).applied(), LogIndex());
-  process.records->behaviour.has_full_memtables = false;
+  process.records->behaviour.is_saturated = false;
   cluster_.run(100ms);
   EXPECT_EQ(process.host->replica(GroupId(1)).applied(), LogIndex(1));
 }

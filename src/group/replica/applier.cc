@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "consensus/contract/membership_codec.h"
 #include "group/apply_time_budget.h"
+#include "group/conditions/condition_monitor.h"
 #include "group/range_groups.h"
 #include "group/state_machine/current_entry.h"
 
@@ -56,7 +57,7 @@ void Applier::run(std::vector<consensus::Dropped>& dropped) {
   if (waiting_ != Waiting::nothing || stopped_ || applied_ >= committed_) {
     return;
   }
-  if (node_.records.has_full_memtables()) {
+  if (node_.records.is_saturated()) {
     constexpr Duration kPollInterval = std::chrono::milliseconds(5);
     waiting_ = Waiting::engine;
     engine_timer_.arm(node_.clock.now() + kPollInterval);
@@ -230,6 +231,14 @@ void Applier::wake(Waiting from) {
 }
 
 void Applier::on_ready(std::uint64_t) { wake(Waiting::record); }
+
+/// A member that catches up refills its engine at once, so the engine stays stalled although it works at full speed.
+void Applier::on_engine_timer(std::uint64_t) {
+  if (node_.conditions != nullptr && !node_.records.is_saturated()) {
+    node_.conditions->note_engine_progress();
+  }
+  wake(Waiting::engine);
+}
 
 void Applier::on_fetched(std::uint64_t, Status fetched) {
   if (!fetched && !stopped_) {

@@ -8,7 +8,7 @@
 //    large entry delays heartbeats. If several replicas on a node have a backlog, they divide one slice's work budget
 //    among them. Replicas of ranges are served in rotation instead: see apply_time_budget.h.
 // 4. Payloads come from the log's cache. Missing ones are first read from the disk into it.
-// 5. Nothing is applied while the engine's memtables are full, so a backlog waits in the log and not in memory.
+// 5. Nothing is applied while the engine is saturated, so a backlog waits in the log and not in memory.
 // Owned by the replica's runtime, on the node's loop. After a wait it calls `resume`, and the runtime calls run()
 // again.
 
@@ -93,7 +93,7 @@ class Applier {
   void on_ready(std::uint64_t);
   void on_fetched(std::uint64_t, Status fetched);
   void on_next_iteration(std::uint64_t);
-  void on_engine_timer(std::uint64_t) { wake(Waiting::engine); }
+  void on_engine_timer(std::uint64_t);
   void on_budget(std::uint64_t);
 
   GroupId group_;

@@ -285,7 +285,7 @@ bool StoreImpl::compact_step(std::size_t max_records) {
   if (saver_.is_due() || pass_needs_save) {
     saver_.try_to_begin(index);
   }
-  const bool must_wait = pass_needs_save || saver_.is_saving() || records_.has_full_memtables();
+  const bool must_wait = pass_needs_save || saver_.is_saving() || records_.is_saturated();
   if (compactor_.is_active() && !must_wait && !reads_.holds_compaction()) {
     compactor_.step(max_records, saver_.removable_revision());
     if (!compactor_.is_in_pass()) {
