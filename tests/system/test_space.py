@@ -17,6 +17,8 @@ from raw_client import DiskFull, RawClient, TxnClient, encode
 from small_disks import small_disks
 from test_costly_requests import assert_within_memory, connect, started
 from test_lasting_faults import needs_root
+from test_members import grow
+from test_snapshot import DISCARDS
 from zookeeper_tree import Tree
 from zookeeper_wire import OPEN_ACL, acl, data, text
 
@@ -107,6 +109,28 @@ def test_large_values_go_to_blob_files_and_their_space_returns(tmp_path):
         node.kill()
         cluster.start()
         assert Client(node.endpoint).range(b"kept").kvs[0].value == kept
+
+
+def test_similar_values_share_a_dictionary_also_on_a_new_member(tmp_path):
+    common = os.urandom(4500) + bytes(5000)
+    values = {b"k%03d" % number: common + os.urandom(500) for number in range(500)}
+    with Cluster(tmp_path / "c", 1, ["--wal-retention=1s", "--snapshot-catchup-entries=10"]) as cluster:
+        cluster.start()
+        first = cluster.nodes[0]
+        wait_for(lambda: first.cluster_version() >= 5, 60, "a cluster version with dictionaries")
+        etcd = Client(first.endpoint)
+        for key, value in values.items():
+            etcd.put(key, value)
+        wait_for(lambda: first.metric(DISCARDS), 60, "a new member needs a snapshot")
+        assert grow(cluster, learner=True).metric('quorate_trace_total{trace_point="group.snapshot_installed"}')
+        for node in cluster.nodes:
+            defragment(node)  # converts the first values too, but only if the member has a dictionary
+            wait_for(lambda: engine_bytes(node) < 1_000_000, 60, "a fifth of the values' size")
+            node.kill()
+        cluster.start()
+        for node in cluster.nodes:
+            etcd = Client(node.endpoint)
+            assert all(etcd.range(key).kvs[0].value == value for key, value in values.items())
 
 
 @needs_root
