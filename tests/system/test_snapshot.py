@@ -89,10 +89,10 @@ def wait_equal(cluster):
             client.close()
 
 
-def leave_behind(cluster, txns, prefix):
-    """Stops a follower, and writes until the logs of the others no longer have what it needs."""
+def leave_behind(cluster, txns, prefix, away=None):
+    """Stops `away` or a follower, and writes until the logs of the others no longer have what it needs."""
     leader = cluster.leader()
-    away = next(node for node in cluster.nodes if node is not leader)
+    away = away or next(node for node in cluster.nodes if node is not leader)
     away.kill()
     largest = 0
     for part in range(10):

@@ -195,6 +195,7 @@ foreach(protocol IN LISTS protocols)
   step(upgrade/next-version/${protocol} all NEEDS build/server build/etcd-client build/next-version RUN upgrade_to_next_version ${protocol})
 endforeach()
 step(upgrade/stored-data all NEEDS build/server build/last-release ${clients} RUN with_peers upgrade_stored_data)
+step(upgrade/snapshots all NEEDS build/server build/last-release ${clients} RUN with_peers upgrade_snapshots)
 step(upgrade/held-version all NEEDS build/server build/last-release ${clients} RUN with_peers upgrade_with_held_version)
 
 require_steps(${short_list} ${slow_modules})
