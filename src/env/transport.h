@@ -60,6 +60,9 @@ class Stream {
   /// Pauses (false) or resumes (true) reading from the network, to apply backpressure to the sender. Bytes that were
   /// already read may still be delivered. For protocols that have no flow control.
   virtual void set_reading(bool /*reads*/) {}
+  /// A hint: the kernel should accept only about this many bytes that it cannot transmit yet. The rest counts in
+  /// unsent_bytes(). Bytes in flight are not limited.
+  virtual void limit_kernel_queue(std::size_t /*bytes*/) {}
   /// The common name in the peer's verified certificate. Empty if the peer presented none, or none was requested.
   [[nodiscard]] virtual std::string_view peer_common_name() const { return {}; }
   /// Null unless the stream was accepted on a port that checks which member a certificate is for.

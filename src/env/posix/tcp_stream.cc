@@ -286,6 +286,12 @@ void TcpStream::receive() {
 
 // Sending.
 
+void TcpStream::limit_kernel_queue(std::size_t bytes) {
+  const int limit = static_cast<int>(bytes);
+  // This fails for a Unix socket, whose queue is short anyway.
+  (void)::setsockopt(descriptor_, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &limit, sizeof limit);
+}
+
 void TcpStream::send(std::span<const Buffer> chunks) {
   if (state_ == State::closing || state_ == State::closed || write_error_ != 0) {
     return;

@@ -50,6 +50,7 @@ class TcpStream final : public env::Stream, private Source {
   void set_keepalive(const env::Keepalive& keepalive) override { keepalive_ = loop_.watchdog().add(*this, keepalive); }
   void send_now(const Buffer& chunk) override;
   void set_reading(bool reads) override;
+  void limit_kernel_queue(std::size_t bytes) override;
   [[nodiscard]] bool limits_opening() const override { return true; }
   [[nodiscard]] std::string local_ip() const override;
 

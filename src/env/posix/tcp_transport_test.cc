@@ -276,6 +276,22 @@ TEST_F(TcpTransportTest, APausedStreamReadsNothingUntilItMayAgain) {
   EXPECT_EQ(server.received, "firstsecond");
 }
 
+TEST_F(TcpTransportTest, BytesBeyondTheKernelQueueLimitStayUnsent) {
+  const std::string address = listen();
+  const int raw = ::socket(AF_INET, SOCK_STREAM, 0);
+  const int receive_buffer_bytes = 64 << 10;
+  ASSERT_EQ(::setsockopt(raw, SOL_SOCKET, SO_RCVBUF, &receive_buffer_bytes, sizeof receive_buffer_bytes), 0);
+  const SocketAddress to = look_up(*env::Address::parse(address), Lookup::numeric_only)->front();
+  ASSERT_EQ(::connect(raw, to.get(), to.size), 0);
+  ASSERT_TRUE(run_until([&] { return !acceptor.ends.empty(); }));
+  End& server = acceptor.ends.back();
+  server.stream->limit_kernel_queue(64U << 10);
+  server.send(std::string(2'000'000, 'x'));
+  ASSERT_TRUE(run_until([&] { return server.stream->unsent_bytes() < 2'000'000; }));
+  EXPECT_GT(server.stream->unsent_bytes(), 1'500'000U);
+  ::close(raw);
+}
+
 TEST_F(TcpTransportTest, AResponseReachesAClientThatHasClosedItsHalf) {
   const std::string address = listen();
   const int raw = ::socket(AF_INET, SOCK_STREAM, 0);

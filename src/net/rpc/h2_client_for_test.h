@@ -37,6 +37,7 @@ class TestOutput : public Output {
     return holds_back ? bytes.size() : 0;
   }
   std::string_view peer_common_name() const override { return common_name; }
+  void limit_kernel_queue(std::size_t) override { ++kernel_queue_limits; }
   void request_flush() override { flush_requested = true; }
   void request_later_flush() override {
     ++later_flushes;
@@ -50,6 +51,7 @@ class TestOutput : public Output {
   std::string common_name;  ///< of the client's certificate
   bool flush_requested = false;
   int writes = 0;
+  int kernel_queue_limits = 0;
   int later_flushes = 0;          ///< requested
   mutable std::size_t looks = 0;  ///< how often the connection called unsent_bytes()
   std::vector<std::string> ends;  ///< the connections and streams that the server ended, with the reason

@@ -245,6 +245,8 @@ class Output {
   [[nodiscard]] virtual std::size_t unsent_bytes() const = 0;
   /// See env::Stream::set_reading().
   virtual void set_reading(bool /*reads*/) {}
+  /// See env::Stream::limit_kernel_queue().
+  virtual void limit_kernel_queue(std::size_t /*bytes*/) {}
   /// See Call::peer_common_name(). Does not change while the connection exists.
   [[nodiscard]] virtual std::string_view peer_common_name() const { return {}; }
   /// See HttpRequest::is_encrypted.

@@ -54,6 +54,7 @@ class ThreadConnection final : public env::StreamEvents,
   // ---- rpc::Output
   void write(std::span<const Buffer> chunks) override;
   [[nodiscard]] std::size_t unsent_bytes() const override { return stream_->unsent_bytes(); }
+  void limit_kernel_queue(std::size_t bytes) override { stream_->limit_kernel_queue(bytes); }
   [[nodiscard]] bool is_encrypted() const override { return stream_->is_encrypted(); }
   void request_flush() override;
   void request_later_flush() override;

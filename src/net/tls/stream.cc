@@ -250,6 +250,12 @@ std::size_t TlsStream::unsent_bytes() const {
   return waiting;
 }
 
+void TlsStream::limit_kernel_queue(std::size_t bytes) {
+  if (inner_ != nullptr) {
+    inner_->limit_kernel_queue(bytes);
+  }
+}
+
 void TlsStream::set_reading(bool reads) {
   is_paused_ = !reads;
   if (inner_ != nullptr) {

@@ -80,6 +80,11 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
     }
   }
   [[nodiscard]] std::size_t unsent_bytes() const override { return stream_ == nullptr ? 0 : stream_->unsent_bytes(); }
+  void limit_kernel_queue(std::size_t bytes) override {
+    if (stream_ != nullptr) {
+      stream_->limit_kernel_queue(bytes);
+    }
+  }
   void set_reading(bool reads) override {
     if (stream_ != nullptr && !gone_) {
       stream_->set_reading(reads);

@@ -387,8 +387,10 @@ TEST_F(WatchTest, AnEventOvertakesALargeResponseThatFillsTheSocket) {
   }
   run();
   wire->output.holds_back = true;
+  EXPECT_EQ(wire->output.kernel_queue_limits, 0);
   service.respond(0, {.body = Buffer::copy_of(std::string(5'000'000, 'v'))});
   wire->flush();
+  EXPECT_EQ(wire->output.kernel_queue_limits, 1);
 
   WatchSink& sink = *service.hub.watchers[0].sink;
   ASSERT_TRUE(sink.can_take());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <string_view>
+#include <utility>
 
 #include "net/rpc/http2/session.h"
 
@@ -34,10 +35,25 @@ std::string_view digits(Code code) {
 
 }  // namespace
 
+// Nothing overtakes bytes that are already in the kernel, which accepts several MiB. So its queue is limited once a
+// large response shares the connection with a bidirectional stream, as Kubernetes' lists and watches do.
+void Http2Session::keep_kernel_queue_short(const ServerCall& call) {
+  constexpr std::size_t kKernelQueueBytes = 512U << 10;
+  if (call.method_->client_streams && call.method_->server_streams) {
+    has_served_bidi_stream_ = true;
+    return;
+  }
+  const bool delays_streams = has_served_bidi_stream_ && call.queued_bytes_ > kResumeBelowBytes;
+  if (delays_streams && !std::exchange(is_kernel_queue_limited_, true)) {
+    output_.limit_kernel_queue(kKernelQueueBytes);
+  }
+}
+
 // Sets the priority of the call's stream. Responses are sent round-robin, one frame each, so that a small one does not
 // wait for a large one. Bidirectional streams (watch events, lease renewals) go first, unless the client reads them too
 // slowly: they would then starve the other responses.
 void Http2Session::choose_priority(ServerCall& call) {
+  keep_kernel_queue_short(call);
   const bool goes_first =
       call.method_->client_streams && call.method_->server_streams && call.queued_bytes_ <= kResumeBelowBytes;
   if (call.has_priority_ && call.goes_first_ == goes_first) {

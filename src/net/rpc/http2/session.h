@@ -92,6 +92,7 @@ class Http2Session {
 
   // ---- responses
   void choose_priority(ServerCall& call);
+  void keep_kernel_queue_short(const ServerCall& call);
   void begin_response(ServerCall& call);
   void submit_with_body(ServerCall& call, std::span<const nghttp2_nv> headers);
   void submit_trailers_only(ServerCall& call);
@@ -235,6 +236,8 @@ class Http2Session {
   std::size_t flush_bytes_ = 0;  ///< the byte limit of the current flush
   bool is_flush_full_ = false;   ///< the current flush has reached its byte limit
   std::uint64_t written_bytes_ = 0;
+  bool has_served_bidi_stream_ = false;
+  bool is_kernel_queue_limited_ = false;
   std::uint64_t taken_bytes_ = 0;  ///< the part of written_bytes_ that the socket had accepted at the last check
   Instant taken_at_;               ///< the last check at which taken_bytes_ had grown or no output was pending
 };
