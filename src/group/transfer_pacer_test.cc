@@ -54,6 +54,13 @@ class PacedTransferTest : public testing::TestWithParam<const consensus::Protoco
       if (has_clients_) {
         cluster_.process(leader_).host->replica(GroupId(1)).note_local_read();
       }
+      // The leader runs only in the last millisecond of each of its loop iterations.
+      passed_ += 1ms;
+      if (passed_ % iteration_time_ == 1ms) {
+        cluster_.stand_still(leader_);
+      } else if (passed_ % iteration_time_ == 0ms) {
+        cluster_.go_on(leader_);
+      }
       cluster_.run(1ms);
     }
   }
@@ -73,11 +80,21 @@ class PacedTransferTest : public testing::TestWithParam<const consensus::Protoco
                     .core = {.max_entries_per_message = 512},
                     .log = {.segment_bytes = 8U << 20, .cache_bytes = 4U << 20},
                     .snapshots = {}}};
+  Duration iteration_time_ = 1ms;
+  Duration passed_{};
   bool has_clients_ = true;
   std::uint64_t leader_ = 0;
   std::uint64_t behind_ = 0;
 };
 INSTANTIATE_TEST_SUITE_P(All, PacedTransferTest, protocols::each_ordered(), protocols::name_of_case);
+
+TEST_P(PacedTransferTest, ASnapshotKeepsItsRateIfLoopIterationsAreLong) {
+  cluster_.options.tail_entries = 10;
+  leave_one_behind();
+  iteration_time_ = 10ms;
+  EXPECT_LT(catch_up(), 3 * kPacedTime);
+  EXPECT_EQ(cluster_.traces.counts["group.snapshot_adopted"], 1);
+}
 
 TEST_P(PacedTransferTest, EntriesArePacedUnderLoad) {
   leave_one_behind();

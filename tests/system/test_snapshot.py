@@ -109,6 +109,7 @@ def leave_behind(cluster, txns, prefix, away=None):
 def test_logs_stay_bounded_and_the_member_comes_back(tmp_path):
     with Cluster(tmp_path / "cluster", extra_flags=FLAGS) as cluster:
         cluster.start()
+        wait_for(lambda: all(node.cluster_version() >= 5 for node in cluster.nodes), 60, "a cluster version with compression")
         away = leave_behind(cluster, 2100, "a/")
         away.start()
         wait_for(lambda: said(away, "snapshot installed"), 60, f"a snapshot installed; {away.log()[-2000:]}")

@@ -141,6 +141,7 @@ void SnapshotSender::on_chunk_request(NodeId from, const SnapshotChunkRequest& w
 
 void SnapshotSender::on_first_response(Session& session, const SnapshotChunkRequest& want) {
   session.has_response = true;
+  session.resume_at = node_.clock.now();
   const std::chrono::duration<double> round_trip = node_.clock.now() - session.offered;
   session.is_far = round_trip.count() * limits_.pacing.min_bytes_per_second >
                    static_cast<double>(limits_.window_chunks * limits_.pacing.slice_bytes);
@@ -163,8 +164,12 @@ bool SnapshotSender::is_paced(const Session& session) const {
 }
 
 void SnapshotSender::pump(Session& session) {
+  // A busy loop gets here late. It then sends several chunks without a pause, or the transfer would miss its rate.
+  const std::size_t overdue_bytes = node_.pacer.slice_bytes(session.resume_at) - limits_.pacing.slice_bytes;
+  std::size_t sent_bytes = 0;
   while (session.next < session.wanted_end && session.window.find_ready(session.next) != nullptr) {
-    if (const Instant due = std::max(session.resume_at, node_.pacer.next_chunk_at()); due > node_.clock.now()) {
+    const Instant pause_end = sent_bytes < overdue_bytes ? Instant() : session.resume_at;
+    if (const Instant due = std::max(pause_end, node_.pacer.next_chunk_at()); due > node_.clock.now()) {
       session.timer.arm(due);
       break;
     }
@@ -175,6 +180,7 @@ void SnapshotSender::pump(Session& session) {
     session.wire_bytes += chunk.wire_bytes;
     // Rates count the uncompressed size, because the work of both nodes depends on it.
     node_.pacer.on_chunk_sent(chunk.plain_bytes);
+    sent_bytes += chunk.plain_bytes;
     if (is_paced(session)) {
       session.resume_at = node_.pacer.on_slice_sent(chunk.plain_bytes);
     }
@@ -203,7 +209,10 @@ void SnapshotSender::read_ahead(Session& session) {
   if (is_file(session.records)) {
     std::get<std::shared_ptr<SnapshotFile>>(session.records)->read_page(bytes, done);
   } else {
-    node_.records.read_page_async(std::get<std::shared_ptr<env::RecordCursor>>(session.records), bytes, done);
+    // Each read takes a loop iteration, which is long under load. So one read fills up to half of the window.
+    const std::size_t room = limits_.window_chunks - session.window.size();
+    const std::size_t chunks = std::min<std::size_t>(room, (limits_.window_chunks + 1) / 2);
+    node_.records.read_page_async(std::get<std::shared_ptr<env::RecordCursor>>(session.records), chunks * bytes, done);
   }
 }
 
@@ -222,30 +231,42 @@ void SnapshotSender::on_page(std::uint64_t number, Result<env::RecordPage> page)
     node_.owner.on_fatal(page.error());
     return;
   }
-  add_chunk(*session, std::move(*page));
+  add_page(*session, *page);
   pump(*session);
 }
 
-void SnapshotSender::add_chunk(Session& session, env::RecordPage page) {
+/// Splits the page into chunks.
+void SnapshotSender::add_page(Session& session, const env::RecordPage& page) {
   // Group and generation differ on the receiver, so the keys are sent without them.
-  const std::size_t prefix = is_file(session.records) ? 0 : kSpaceBytes;
-  std::string bytes;
-  bytes.reserve(page.bytes.size());
-  std::size_t offset = 0;
-  for (env::RecordPage::Sizes& sizes : page.sizes) {
-    QUORATE_ASSERT(sizes.key > prefix, "a record lies in its group's space", group_, sizes.key);
-    bytes.append(page.bytes, offset + prefix, sizes.key + sizes.value - prefix);
-    offset += sizes.key + sizes.value;
-    sizes.key -= static_cast<std::uint32_t>(prefix);
-  }
+  const std::uint32_t prefix = is_file(session.records) ? 0 : kSpaceBytes;
+  const std::size_t chunk_bytes = next_chunk_bytes(session);
+  ByteView rest = page.bytes;
+  auto record = page.sizes.begin();
+  do {
+    env::RecordPage part;
+    part.bytes.reserve(std::min(rest.size(), chunk_bytes + chunk_bytes / 8));
+    for (std::size_t taken = 0; record != page.sizes.end() && taken < chunk_bytes; ++record) {
+      QUORATE_ASSERT(record->key > prefix, "a record lies in its group's space", group_, record->key);
+      const std::size_t size = record->key + record->value;
+      part.bytes.append(rest.substr(prefix, size - prefix));
+      part.sizes.push_back({record->key - prefix, record->value});
+      rest.remove_prefix(size);
+      taken += size;
+    }
+    part.is_last = page.is_last && record == page.sizes.end();
+    add_chunk(session, std::move(part));
+  } while (record != page.sizes.end());
+}
+
+void SnapshotSender::add_chunk(Session& session, env::RecordPage page) {
   session.sent_records += page.sizes.size();
-  session.sent_bytes += bytes.size();
+  session.sent_bytes += page.bytes.size();
   session.is_read = page.is_last;
-  session.sum = extend_checksum(session.sum, chunk_checksum(page.sizes, bytes));
+  session.sum = extend_checksum(session.sum, chunk_checksum(page.sizes, page.bytes));
   SnapshotChunk chunk{.session = session.number,
                       .number = session.window.end(),
                       .sizes = std::move(page.sizes),
-                      .bytes = Buffer::adopt(std::move(bytes))};
+                      .bytes = Buffer::adopt(std::move(page.bytes))};
   if (page.is_last) {
     chunk.whole = SnapshotChunk::Trailer{.sum = session.sum, .records = session.sent_records};
     session.records = {};

@@ -4,7 +4,7 @@
 // A session is one transfer to one follower. It reads a pinned view of the group's records in the engine, off the loop,
 // chunk by chunk. For a group::FileStateMachine it reads that state machine's files instead.
 // Invariants:
-// 1. At most a window of a session's chunks is in memory, and no chunk is sent before the receiver asks for it.
+// 1. At most a window of full chunks is in memory per session, and no chunk is sent before the receiver asks for it.
 // 2. Each session that the core asked for is reported to it once, as delivered or not. The exception is a session that
 //    is replaced by one with a newer view: it ends without a report.
 // 3. The log keeps all entries after a snapshot that is being sent: see oldest().
@@ -114,6 +114,7 @@ class SnapshotSender {
   void pump(Session& session);
   void read_ahead(Session& session);
   void on_page(std::uint64_t number, Result<env::RecordPage> page);
+  void add_page(Session& session, const env::RecordPage& page);
   void add_chunk(Session& session, env::RecordPage page);
   void on_timer(std::uint64_t number);
   bool send(NodeId to, const SnapshotMessage& message);
