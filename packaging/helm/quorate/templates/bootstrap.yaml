@@ -34,6 +34,11 @@ data:
 {{- end }}
 {{- if $bootstraps }}
 {{- include "quorate.refuseOldVolumes" (list . .Values.replicas "delete it, raise replicas to include it, or set bootstrap=false") }}
+{{- $input := .Values.replicas }}
+{{- /* The installation's Job may still exist. It is complete, so a later request needs a Job with another name. */}}
+{{- if and .Values.bootstrap .Release.IsUpgrade }}
+{{- $input = list $input "upgrade" }}
+{{- end }}
 ---
-{{ include "quorate.job" (dict "root" . "purpose" "bootstrap" "spec" (include "quorate.memberJob" (list . $file "bootstrap")) "input" .Values.replicas) }}
+{{ include "quorate.job" (dict "root" . "purpose" "bootstrap" "spec" (include "quorate.memberJob" (list . $file "bootstrap")) "input" $input) }}
 {{- end }}
