@@ -73,6 +73,8 @@ affinity: {} # the rules that spread the pods are added to it
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""
+# A deleted pod keeps serving this long, until all nodes have taken it out of the Service. Ignored before Kubernetes 1.30.
+shutdownDelaySeconds: 3
 podLabels: {}
 podAnnotations: {}
 # The image's default user is root, which these pods refuse. On OpenShift, which assigns its own IDs, set all three to null.

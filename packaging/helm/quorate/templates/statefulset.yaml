@@ -147,6 +147,11 @@ spec:
             {{- include "quorate.probe" (list . "/readyz") | indent 12 }}
             timeoutSeconds: 5
             periodSeconds: 5
+          {{- /* A client that is sent away while its Service still leads here is refused, and then backs off for a second or more. */}}
+          {{- if and .Values.shutdownDelaySeconds (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}
+          lifecycle:
+            preStop: {sleep: {seconds: {{ .Values.shutdownDelaySeconds }}}}
+          {{- end }}
           resources: {{ toJson .Values.resources }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/quorate}
