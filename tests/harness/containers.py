@@ -54,7 +54,6 @@ class Containers:
         self._hosts = {name: f"c{number}" for number, name in enumerate(names)}  # an interface's name has at most 15 bytes
         self._network = Network(self._hosts.values())
         self._running = {}  # name: (Container, process)
-        self._aliases = {}  # another DNS name: a container's name
         self._relays = []
 
     def __enter__(self):
@@ -106,10 +105,6 @@ class Containers:
         """None while the container runs."""
         return self._running[name][1].poll()
 
-    def set_alias(self, alias, name):
-        self._aliases[alias] = name
-        self._publish_names()
-
     def execute(self, name, *command):
         """As `docker exec`. Returns the CompletedProcess."""
         return subprocess.run(["nsenter", f"--target={self._pid(name)}", "--net", "--mount", "--pid",
@@ -137,8 +132,7 @@ class Containers:
         return ["env", "-i", *variables, "/usr/sbin/chroot", f"--userspec={container.image.user}", container.image.root, *command]
 
     def _publish_names(self):
-        names = {name: name for name in self._running} | self._aliases
-        lines = ["127.0.0.1 localhost", *(f"{self._network.address(self._hosts[name])} {known_as}" for known_as, name in names.items())]
+        lines = ["127.0.0.1 localhost", *(f"{self._network.address(self._hosts[name])} {name}" for name in self._running)]
         for root in {container.image.root for container, _ in self._running.values()}:
             (root / "etc/hosts.new").write_text("\n".join(lines) + "\n")
             (root / "etc/hosts.new").replace(root / "etc/hosts")

@@ -1,4 +1,4 @@
-"""The Helm chart as other tools use it: as a subchart, through Kustomize, and rendered, applied and pruned. test_chart.py runs its pods."""
+"""The rendered Helm chart: for Helm, as a subchart, through Kustomize, and for tools that prune. tests/kubernetes runs its pods."""
 
 import json
 import pathlib
@@ -11,8 +11,9 @@ import yaml
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
 
-from helm_release import CHART, HELM, NAME, NAMESPACE, ROOT, Immutable, by_id, check_update, helm, hooks_of, render, template, wave_of  # noqa: E402
-from test_chart import ALL_APIS, BACKUPS, RESTORE, TLS, USERS  # noqa: E402
+from helm_chart import ALL_APIS, BACKUPS, CHART, HELM, NAME, NAMESPACE, RESTORE, ROOT, TLS, USERS  # noqa: E402
+from helm_chart import Immutable, by_id, check_update, helm, hooks_of, render, template, wave_of  # noqa: E402
+from test_packages import the_package  # noqa: E402
 
 KUSTOMIZE = ROOT / "build/peers/kustomize/bin/kustomize"  # provide_kustomize in ./dev
 ALL_JOBS = ALL_APIS | USERS | TLS | {"bootstrap": True}
@@ -25,6 +26,54 @@ def of_kind(kind, resources):
 
 def member_pod(resources):
     return by_id(resources)["StatefulSet", NAME]["spec"]["template"]
+
+
+def test_values_are_checked():
+    for values in ({}, ALL_APIS | USERS | BACKUPS | TLS):
+        assert (done := helm("lint", "--strict", CHART, values=values)).returncode == 0, done.stdout
+    for values, error in (({"replicas": 0}, "replicas"), ({"replica": 3}, "replica"), ({"backup": {"schedule": "@daily"}}, "backup.claim"),
+                          ({"etcd": {"users": USERS["etcd"]["users"]}}, "passwordsSecret"), ({"extraArgs": ["--data-dir=/x"]}, "--data-dir"),
+                          ({"extraVolumeMounts": [{"name": "x", "mountPath": "/var/lib/quorate/member/"}]}, "must not hide"),
+                          ({"jobs": {"podLabels": {"app.kubernetes.io/component": "member"}}}, "podLabels"),
+                          (RESTORE | {"bootstrap": True}, "empty cluster"), ({"standby": True, "bootstrap": True}, "empty cluster")):
+        assert error in helm("template", CHART, values=values).stderr
+
+
+def test_several_pods_on_a_node_can_be_required_to_spread():
+    def rules(values):
+        members = next(one for one in render(values) if one["kind"] == "StatefulSet")
+        return [(one["whenUnsatisfiable"], one.get("minDomains")) for one in members["spec"]["template"]["spec"]["topologySpreadConstraints"]]
+
+    assert rules({}) == [("ScheduleAnyway", None)]
+    assert rules({"replicas": 9, "minNodes": 3}) == [("DoNotSchedule", 3)]
+
+
+def test_only_an_installation_may_create_a_cluster():
+    def bootstraps(*arguments):
+        return any("-bootstrap-" in one["metadata"]["name"] for one in render(*arguments))
+
+    assert bootstraps({}) and bootstraps({"bootstrap": True}, "--is-upgrade")
+    assert not bootstraps({}, "--is-upgrade") and not bootstraps({"bootstrap": False})
+    assert not bootstraps(RESTORE) and not bootstraps({"standby": True})
+
+
+def test_a_request_for_an_empty_cluster_is_not_taken_for_the_installations_job():
+    jobs = of_kind("Job", render({}) + render({"bootstrap": True}, "--is-upgrade"))
+    assert len({job["metadata"]["name"] for job in jobs if "-bootstrap-" in job["metadata"]["name"]}) == 2
+
+
+def test_the_shutdown_is_delayed_only_where_kubernetes_can_do_that():
+    def lifecycle(values, version):
+        return member_pod(template(values, f"--kube-version={version}"))["spec"]["containers"][0].get("lifecycle")
+
+    assert lifecycle({}, "1.30.1-eks") == {"preStop": {"sleep": {"seconds": 3}}}
+    assert not lifecycle({}, "1.29.0") and not lifecycle({"shutdownDelaySeconds": 0}, "1.30.0")
+
+
+def test_the_packaged_chart_has_the_version_of_the_image():
+    version = the_package("quorate-*.tgz").stem.removeprefix("quorate-")
+    assert f'image: "quorate:{version}"' in helm("template", the_package("quorate-*.tgz")).stdout
+    assert f"version: {version}\n" in (CHART / "Chart.yaml").read_text()
 
 
 def test_no_sync_prunes_a_claim_or_creates_an_empty_cluster():

@@ -16,7 +16,7 @@ set(slow_modules
   system/dev system/saved_index
   compat/follow_etcd compat/import_etcd compat/import_zookeeper compat/tikv_oldest_client compat/zookeeper_config
   compat/zookeeper_replacement compat/going_back_to_zookeeper
-  packages/chart packages/compose
+  packages/compose
   web/accessibility web/learn web/operate web/play web/without_server)
 
 # ---- Checks of the sources, downloads and builds. No test that depends on time runs beside a compiler.
@@ -31,6 +31,7 @@ step(documents gate RUN verify_documents)
 step(fetch/peers         gate RUN provide_peers)
 step(fetch/browser-tools all  RUN fetch_browser_tools)
 step(fetch/chart-tools   gate NEEDS fetch/peers RUN fetch_chart_tools)
+step(fetch/kubernetes    all  NEEDS fetch/chart-tools RUN provide_kubernetes)
 step(build/go-clients    gate RUN build_go_clients)
 
 # One build at a time, because each starts as many compilers as the machine can bear.
@@ -49,6 +50,7 @@ step(build/tsan-tests    all  LOCK compiler NEEDS build/tsan RUN build_tests tsa
 step(build/next-version  all  LOCK compiler NEEDS build/injected-bugs RUN build_binary injected-bugs)
 step(build/etcd-client   all  LOCK compiler RUN ${python} tests/compat/full_speed/client_programs.py go)
 step(build/other-clients all  LOCK compiler NEEDS build/go-clients RUN build_other_clients)
+step(build/etcd          all  LOCK compiler RUN go build -C bench/peers -buildvcs=false -o ${root}/build/peers/ ./etcd)
 step(build/last-release  all  LOCK compiler RUN build_last_release)
 
 # ---- Unit tests. Some use real threads and clocks.
@@ -199,6 +201,18 @@ step(upgrade/snapshots all NEEDS build/server build/last-release ${clients} RUN 
 step(upgrade/held-version all NEEDS build/server build/last-release ${clients} RUN with_peers upgrade_with_held_version)
 
 require_steps(${short_list} ${slow_modules})
+
+# ---- Checks on a real Kubernetes. Each module starts its own cluster, and mostly waits for it.
+
+phase(30 PREFIX in_own_network)
+set(options_of_availability LONG NEEDS build/go-clients)
+set(options_of_lifecycle LONG NEEDS build/last-release)
+set(options_of_recovery LONG)
+set(options_of_kubeadm ALONE NEEDS build/etcd) # it has three control planes
+modules_of(modules kubernetes)
+foreach(module IN LISTS modules)
+  step(cluster/${module} all ${options_of_${module}} NEEDS build/packages fetch/kubernetes RUN on_kubernetes tests/kubernetes/test_${module}.py)
+endforeach()
 
 # ---- Suites that load the whole machine. Each fetches and builds its programs before it starts.
 

@@ -19,7 +19,7 @@ sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent), str(pathlib.Path(_
 
 from kube import programs  # noqa: E402
 from control_plane import Api, ControlPlane, Store  # noqa: E402
-from helm_release import CHART, helm  # noqa: E402
+from helm_chart import CHART, helm  # noqa: E402
 from kubeadm import Kubeadm  # noqa: E402
 from load import KINDS, NAMESPACE, SECRET, WIDGETS, Follower, Ledger, Shell, Writer, create_all  # noqa: E402
 from processes import BINARY, choose_consensus, consensus, wait_for  # noqa: E402

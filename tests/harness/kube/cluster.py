@@ -25,7 +25,6 @@ class Cluster(Operator):
         assert programs.RUNTIME.exists(), "containerd is missing; run: tests/verify/steps provide_kubernetes"
         directory.mkdir(parents=True, exist_ok=True)
         super().__init__(directory / "kubeconfig", directory)
-        self.prefix += ["NO_PROXY=*"]
         self.nodes = []
         self.version, self._programs = programs.kubernetes(from_source=False)
         names = self.run("kubeadm", "config", "images", "list", f"--kubernetes-version={self.version}").split()

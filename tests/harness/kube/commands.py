@@ -8,6 +8,7 @@ import time
 
 from kube import programs
 
+NODE_NETWORK = "10.200.0.0/24"
 SECONDS = 420  # the limit of each command and wait; longer than Helm's own
 
 
@@ -52,7 +53,7 @@ class Operator(Machine):
     def __init__(self, kubeconfig, directory):
         overrides = [f"--unset={name}" for name in os.environ if name.startswith(("HELM_", "KUBERNETES_"))]
         super().__init__(["env", *overrides, f"PATH={search_path()}", f"KUBECONFIG={kubeconfig}", f"KUBECACHEDIR={directory}/cache",
-                          f"HELM_CACHE_HOME={directory}/cache"])
+                          f"HELM_CACHE_HOME={directory}/cache", f"NO_PROXY={NODE_NETWORK},{os.environ.get('NO_PROXY', '')}"])
         self.kubeconfig, self.directory = kubeconfig, directory
 
     def kubectl(self, *words, **options):

@@ -78,7 +78,7 @@ def _cgroups(pid):
 
 
 def state(directory, pid):
-    """What the cluster of this directory and process could change, as a set of lines.
+    """The state that the cluster of this directory and process could change, as a set of lines.
 
     Other programs create mounts and cgroups meanwhile, so these count only if a cluster could have given them their names.
     """
