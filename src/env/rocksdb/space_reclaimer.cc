@@ -77,7 +77,8 @@ Status SpaceReclaimer::train_dictionary(const ValueSample& sample) {
 }
 
 Status SpaceReclaimer::renew_dictionaries() {
-  const auto rewrite_tables = [this] { return compact_tables(LastLevel::kForceOptimized); };
+  // kForceOptimized would skip the files that an automatic compaction writes meanwhile, and that converts no values.
+  const auto rewrite_tables = [this] { return compact_tables(LastLevel::kForce); };
   QUORATE_TRY(codec_.renew(db_, rewrite_tables, is_closing_));
   return compact_tables();  // drops the record with the old dictionaries
 }
