@@ -209,6 +209,7 @@ set(options_of_availability LONG NEEDS build/go-clients)
 set(options_of_lifecycle LONG NEEDS build/last-release)
 set(options_of_recovery LONG)
 set(options_of_kubeadm ALONE NEEDS build/etcd) # it has three control planes
+set(options_of_live_migration ALONE NEEDS build/etcd build/server)
 modules_of(modules kubernetes)
 foreach(module IN LISTS modules)
   step(cluster/${module} all ${options_of_${module}} NEEDS build/packages fetch/kubernetes RUN on_kubernetes tests/kubernetes/test_${module}.py)
