@@ -24,7 +24,7 @@ constexpr auto kDefragmentationPoll = std::chrono::milliseconds(200);
 /// The bytes of large values between two trainings. The period grows from the first to the longest.
 constexpr std::uint64_t kFirstTrainingPeriodBytes = 3U << 20;
 constexpr std::uint64_t kMaxTrainingPeriodBytes = 1U << 30;
-/// All dictionaries stay in memory. With this many, they are renewed.
+/// All dictionaries stay in memory. With this many, the store keeps the newest one until a defragmentation.
 constexpr std::size_t kMaxDictionaries = 32;
 
 }  // namespace
@@ -70,7 +70,7 @@ void SpaceReclaimer::learn_from(const RecordBatch& batch) {
 
 Status SpaceReclaimer::train_dictionary(const ValueSample& sample) {
   if (codec_.dictionary_count() >= kMaxDictionaries) {
-    return renew_dictionaries();
+    return {};
   }
   std::string better = sample.train(codec_.newest_dictionary());
   return better.empty() ? Status() : codec_.add_dictionary(db_, std::move(better));
