@@ -185,3 +185,16 @@ def test_one_of_several_members_is_fenced_only_once_quorate_serves_its_data(memb
     member.kill()
     member.data_dir = of_etcd
     assert_etcd_refuses(member)
+
+
+def test_an_import_in_place_needs_no_writable_parent_and_is_not_repeated(member):
+    write_with_etcd(member)
+    of_etcd = member.data_dir
+    member.data_dir = of_etcd / "imported"
+    run(BINARY, "import", "etcd", of_etcd, f"--data-dir={member.data_dir}", f"--name={member.name}",
+        f"--initial-cluster={member.name}={member.peer_url}")
+    (of_etcd / "proxy.new").mkdir()  # unlike permissions, this also stops root from writing the fence
+    write_with_quorate(member)
+    assert "etcd could still start in the parent directory" in member.log()
+    member.data_dir = of_etcd
+    assert "was already imported" in refusal(member)

@@ -213,6 +213,7 @@ def test_a_directory_of_etcd_is_taken_over_only_without_other_members(node, star
     assert value(node) == b"4"
     node.stop()
 
+    node.data_dir.rename(tmp_path / "dropped")
     node.data_dir = etcd_dir
     ignore_fence(node)
     endpoint = start_etcd(node.data_dir, peer, *flags)

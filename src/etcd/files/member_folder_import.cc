@@ -56,7 +56,8 @@ class RestoredFolder {
     if (!has_restored_folder(data_)) {
       discard(kUnfinishedFolder);
       QUORATE_TRY(check_nothing_waits());
-      return fence_source_of_import();
+      fence_source_of_import();
+      return {};
     }
     const Result<posix::Descriptor> lock = lock_for_moves(data_);
     QUORATE_TRY(lock);
@@ -101,12 +102,30 @@ class RestoredFolder {
   }
 
   /// After import_command(), the parent directory still has etcd's files, which this start makes outdated.
-  [[nodiscard]] Status fence_source_of_import() const {
+  void fence_source_of_import() const {
     std::error_code error;
     const fs::path own = fs::canonical(data_, error);
     const bool was_imported_in_place = own.filename() == kImportedFolder && path_exists(own / "identity") &&
                                        path_exists(own.parent_path() / "member" / "snap");
-    return was_imported_in_place ? server::fence_etcd(own.parent_path()) : Status();
+    if (!was_imported_in_place) {
+      return;
+    }
+    // That directory may belong to etcd's user, or be read-only for this service, which must not stop the member.
+    if (const Status fenced = server::fence_etcd(own.parent_path()); !fenced) {
+      log_.warn("etcd could still start in the parent directory, without Quorate's writes",
+                {{"error", fenced.error().text}, {"next", "make that directory writable, and restart"}});
+    }
+  }
+
+  /// After import_command(), a start with the old --data-dir would serve etcd's outdated files.
+  [[nodiscard]] Status check_not_imported() const {
+    const fs::path imported = data_ / kImportedFolder;
+    if (!path_exists(imported / "identity")) {
+      return {};
+    }
+    return fail(ErrorCode::invalid,
+                "etcd's data in '" + data_.string() + "' was already imported, and the import may have newer writes",
+                "start with --data-dir='" + imported.string() + "', or move that directory away to drop them");
   }
 
   /// Deletes the staging folder `folder` and its log. It holds imported data on which no member has run yet.
@@ -163,6 +182,7 @@ class RestoredFolder {
   /// members: this member may lack acknowledged writes, and members that imported logs of different lengths would not
   /// form a cluster.
   [[nodiscard]] Result<RestoreOptions> read_used_source(const fs::path& member, const fs::path& wal) const {
+    QUORATE_TRY(check_not_imported());
     const Result<EtcdMembership> membership = read_etcd_membership(member, wal);
     QUORATE_TRY(membership);
     const auto refuse = [&](const std::string& reason) {
