@@ -143,10 +143,12 @@ spec:
             {{- include "quorate.probe" (list . "/livez") | indent 12 }}
             timeoutSeconds: 5
             failureThreshold: 8
+          # A removed member refuses clients, and they back off for longer each time. So it must leave the Service before their leases expire.
           readinessProbe:
             {{- include "quorate.probe" (list . "/readyz") | indent 12 }}
             timeoutSeconds: 5
-            periodSeconds: 5
+            periodSeconds: 1
+            failureThreshold: 2
           {{- /* A client that is sent away while its Service still leads here is refused, and then backs off for a second or more. */}}
           {{- if and .Values.shutdownDelaySeconds (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}
           lifecycle:
