@@ -19,7 +19,7 @@ jobs:
     timeout-minutes: 360
     container:
       image: rust:1-bookworm # Debian 12, with the Rust that some test clients need
-      options: --privileged --init # the tests create network namespaces and mount file systems
+      options: --privileged --init --volume /tmp # the tests create namespaces and mounts, and containerd cannot run on overlayfs
     steps:
       - uses: actions/checkout@v4
         with:
@@ -28,7 +28,7 @@ jobs:
         with:
           go-version: "1.26"
           cache: false
-      - run: .ci/run --all
+      - run: tests/verify/steps with_delegated_cgroup .ci/run --all
       - if: always()
         uses: actions/upload-artifact@v4
         with:

@@ -24,10 +24,13 @@ def own_cgroups():
     if "memory" in own:
         return {controllers: pathlib.Path("/sys/fs/cgroup", controllers.removeprefix("name="), path) for controllers, path in own.items() if controllers}
     parent = pathlib.Path("/sys/fs/cgroup", own[""])
+    if parent.name == "harness":  # an ancestor has already left the delegated cgroup
+        parent = parent.parent
     if "memory" not in (parent / "cgroup.subtree_control").read_text().split():
         # In version 2, a cgroup that limits its children cannot have processes itself.
         if (parent / "cgroup.procs").read_text().split() != [str(os.getpid())]:
-            raise RuntimeError("this test needs a delegated cgroup: start the command with systemd-run --user --scope -p Delegate=yes")
+            raise RuntimeError("this test needs a delegated cgroup: start the command with systemd-run --user --scope -p Delegate=yes "
+                               "tests/verify/steps with_delegated_cgroup")
         (parent / "harness").mkdir(exist_ok=True)
         (parent / "harness" / "cgroup.procs").write_text(str(os.getpid()))
         for controller in (parent / "cgroup.controllers").read_text().split():

@@ -204,7 +204,7 @@ require_steps(${short_list} ${slow_modules})
 
 # ---- Checks on a real Kubernetes. Each module starts its own cluster, and mostly waits for it.
 
-phase(30 PREFIX in_own_network)
+phase(45 PREFIX in_own_network)
 set(options_of_availability LONG NEEDS build/go-clients)
 set(options_of_lifecycle LONG NEEDS build/last-release)
 set(options_of_recovery LONG)
