@@ -6,6 +6,7 @@ It follows docs/operating/upgrades.md. run.py does the rolling restarts under lo
 """
 
 import hashlib
+import os
 import pathlib
 import shutil
 import subprocess
@@ -15,7 +16,7 @@ import tempfile
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "harness"))
 
 from etcd_client import Client, pb  # noqa: E402
-from processes import wait_for  # noqa: E402
+from processes import Cluster, wait_for  # noqa: E402
 from ranges import RangeCluster, RawAndTxnNode  # noqa: E402
 from raw_client import RawClient, TxnClient  # noqa: E402
 from saved_index import wait_flushed  # noqa: E402
@@ -38,6 +39,31 @@ def trace_count(node, point):
 
 def files_of(node):
     return {path: hashlib.sha256(path.read_bytes()).digest() for path in node.data_dir.rglob("*") if path.is_file()}
+
+
+def defragment(node):
+    wait_flushed(node)
+    Client(node.endpoint).call("Maintenance", "Defragment", pb.DefragmentRequest(), pb.DefragmentResponse, timeout=120)
+
+
+def roll_back_similar_values(old, new):
+    """Without the limit, these values would share a dictionary. Trial cannot show that, because nodes with ranges train none."""
+    common = os.urandom(4500) + bytes(5000)
+    values = {b"k%03d" % number: common + os.urandom(500) for number in range(500)}
+    with tempfile.TemporaryDirectory() as directory, Cluster(directory, 1, binary=new) as cluster:
+        cluster.environment = HOLD
+        cluster.start()
+        node, = cluster.nodes
+        etcd = Client(node.endpoint)
+        for key, value in values.items():
+            etcd.put(key, value)
+        defragment(node)
+        assert node.stop() == 0
+        node.binary = old
+        cluster.start()
+        etcd = Client(node.endpoint)
+        assert all(etcd.range(key).kvs[0].value == value for key, value in values.items())
+    print("the old program reads similar values", flush=True)
 
 
 class Trial:
@@ -82,8 +108,7 @@ class Trial:
             etcd.txn(pb.TxnRequest(success=[pb.RequestOp(request_put=put) for put in puts]))
         etcd.compact(etcd.delete(b"gone/", range_end=b"gone0").header.revision, physical=True, timeout=60)
         for node in self.cluster.running:
-            wait_flushed(node)
-            Client(node.endpoint).call("Maintenance", "Defragment", pb.DefragmentRequest(), pb.DefragmentResponse, timeout=120)
+            defragment(node)
 
     def work_and_send_snapshots(self, period, receiver):
         """One member misses the writes, and returns with the program `receiver`."""
@@ -162,6 +187,7 @@ class Trial:
 
 
 def main(old, new):
+    roll_back_similar_values(old, new)
     with (tempfile.TemporaryDirectory() as directory,
           RangeCluster(directory, extra_flags=FLAGS, node_type=RawAndTxnNode, binary=new, consensus="") as cluster):
         trial = Trial(cluster, old, new)
