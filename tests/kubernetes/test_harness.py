@@ -28,7 +28,7 @@ def test_a_killed_test_leaves_nothing_behind(tmp_path):
     test.start()
     test.join()
     assert test.exitcode == -signal.SIGKILL
-    poll(lambda: host.state(tmp_path, test.pid) == before, "the host is as before")  # a cgroup stays while it has a process
+    poll(lambda: host.is_unchanged(before, host.state(tmp_path, test.pid)), "the host is as before")  # a cgroup stays while it has a process
 
 
 def test_each_block_of_the_guide_is_run():

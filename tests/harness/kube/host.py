@@ -89,6 +89,11 @@ def state(directory, pid):
             *(f"link {name}" for _, name in socket.if_nameindex()), f"hostname {socket.gethostname()}"}
 
 
+def is_unchanged(before, after):
+    """Compares two results of state(). New settings do not count: the kernel loads modules such as nf_conntrack on their first use."""
+    return before <= after and all(line.startswith(("/proc/sys/", "/sys/module/")) for line in after - before)
+
+
 @contextlib.contextmanager
 def checked_unchanged(directory):
     before = state(directory, os.getpid())
@@ -96,4 +101,4 @@ def checked_unchanged(directory):
         yield
     finally:
         after = state(directory, os.getpid())
-        assert after == before, f"the host has changed from {sorted(before - after)} to {sorted(after - before)}"
+        assert is_unchanged(before, after), f"the host has changed from {sorted(before - after)} to {sorted(after - before)}"
