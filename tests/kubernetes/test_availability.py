@@ -55,7 +55,12 @@ def test_routine_operations_lose_no_write_no_lease_and_nothing_of_the_backup(clu
         check_after(f"rolling upgrade {number}")
 
     leader = release.pods()[release.status()["services"][0]["leader"]]
-    release.follow("kubectl drain", node=leader["spec"]["nodeName"])
+    node = leader["spec"]["nodeName"]
+    try:
+        release.follow("kubectl drain", node=node)
+    except BaseException:
+        release.kubectl("uncordon", node)  # the cluster may outlive the test
+        raise
     assert leader["metadata"]["uid"] not in pod_ids(release)
     check_after("a drain of the leader's node")
 

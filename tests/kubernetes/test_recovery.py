@@ -47,7 +47,8 @@ def test_backup_and_restore_of_all_apis(release):
 def unwritable_claim(release):
     """Its folder belongs to root, and fsGroup does not apply to a hostPath."""
     release.apply({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": release.namespace},
-                   "spec": {"capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "hostPath": {"path": "/var/log"}}})
+                   "spec": {"capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "hostPath": {"path": "/var/log"},
+                            "claimRef": {"namespace": release.namespace, "name": "unwritable"}}})  # no other claim may get the node's logs
     release.create_claim("unwritable", storageClassName="", volumeName=release.namespace)
     yield "unwritable"
     release.kubectl("delete", "pv", release.namespace, "--wait=false")
