@@ -84,13 +84,22 @@ class Release(Operator):
         self.apply({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": name},
                     "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}, **spec}})
 
+    def delete_managed(self, kind, *names):
+        """Deletes objects that a controller creates again. kubectl's own wait can take the new object for the old one, and then never ends."""
+        def uids(*selected):
+            return set(self.kubectl("get", kind, *selected, "--no-headers", "--output=custom-columns=:metadata.uid").split())
+
+        deleted = uids(*names)
+        self.kubectl("delete", kind, *names, "--wait=false")
+        poll(lambda: deleted.isdisjoint(uids()), f"{kind} {', '.join(names)} are deleted")
+
     def lose_volumes(self, *ordinals):
         """All of these pods stop before the first one starts again, so the cluster cannot replace them one by one."""
         pods = [f"quorate-{ordinal}" for ordinal in ordinals]
         self.kubectl("create", "quota", "no-new-pods", "--hard=pods=0")
         self.kubectl("wait", "quota/no-new-pods", "--for=jsonpath={.status.hard.pods}=0", f"--timeout={SECONDS}s")
         self.kubectl("delete", "pods", *pods)
-        self.kubectl("delete", "pvc", *(f"data-{pod}" for pod in pods))
+        self.delete_managed("pvc", *(f"data-{pod}" for pod in pods))
         self.kubectl("delete", "quota", "no-new-pods")
 
     def back_up(self):

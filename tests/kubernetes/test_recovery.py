@@ -95,7 +95,7 @@ def test_tls_and_a_lost_majority(release):
     assert started_pods(release) == {"quorate-2"}
     release.follow("forceNewCluster=quorate-2", id=survivor)
     poll(lambda: len(started_pods(release)) == 3, "the empty pods join")
-    release.kubectl("delete", "pod", "quorate-2")  # the value is still set, and must have no effect
+    release.delete_managed("pod", "quorate-2")  # the value is still set, and must have no effect
     poll(lambda: len(started_pods(release)) == 3, "the pod starts again")
     release.quorate("range", "recover", "--accept-data-loss", f"--user=root:{PASSWORDS['root']}")
     release.follow("forceNewCluster= ")
