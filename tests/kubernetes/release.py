@@ -102,6 +102,13 @@ class Release(Operator):
         self.delete_managed("pvc", *(f"data-{pod}" for pod in pods))
         self.kubectl("delete", "quota", "no-new-pods")
 
+        def are_created():
+            # The controller backs off for minutes after the quota's refusals, unless the StatefulSet changes.
+            self.kubectl("annotate", "statefulset/quorate", "--overwrite", f"test/wakeup={secrets.token_hex(3)}")
+            return self.pods().keys() >= set(pods)
+
+        poll(are_created, "the pods are created again")
+
     def back_up(self):
         """Runs the CronJob now, and returns the id of the backup."""
         job = f"backup-{secrets.token_hex(3)}"
