@@ -3,7 +3,6 @@
 # Options for those who use the library (docs/library):
 #   QUORATE_LIBRARY_ONLY      only quorate::quorate, quorate::simulate and quorate::c; always so inside another project
 #   QUORATE_TLS               with QUORATE_LIBRARY_ONLY: use OpenSSL 3 (on by default if it is installed)
-#   QUORATE_ZSTD              with QUORATE_LIBRARY_ONLY: compress snapshots with zstd (on by default if it is installed)
 #
 # Options for work on Quorate:
 #   QUORATE_TESTS      unit tests beside the code (on by default; the shipping build turns them off)

@@ -46,7 +46,7 @@ class Quorate(ConanFile):
 
     def generate(self):
         toolchain = CMakeToolchain(self)
-        toolchain.cache_variables.update(QUORATE_LIBRARY_ONLY=True, QUORATE_TLS=bool(self.options.with_tls), QUORATE_ZSTD=False)
+        toolchain.cache_variables.update(QUORATE_LIBRARY_ONLY=True, QUORATE_TLS=bool(self.options.with_tls))
         toolchain.generate()
         CMakeDeps(self).generate()
 

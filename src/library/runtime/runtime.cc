@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/text.h"
-#include "env/zstd/compressor.h"
 #include "library/runtime/data_directory.h"
 #include "library/runtime/group_handle.h"
 #include "library/runtime/metrics.h"
@@ -274,18 +273,15 @@ Status Runtime::start_member(node::ClusterIdentity identity) {
   Result<std::unique_ptr<RecordFile>> records = RecordFile::open(*components.files, *loop_, *loop_, components.entropy);
   QUORATE_TRY(records);
   components.records = std::move(*records);
-#ifndef QUORATE_WITHOUT_ZSTD
-  components.compressor = env::make_zstd_compressor(loop_->shared_task_runner());
-#endif
   const peer::ProcessInstance instance{components.directory->incarnation(), components.directory->data_dir_id(),
                                        components.entropy.next()};
   MemberConfig config = member_config(options_, std::move(identity), instance);
   config.group.frees_space = std::bind_front(&Runtime::frees_space, this);
-  components.member = std::make_unique<Member>(
-      std::move(config),
-      group::Environment{*loop_, *loop_, components.entropy, *components.files, components.peer_transport->transport(),
-                         *components.records, *this, components.compressor.get()},
-      static_cast<MemberOwner&>(*this));
+  components.member =
+      std::make_unique<Member>(std::move(config),
+                               group::Environment{*loop_, *loop_, components.entropy, *components.files,
+                                                  components.peer_transport->transport(), *components.records, *this},
+                               static_cast<MemberOwner&>(*this));
   QUORATE_TRY(components.member->start());
   return check_first_members(options_, components.member->node());
 }

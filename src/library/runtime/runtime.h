@@ -89,7 +89,6 @@ class Runtime : private MemberOwner, private TraceSink {
     std::optional<posix::DataDirectory> directory;
     std::unique_ptr<posix::PosixFiles> files;
     std::unique_ptr<RecordFile> records;
-    std::unique_ptr<env::Compressor> compressor;  ///< null in a build without zstd
     std::unique_ptr<PeerTransport> peer_transport;
     std::map<v1::GroupNumber, GroupWorkers> workers;
     std::unique_ptr<Member> member;
