@@ -11,9 +11,6 @@ namespace quorate::etcd {
 namespace {
 
 constexpr std::size_t kMaxUnsentBytes = 256U << 10;
-// Unsent bytes include the socket's queue, where a list on the same connection keeps up to 512 KiB. This leaves room
-// for those and for a slice of history, so that the next slice is fetched while the last one is sent.
-constexpr std::size_t kMaxBacklogBytes = 2U << 20;
 constexpr std::int64_t kNoWatcher = -1;
 // A response is fragmented once it exceeds --max-request-bytes by this much.
 constexpr std::size_t kMessageOverhead = 512U << 10;
@@ -260,41 +257,16 @@ void WatchStream::request_progress() {
 
 bool WatchStream::can_take() const {
   const bool is_broken = transfer_ != nullptr && transfer_->watcher == 0;
-  if (is_broken) {
-    return false;
-  }
-  const std::size_t unsent = call_.unsent_bytes();
-  if (unsent <= kMaxUnsentBytes) {
-    return true;
-  }
-  return unsent <= kMaxBacklogBytes && (backlog_.bytes() > 0 || has_ample_memory());
+  return !is_broken && call_.unsent_bytes() <= kMaxUnsentBytes;
 }
 
-bool WatchStream::has_ample_memory() const {
-  constexpr auto kResponses = rpc::ClientMemory::Account::responses;
-  const rpc::ClientMemory* memory = api_.config.client_memory;
-  return memory != nullptr && memory->bytes(kResponses) + kMaxBacklogBytes <= memory->share_bytes(kResponses) / 4;
-}
-
-/// A connection charges its responses only at the end of the loop iteration. Without this charge, any number of streams
-/// could find the memory ample until then.
-void WatchStream::charge_backlog() {
-  if (call_.unsent_bytes() > kMaxUnsentBytes && has_ample_memory()) {
-    backlog_.set(kMaxBacklogBytes);
-  }
-}
-
-void WatchStream::on_writable(rpc::Call&) {
-  backlog_.set(0);
-  group_.service->watches().on_sink_ready(*this);
-}
+void WatchStream::on_writable(rpc::Call&) { group_.service->watches().on_sink_ready(*this); }
 
 void WatchStream::on_events(WatcherId watcher, std::int64_t header_revision, std::span<const WatchEvent> events) {
   const auto found = by_hub_id_.find(watcher);
   if (found == by_hub_id_.end() || events.empty()) {
     return;
   }
-  charge_backlog();
   count_usage(found->second, events);
   if (found->second.fragments && events.size() > 1) {
     send_fragments(found->second, header_revision, events, false);
@@ -345,7 +317,6 @@ void WatchStream::on_part(WatcherId id, std::int64_t header_revision, const Revi
   if (part.is_first && !begin_transfer(watcher, header_revision, part)) {
     return;
   }
-  charge_backlog();
   count_usage(watcher, part.events);
   if (transfer_->is_fragmented) {
     send_fragments(watcher, transfer_->header_revision, part.events, !part.is_last);

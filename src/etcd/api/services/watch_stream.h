@@ -6,11 +6,11 @@
 //   2. A response that rejects a watcher (both `created` and `canceled` are set) has watch_id -1, because clients end
 //      the whole stream when they receive it.
 //   3. The bytes of an event are shared by all watchers.
-//   4. Above kMaxUnsentBytes the stream reports that it is full, or above kMaxBacklogBytes while client memory is
-//      ample. Its watchers then read from the history later.
+//   4. Above kMaxUnsentBytes the stream reports that it is full. Its watchers then read from the history later.
 //   5. The watchers count as client memory. If it is full, further ones are refused.
 //   6. Nothing is sent between the parts of a large revision. If its rest cannot be sent, the stream ends, so the
-//      client discards the parts.
+//   client
+//      discards the parts.
 // Owned by the Api, on the loop.
 
 #include <cstdint>
@@ -89,8 +89,6 @@ class WatchStream final : public BidiStream, public WatchSink {
   void create(CreateRequest& request);
   void cancel(std::int64_t id, std::string_view reason = {});
   void request_progress();
-  [[nodiscard]] bool has_ample_memory() const;
-  void charge_backlog();
   void remove(const Watcher& watcher);
   void send_control(const Control& control);
   void send_events(const Watcher& watcher, std::int64_t header_revision, std::span<const WatchEvent> events,
@@ -112,7 +110,6 @@ class WatchStream final : public BidiStream, public WatchSink {
 
   std::string user_;  ///< see user_name_of()
   rpc::ClientMemory::Charge charge_{api_.config.client_memory, rpc::ClientMemory::Account::kept};
-  rpc::ClientMemory::Charge backlog_{api_.config.client_memory, rpc::ClientMemory::Account::responses};
   std::int64_t next_id_ = 0;
   std::map<std::int64_t, WatcherId> by_id_;
   std::unordered_map<WatcherId, Watcher> by_hub_id_;

@@ -376,7 +376,7 @@ TEST_F(WatchTest, FullMemoryRefusesOnlyNewWatchers) {
   EXPECT_EQ(last().events_size(), 1);
 }
 
-TEST_F(WatchTest, AnEventOvertakesALargeResponseThatFillsTheSocket) {
+TEST_F(WatchTest, ALargeResponseOnItsConnectionShortensTheKernelQueue) {
   open();
   send(create_of("k"));
   pb::RangeRequest request;
@@ -391,39 +391,9 @@ TEST_F(WatchTest, AnEventOvertakesALargeResponseThatFillsTheSocket) {
   service.respond(0, {.body = Buffer::copy_of(std::string(5'000'000, 'v'))});
   wire->flush();
   EXPECT_EQ(wire->output.kernel_queue_limits, 1);
-
-  WatchSink& sink = *service.hub.watchers[0].sink;
-  ASSERT_TRUE(sink.can_take());
-  const WatchEvent one = event(8, 20'000);
-  sink.on_events(service.hub.watchers[0].id, 8, {&one, 1});
-  for (int i = 0; i < 2; ++i) {
-    wire->client.receive(std::exchange(wire->output.bytes, {}));
-    wire->flush();
-  }
-  EXPECT_EQ(last().events_size(), 1);
-  EXPECT_TRUE(response(list).messages.empty());
-}
-
-TEST_F(WatchTest, OnlyAFewStreamsAtATimeHaveALongBacklog) {
-  memory.set_limit_bytes(64U << 20);
-  for (int i = 0; i < 8; ++i) {
-    open();
-    send(create_of("k"));
-  }
-  const WatchEvent one = event(8, 100'000);
-  std::vector<int> taken;
-  for (const auto& watcher : service.hub.watchers) {
-    for (taken.push_back(0); watcher.sink->can_take() && taken.back() < 100; ++taken.back()) {
-      watcher.sink->on_events(watcher.id, 8, {&one, 1});
-    }
-  }
-  EXPECT_EQ(taken, (std::vector{21, 21, 21, 3, 3, 3, 3, 3}));
-  run();
-  EXPECT_EQ(memory.bytes(rpc::ClientMemory::Account::responses), 0U);
 }
 
 TEST_F(WatchTest, IsFullWhileTheClientDoesNotRead) {
-  memory.set_limit_bytes(8U << 20);
   open();
   send(create_of("k"));
   wire->output.holds_back = true;
@@ -445,7 +415,6 @@ TEST_F(WatchTest, IsFullWhileTheClientDoesNotRead) {
 }
 
 TEST_F(WatchTest, IsFullWhileAnotherStreamFillsTheConnection) {
-  memory.set_limit_bytes(8U << 20);
   wire = std::make_unique<rpc::testing::Wire>(api, http, rpc::ServerLimits{.max_unsent_bytes = 300'000});
   for (const char* key : {"a", "b"}) {
     open();
