@@ -8,12 +8,13 @@ import math
 import statistics
 
 #: `series` has a list of values for each name. The first name is highlighted.
-Panel = collections.namedtuple("Panel", "title note unit series")
+#: `settings` is a line below the bars, for the conditions of the runs. It must name a setting that differs and affects the result.
+Panel = collections.namedtuple("Panel", "title note unit series settings", defaults=("",))
 #: An interval of a timeline. With a label it is a phase, whose start is marked. Without one it is shaded.
 Mark = collections.namedtuple("Mark", "start end label")
 
 MARGIN, COLUMNS, PANEL_WIDTH, HEADING_HEIGHT = 20, 2, 420, 42
-NAME_WIDTH, BAR_WIDTH, BAR_HEIGHT, BAR_PITCH = 100, 190, 18, 24
+NAME_WIDTH, BAR_WIDTH, BAR_HEIGHT, BAR_PITCH, SETTINGS_HEIGHT = 100, 190, 18, 24, 18
 AXIS_WIDTH, PLOT_WIDTH, PLOT_HEIGHT = 50, 280, 140
 COLORS = ("#2f81d6", "#e08a1e", "#2fa36b", "#8b95a5", "#b565c9")
 
@@ -48,6 +49,8 @@ def draw_bars(panel, x, y):
         if len(values) > 1:
             yield f'<path class="spread" d="M{low:.1f} {middle - 4}v8m0 -4H{high:.1f}m0 -4v8" fill="none"/>'
         yield text(high + 8, top + 14, f"{number(median)} {panel.unit}")
+    if panel.settings:
+        yield text(x, y + len(panel.series) * BAR_PITCH + 11, panel.settings, "note")
 
 
 def tick_distance(extent):
@@ -114,7 +117,10 @@ def draw(panels, caption, draw_body, body_height):
 
 def bars(panels, caption):
     """A chart with a bar for the median of each series, and its range."""
-    return draw(panels, f"{caption} Median and range; a bar without a range is one run.", draw_bars, BAR_PITCH * max(len(panel.series) or 1 for panel in panels))
+    height = BAR_PITCH * max(len(panel.series) or 1 for panel in panels)
+    if any(panel.settings for panel in panels):
+        height += SETTINGS_HEIGHT
+    return draw(panels, f"{caption} Median and range; a bar without a range is one run.", draw_bars, height)
 
 
 def timelines(panels, caption, marks):

@@ -8,6 +8,7 @@ from go_load import load
 from pairs import Row, counted, field_of
 
 RATE = 1000  # puts a second
+MAX_BACKLOG_US = 500_000  # a system that is 5 % too slow has this backlog after the 10 s of a run
 LARGE_PUTS = 120_000
 QUIET_SECONDS = 6  # longer than the time between two flushes
 
@@ -53,9 +54,18 @@ def small_values(operations, clients, *flags):
         cluster, lambda: load(cluster.nodes, "put", operations, 6, clients, "-content=random", *flags))
 
 
+def steady_small_values(operations):
+    def measure(cluster, leader, directory):
+        figures = small_values(operations, 600, f"-rate={RATE}")(cluster, leader, directory)
+        # Latency counts from the time when a put was due, so it shows a backlog.
+        return figures | {"sustained": figures["p99"] < MAX_BACKLOG_US}
+
+    return measure
+
+
 def rows(scale):
     return [
         Row("put-16k", "one member, puts of 16 KB to new keys at full speed", large_values(int(LARGE_PUTS * scale)), members=1, most_pairs=1),
-        Row("slow-sync", "each sync delayed by 4 ms, 1,000 puts/s", small_values(int(10_000 * scale), 600, f"-rate={RATE}"), prefix=SLOW_SYNCS),
+        Row("slow-sync", "each sync delayed by 4 ms, 1,000 puts/s", steady_small_values(int(10_000 * scale)), prefix=SLOW_SYNCS),
         Row("slow-sync-full", "each sync delayed by 4 ms, 1,000 clients", small_values(int(60_000 * scale), 1000), prefix=SLOW_SYNCS),
     ]

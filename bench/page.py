@@ -1,4 +1,4 @@
-"""Measures one build, and writes docs/start/benchmarks.md with its pictures. This takes about 45 minutes on two idle cores.
+"""Measures one build, and writes docs/start/benchmarks.md with its pictures. This takes half an hour on two idle cores.
 
 Each job runs another benchmark's script. Its results are saved in build/bench, in a folder named after the checksum of the programs and
 the scale. A later run of the same build measures only what is missing. A job that fails is shown as not measured.
@@ -30,7 +30,7 @@ from processes import BINARY
 SAVED = ROOT / "build" / "bench"
 ONLY_WHEN_NAMED = "huge"  # it needs about 45 GB of disk
 TIMEOUT_SECONDS = 400  # of a job at scale 1, except the following
-LONG_TIMEOUT_SECONDS = {"kubernetes-large": 1800, "kubernetes-search": 900, "kubernetes-idle-nodes": 900, "huge": 7200}
+LONG_TIMEOUT_SECONDS = {"huge": 7200}
 
 
 def jobs(scale):
@@ -44,8 +44,6 @@ def jobs(scale):
         **rows("beside_etcd", 3, 0.3, "put-1000", "kill", "stop"),
         **rows("beside_etcd", 1, 0.5, "range-h2load", "watch"),
         **rows("beside_etcd", 1, 1, "put-16k", "slow-sync", "slow-sync-full"),
-        **{f"kubernetes-{row}": f"kubernetes/run --row={row} --scale={scale:g}" for row in ("medium", "large", "size", "idle-nodes", "search")},
-        "kubernetes-incompressible": f"kubernetes/run --row=medium --incompressible --scale={scale:g}",
         "flush": f"beside_etcd --row=flush --alone --scale={scale:g}",
         "catch-up": f"beside_etcd --row=catch-up --alone --scale={size.catch_up_gib:g}",
         "zookeeper": f"beside_zookeeper --warm --pairs=2 --scale={0.2 * scale:g}",

@@ -2,16 +2,14 @@
 
 import types
 
-import chart
 import disk_rows
-from report import MAX_SLOWDOWN, Metric, Report
+from report import MAX_SLOWDOWN, Comparison, Metric, Report
 
 CPU = Metric("server CPU", "cpu_us", "µs")
 P50 = Metric("p50", "p50", "ms", 1e-3)
 P99 = Metric("p99", "p99", "ms", 1e-3)
 RATE = Metric("throughput", "rate", "ops/s", is_higher_better=True)
 FAILOVER = Metric("time to first write", "p50", "ms", 1e-3)
-CORES = Metric("server CPU", "server_cores", "cores")
 
 
 def sizes(scale):
@@ -20,22 +18,30 @@ def sizes(scale):
                                  catch_up_gib=0.5 * scale, large_gb=0.6 * scale, huge_gb=30 * scale, memory_gib=4)
 
 
+def summary(report, size):
+    """The README shows this picture without the page's text, so each panel names its own conditions."""
+    latency = P50._replace(title="median latency")
+    return report.picture(
+        "benchmarks", "Summary of the tables below",
+        Comparison("put-1", "etcd API: sequential puts", latency, "Values of 256 bytes"),
+        Comparison("put-1000", "etcd API: 1,000 concurrent puts", RATE, "Values of 256 bytes"),
+        Comparison("slow-sync", "etcd API: steady 1,000 puts/s, slow syncs", latency, "Each sync is delayed by 4 ms"),
+        Comparison("large/store", f"etcd API: backup of {size.large_gb:g} GB", Metric("time", "backup, s", "s"), "One member, which also serves puts"),
+        Comparison("kill", "etcd API: failover after kill -9 of the leader", FAILOVER,
+                   "Quorate reacts to the closed socket; etcd's timeout is 1,000 ms"),
+        Comparison("stop", "etcd API: failover after the leader freezes", FAILOVER,
+                   "Default timeouts: Quorate adaptive from 250 ms, etcd 1,000 ms"),
+        Comparison("zookeeper/set-1", "ZooKeeper API: sequential sets", latency, "Values of 100 bytes, after a warm-up"),
+        Comparison("zookeeper/set-1000", "ZooKeeper API: 1,000 concurrent sets", RATE, "Values of 100 bytes, after a warm-up"))
+
+
 def introduction(report, setup):
     command = "./dev bench page" + (f" --scale {setup['scale']:g}" if setup["scale"] != 1 else "")
     yield "# Benchmarks"
     yield "<!-- Generated: edit bench/page_text.py, and run ./dev bench page --render. -->"
     yield (f"`{command}` wrote this page on {setup['date']}, from commit {setup['commit']}. The machine has {setup['cores']} cores\n"
            f"({setup['cpu']}), and `fdatasync` takes {setup['fdatasync_us']} µs. Baselines: {setup['servers']}.")
-    yield report.picture(
-        "benchmarks", "Summary of the tables below", chart.bars,
-        ("kubernetes-medium/medium", "etcd API: Kubernetes with 2,000 nodes", CORES),
-        ("slow-sync", "etcd API: steady 1,000 puts/s, slow syncs", P50._replace(title="median latency")),
-        ("put-1", "etcd API: sequential puts", P50._replace(title="median latency")),
-        ("put-1000", "etcd API: 1,000 concurrent puts", RATE),
-        ("kill", "etcd API: failover after kill -9 of the leader", FAILOVER),
-        ("stop", "etcd API: failover after the leader freezes", FAILOVER),
-        ("zookeeper/set-1", "ZooKeeper API: sequential sets", P50._replace(title="median latency")),
-        ("zookeeper/set-1000", "ZooKeeper API: 1,000 concurrent sets", RATE))
+    yield summary(report, sizes(setup["scale"]))
     yield ("Unless stated otherwise, three servers run on loopback and one disk, and sync every write on a majority. They share the cores with the client,\n"
            "which often limits throughput. The most reliable metric is **server CPU** per operation, summed over the servers.")
     yield ("The systems take turns. A cell has the median and range of the runs; without a range, it is a single run, and its p99 is approximate.\n"
@@ -43,28 +49,10 @@ def introduction(report, setup):
            "`bench/README.md` lists more benchmarks, and `quorate bench put --stages` measures your own cluster.")
 
 
-def kubernetes(report):
-    p99, lag = Metric("p99 of writes", "p99_ms", "ms"), Metric("longest watch lag", "lag_ms", "ms")
-    usual = CORES, p99, lag, Metric("full list", "list_s", "s"), Metric("peak memory of a member", "peak_memory_mb", "MB")
-    largest = Metric("largest sustained load", "largest_sustained_writes", "writes/s", is_higher_better=True, needs_sustained_load=False)
-    yield "### Kubernetes load"
-    yield ("Three modelled API servers write, watch, list and compact over TLS. Their objects derive from ones that a real API server stored; pods have about 10 KB.\n"
-           "Each member has 2 GiB, including its page cache, which the peak memory leaves out. Latency counts from the time when a request was due.\n"
-           "A load is **sustained** if the store serves the offered rate without errors, with p99 under 1 s and watch lag under 3 s.\n"
-           "`bench/kubernetes/README.md` describes the model.")
-    yield report.versus(
-        "etcd", ("kubernetes-medium/medium", "2,000 nodes, 30,000 pods", *usual),
-        ("kubernetes-incompressible/medium-incompressible", "2,000 nodes, incompressible values", CORES, p99),
-        ("kubernetes-search/search", "30,000 pods, rising rates", largest),
-        ("kubernetes-large/large", "5,000 nodes, 150,000 pods", *usual, Metric("a follower serves after 90 s away", "return_s", "s")),
-        ("kubernetes-size/size", "150,000 pods and their history", Metric("stored / logical size, without the log", "stored_ratio", "")),
-        ("kubernetes-idle-nodes/idle-nodes", "100,000 idle nodes: 10,000 writes/s, one watcher", largest, CORES, p99))
-    yield report.saved_picture("benchmarks-kubernetes", "Quorate with 5,000 nodes: latency, watch lag, memory and disk over time", "kubernetes-large/large")
-
-
 def etcd(report, size):
     yield "## Quorate vs. etcd"
-    yield from kubernetes(report)
+    yield "[Large Kubernetes clusters](../etcd/large-clusters.md) has the results under the load of Kubernetes."
+    yield "Both systems use their default settings, with two exceptions: etcd logs only errors, and the storage quotas are raised."
     yield "### Large values and slow disks"
     yield report.versus(
         "etcd", ("put-16k", f"One member, {size.large_puts:,} puts of 16 KB", RATE, Metric("written to the device", "device_mb", "GB", 1e-3)),
@@ -72,18 +60,20 @@ def etcd(report, size):
         ("slow-sync-full", "Slow syncs, 1,000 clients", RATE))
     yield "Written bytes include the background work after the last put. Slow syncs take 4 ms longer, as on a network volume; those rows use small values."
     yield "### Small values and failover"
-    yield "Values have 256 bytes, and each run lasts seconds. See also the results with [Kubernetes](../etcd/kubernetes.md#end-to-end-test)."
+    yield "Values have 256 bytes, and each run lasts seconds."
     yield report.versus(
         "etcd", ("put-1", "Sequential puts", P50, CPU), ("put-1000", "1,000 concurrent puts", RATE, CPU),
         ("range-h2load", "1,000 concurrent linearizable reads (`h2load`)", RATE), ("watch", "Events for 1,000 watchers", RATE),
         ("kill", "Leader killed", FAILOVER), ("stop", "Leader frozen", FAILOVER))
-    yield "A killed leader's connections are reset, which starts an election in Quorate at once. A frozen one costs each system's default election timeout."
+    yield ("**The election timeouts differ.** By default, etcd's is 1,000 ms, while Quorate's adapts to the network, down to 250 ms. A frozen leader costs about\n"
+           "one timeout, so that row compares the defaults. `./dev bench etcd --row stop-fixed` gives both systems 1,000 ms.\n"
+           "A killed leader's connections are reset. Quorate then starts an election at once, while etcd waits for its timeout.")
 
 
 def zookeeper(report, _size):
     yield "## Quorate vs. ZooKeeper"
     yield ("Values have 100 bytes. Both systems are warmed up for sets and gets, but the JVM may still get faster in longer runs.\n"
-           "ZooKeeper opens its cheaper local sessions, while Quorate replicates them.")
+           "ZooKeeper has its default heap of 1,000 MB. In the row of new sessions, it opens its cheaper local sessions, while Quorate replicates them.")
     yield report.versus(
         "ZooKeeper", ("zookeeper/set-1", "Sequential sets", P50), ("zookeeper/set-1000", "1,000 concurrent sets", RATE),
         ("zookeeper/set-1500", "50 clients × 30 pipelined sets", RATE, CPU), ("zookeeper/get-1500", "50 clients × 30 pipelined gets", RATE),
@@ -107,10 +97,10 @@ def libraries(report, size, versions):
 
     workloads = [("one-group", "Library, one command in flight", *metrics(1)), ("one-group", "Library, 1,000 commands in flight", *metrics(1000))]
     yield "## Raft libraries"
-    yield (f"The leader submits 16-byte commands. Baselines: {versions}; only dragonboat runs many groups.\n"
+    yield (f"The leader submits 16-byte commands. Baselines: {versions}; only dragonboat runs many groups, and none takes snapshots.\n"
            "Quorate batches commands by itself; libraft needs much less CPU if its caller does. `apply_on_loop` is Quorate with that option.")
-    yield report.picture("benchmarks-libraries", "CPU and throughput of each library", chart.bars,
-                         *((source, what, metric) for source, what, *both in workloads for metric in both))
+    yield report.picture("benchmarks-libraries", "CPU and throughput of each library",
+                         *(Comparison(source, what, metric) for source, what, *both in workloads for metric in both))
     yield report.versus(None, *workloads, ("many-groups", f"Library, {size.groups:,} busy groups", *metrics(1)))
 
 

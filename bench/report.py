@@ -6,7 +6,9 @@ import statistics
 import chart
 
 #: `figure` is its name in a run's results, and `factor` converts that to the unit.
-Metric = collections.namedtuple("Metric", "title figure unit factor is_higher_better needs_sustained_load", defaults=(1, False, True))
+Metric = collections.namedtuple("Metric", "title figure unit factor is_higher_better", defaults=(1, False))
+#: One panel of a picture. See Report for `source`, and chart.Panel for `settings`.
+Comparison = collections.namedtuple("Comparison", "source title metric settings", defaults=("",))
 
 NAMES = {"quorate": "Quorate", "quorate on the loop": "apply_on_loop", "zookeeper": "ZooKeeper"}
 NOT_SUSTAINED = "load not sustained"
@@ -44,9 +46,9 @@ class Report:
         job, _, row = source.partition("/")
         return {NAMES.get(system, system): runs for system, runs in self.results.get(job, {}).get(row or job, {}).items()}
 
-    def fallen_behind(self, source, metric):
+    def fallen_behind(self, source):
         """The systems whose value means nothing, because they did not sustain the load."""
-        return [name for name, runs in self.runs(source).items() if metric.needs_sustained_load and not is_comparable(runs)]
+        return [name for name, runs in self.runs(source).items() if not is_comparable(runs)]
 
     def series(self, source, metric):
         """The value of each run, by the system's name."""
@@ -56,7 +58,7 @@ class Report:
                 series[name] = values
         if not series:
             self.missing.add(source.partition("/")[0])
-        return {name: values for name, values in series.items() if name not in self.fallen_behind(source, metric)}
+        return {name: values for name, values in series.items() if name not in self.fallen_behind(source)}
 
     def compared(self, what, metric, ours, theirs, baseline, max_ratio=1):
         """The cells for both sides and for the ratio of their medians. A loss is marked, and recorded."""
@@ -74,16 +76,16 @@ class Report:
         """A table beside one system, or with None beside the best other one. A workload is a source, a title, and metrics."""
         lines = []
         for source, what, *metrics in workloads:
-            if not is_comparable(self.runs(source).get("Quorate", [])):
+            if "Quorate" in self.fallen_behind(source):
                 self.losses.append(f"- {what}: {NOT_SUSTAINED}.")
             for metric in metrics:
                 series = self.series(source, metric)
                 others = {name: statistics.median(values) for name, values in series.items() if name not in ("Quorate", "apply_on_loop")}
                 name = baseline or (max if metric.is_higher_better else min)(others, key=others.get, default="")
                 ours, theirs, ratio = self.compared(what, metric, series.get("Quorate"), series.get(name), f"for {name}")
-                if "Quorate" in self.fallen_behind(source, metric):
+                if "Quorate" in self.fallen_behind(source):
                     ours = NOT_SUSTAINED
-                if name in self.fallen_behind(source, metric):
+                if name in self.fallen_behind(source):
                     theirs = NOT_SUSTAINED
                 lines.append([what if metric is metrics[0] else "", metric.title, ours, theirs if baseline else f"{name} {theirs}", ratio])
         return table(["Workload", "Metric", "Quorate", baseline or "Best other", "Ratio"], lines)
@@ -102,17 +104,13 @@ class Report:
             lines.append([what, *self.compared(what, during, *sides, "without that work", MAX_SLOWDOWN)])
         return table(["Work", "p99 during it", "p99 without it", "Ratio"], lines)
 
-    def picture(self, name, description, draw, *panels):
-        """Draws a chart, and returns the Markdown that shows it. A panel is a source, a title and a metric."""
-        self.files[f"pictures/{name}.svg"] = draw(
-            [chart.Panel(title, f"{metric.title}; {'higher' if metric.is_higher_better else 'lower'} is better", metric.unit, self.series(source, metric))
-             for source, title, metric in panels], self.caption)
-        return f"![{description}](../pictures/{name}.svg)"
-
-    def saved_picture(self, name, description, source):
-        """Like picture(), for the plot that Quorate's run has drawn itself."""
-        runs = self.runs(source).get("Quorate")
-        if not runs:
-            return f"{description}: not measured."
-        self.files[f"pictures/{name}.svg"] = runs[0]["plot"]
+    def picture(self, name, description, *comparisons):
+        """Draws a bar chart, and returns the Markdown that shows it."""
+        panels = []
+        for source, title, metric, settings in comparisons:
+            if self.fallen_behind(source):
+                continue  # The systems did different work. The table says which one fell behind.
+            better = "higher" if metric.is_higher_better else "lower"
+            panels.append(chart.Panel(title, f"{metric.title}; {better} is better", metric.unit, self.series(source, metric), settings))
+        self.files[f"pictures/{name}.svg"] = chart.bars(panels, self.caption)
         return f"![{description}](../pictures/{name}.svg)"
