@@ -336,7 +336,7 @@ Flags member_flags(MemberOptions& options) {
            options.members_file),
       flag("force-new-cluster", "false",
            "force a new single-member cluster from this member's data, after all other members are permanently lost; "
-           "remove the flag after the first start; Raft and ZAB only",
+           "remove the flag after the first start; not with Basic Paxos or quorum sizes above 1",
            options.force_new_cluster),
       {"skip-entry", "",
        "discard a log entry that crashes the members, given as CLUSTER/GROUP/INDEX[-LAST] as in their logs; its writes "
