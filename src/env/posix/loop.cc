@@ -34,6 +34,8 @@ constexpr Duration kSuspended = std::chrono::milliseconds(10);
 constexpr Duration kStalled = std::chrono::milliseconds(250);
 // After timers have run for this long, the sockets are read before more timers fire.
 constexpr Duration kLongTimers = std::chrono::milliseconds(50);
+// The longest time for which an iteration refills drained streams. New requests wait meanwhile.
+constexpr Duration kLongRefill = std::chrono::milliseconds(10);
 
 /// An entry in the loop's table of attached sources.
 struct Slot {
@@ -83,6 +85,7 @@ struct EventLoop::State {
   void run_posted();
   void fire_timers(Instant now);
   void end_iteration();
+  void refill_streams(Instant iteration_began);
   void run_deferred();
   void write_streams();
   [[nodiscard]] bool has_work() const {
@@ -168,6 +171,7 @@ void EventLoop::run_once(Duration longest) {
     state.fire_timers(began);  // a timer that this iteration arms for now() fires only after the iteration's writes
   }
   state.end_iteration();
+  state.refill_streams(began);
   state.watchdog.end_iteration();
   state.busy_time += now() - began;
 }
@@ -254,6 +258,20 @@ void EventLoop::State::end_iteration() {
   behind_writes_now.clear();
   run_deferred();
   write_streams();
+}
+
+/// The owner of a stream sends a bounded part of its backlog, and defers the next part when the stream has drained.
+/// A busy loop has few iterations with large batches of requests. With one part per iteration, a watch would fall ever
+/// further behind the writes. So output gets as much time as the rest of the iteration took.
+void EventLoop::State::refill_streams(Instant iteration_began) {
+  if (deferred.empty()) {
+    return;
+  }
+  const Instant now = monotonic_now();
+  const Instant until = now + std::min(now - iteration_began, kLongRefill);
+  do {
+    end_iteration();
+  } while (!deferred.empty() && monotonic_now() < until);
 }
 
 void EventLoop::State::run_deferred() {

@@ -5,7 +5,8 @@
 // 1. one epoll_wait, and everything that it reported;
 // 2. work posted by other threads, then timers that were due when the wait ended, then deferred work;
 // 3. one write per stream;
-// 4. work that waited for these writes (a small sync), with its own deferred work and writes.
+// 4. work that waited for these writes (a small sync), with its own deferred work and writes;
+// 5. for a bounded time, more writes to the streams that have drained and still have a backlog.
 // The iteration ends even if new events keep arriving. This bounds the batch size and ensures that responses are sent.
 //
 // Invariants:

@@ -78,6 +78,25 @@ TEST_F(LoopTest, ACancelledTimerDoesNotFireEvenIfItWasDueInTheSameIteration) {
   EXPECT_EQ(recorder.seen, (std::vector<std::uint64_t>{1, 3}));
 }
 
+TEST_F(LoopTest, AnEndlessBacklogGetsSeveralWritesButTheIterationEnds) {
+  struct Writer final : Source {
+    explicit Writer(EventLoop& its_loop) : loop(its_loop), id(loop.attach(*this)) {}
+    void refill(std::uint64_t) { loop.request_flush(id); }
+    void on_ready(Readiness) override {}
+    void on_iteration_end() override {
+      ++writes;
+      loop.defer(Callback<>::to<&Writer::refill>(this));
+    }
+    EventLoop& loop;
+    const SourceId id;
+    int writes = 0;
+  } writer(*loop);
+  writer.refill(0);
+  loop->run_once(milliseconds(1));
+  EXPECT_GT(writer.writes, 1);
+  loop->detach(writer.id);
+}
+
 int g_written_by_signal = -1;
 
 // Simulates resuming after a suspension: epoll_wait fails with EINTR, a socket is readable, and timers are overdue.
