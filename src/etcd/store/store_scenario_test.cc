@@ -232,6 +232,16 @@ TEST(StoreScenario, extreme_numbers) {
   EXPECT_EQ(world.store->revision(), 2);
 }
 
+TEST(StoreScenario, recent_values_of_other_keys_do_not_fill_a_page_of_history) {
+  World world;
+  for (int i = 0; i < 5; ++i) {
+    world.put("pod", std::string(100, 'p'));
+    world.put("node", "n");
+  }
+  EXPECT_EQ(world.store->history({.from = {2, 0}, .key = "node", .max_bytes = 200}, {}).events.size(), 5U);
+  EXPECT_EQ(world.store->history({.from = {2, 0}, .key = "pod", .max_bytes = 200}, {}).events.size(), 2U);
+}
+
 // W-02: a compaction exactly at a deletion keeps the deletion for a watch that starts there.
 TEST(StoreScenario, a_deletion_at_the_compacted_revision_is_still_in_the_history) {
   World world;

@@ -71,9 +71,14 @@ struct HistoryWalk {
                        at.sub);
         continue;
       }
-      bytes += record.size();
       const RecordView view = view_of(record);
-      if (range.contains(view.kv.key) && mvcc.is_kept(view.kv.key, at, compacted)) {
+      const bool is_event = range.contains(view.kv.key) && mvcc.is_kept(view.kv.key, at, compacted);
+      // Skipping a recent record copies nothing. If its size counted, a watcher of a few small objects would catch up
+      // as slowly as a watcher of all keys.
+      if (is_event || !reader.is_recent(at)) {
+        bytes += record.size();
+      }
+      if (is_event) {
         add_event(view, at, record);
       } else if (std::exchange(may_skip, false)) {
         wanted = changes_of(mvcc.index(), range, at.main);

@@ -39,6 +39,8 @@ class RecordReader {
   /// Reads the value of the record at revision `at`. Returns `pending` if the record must first be fetched from the
   /// engine. The caller may then read other records before it calls finish().
   env::Lookup::State read(Revision at, Buffer& value);
+  /// True if the record is still in the buffer of recent writes.
+  [[nodiscard]] bool is_recent(Revision at) const { return recent_.find(at) != nullptr; }
   /// Makes an incomplete attempt also load about `max_bytes` of the records in [from, to) into the cache.
   void read_ahead(Revision from, Revision to, std::size_t max_bytes);
   /// Declares that the next attempt will not need the records that this one has read so far.
