@@ -93,8 +93,7 @@ def write_plot(run, path):
 
 def save_figures(results, path):
     """In the format of all benchmarks. `results` has a run for each row and system."""
-    pairs.save({name: {system: [run["figures"] | {"plot": plots.draw(run)}] for system, run in by_system.items()}
-                for name, by_system in results.items()}, path)
+    pairs.save({name: {system: [run["figures"]] for system, run in by_system.items()} for name, by_system in results.items()}, path)
 
 
 def cell(value):

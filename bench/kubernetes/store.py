@@ -8,7 +8,7 @@ import grpc
 import control_plane
 from certificates import Authority
 from etcd_client import Client, pb
-from processes import Cluster, cpu_seconds, disk_bytes
+from processes import Cluster, cpu_seconds, disk_bytes, wait_for
 
 ADMIN_SECONDS = 300
 
@@ -72,11 +72,20 @@ class Store(Cluster):
         """Removes a member that is down, and adds an empty one with the same addresses."""
         shutil.rmtree(member.data_dir)
         member.extra_flags = ["--initial-cluster-state=existing"]
-        with self.leader().connect() as client:
+        wait_for(lambda: self.advance_replacement(member), ADMIN_SECONDS, f"{member.name} is replaced")
+
+    def advance_replacement(self, member):
+        """Takes the next step, and returns True after the last. Under load, a step may time out and still be applied."""
+        with self.leader().connect() as client, contextlib.suppress(grpc.RpcError):
             listed = client.call("Cluster", "MemberList", pb.MemberListRequest(), pb.MemberListResponse, ADMIN_SECONDS).members
-            old = next(each.ID for each in listed if each.name == member.name)
-            client.call("Cluster", "MemberRemove", pb.MemberRemoveRequest(ID=old), pb.MemberRemoveResponse, ADMIN_SECONDS)
-            client.call("Cluster", "MemberAdd", pb.MemberAddRequest(peerURLs=[member.peer_url]), pb.MemberAddResponse, ADMIN_SECONDS)
+            present = next((each for each in listed if member.peer_url in each.peerURLs), None)
+            if present is None:
+                client.call("Cluster", "MemberAdd", pb.MemberAddRequest(peerURLs=[member.peer_url]), pb.MemberAddResponse, ADMIN_SECONDS)
+            elif present.name:  # a new member has no name until it starts
+                client.call("Cluster", "MemberRemove", pb.MemberRemoveRequest(ID=present.ID), pb.MemberRemoveResponse, ADMIN_SECONDS)
+            else:
+                return True
+        return False
 
     def check_agreement(self, revision):
         """Compares the hashes of the history up to a revision."""

@@ -16,7 +16,7 @@ from processes import cpu_seconds
 PROGRESS_SAMPLES = 10
 MIN_FREE_BYTES = 5e9
 STALL_SECONDS = 180  # without any response, after which a run is given up
-RETURN_SECONDS = 1800
+RETURN_SECONDS = 3600
 QUIET_CORES = 0.15
 MAX_QUIET_WAIT_SECONDS = 30
 
