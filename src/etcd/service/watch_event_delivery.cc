@@ -200,6 +200,9 @@ void Watchers::on_sink_ready(WatchSink& sink) {
     watcher.unsynced_siblings = static_cast<std::uint8_t>(std::min(order.size(), kMaxUnsyncedSiblings));
     queue(watcher);
   }
+  if (!order.empty()) {
+    defer_sync();
+  }
 }
 
 // ---- synced watchers ----------------------------------------------------------------------------------------
@@ -684,15 +687,20 @@ void Watchers::on_fetched(std::uint64_t id) {
     if (!std::exchange(watcher->is_queued, true)) {
       queue_.push_front(id);
     }
-    if (!context_.is_stopped && !std::exchange(has_fetched_, true)) {
-      context_.loop.defer(Callback<>::to<&Watchers::serve_fetched>(this));
-    }
+    defer_sync();
   }
 }
 
-/// In a large store, nearly every prev_kv comes from the engine. The timer would add a loop iteration to each slice.
-void Watchers::serve_fetched(std::uint64_t) {
-  has_fetched_ = false;
+/// In a large store, each slice waits for the engine (prev_kv) and then for the sink. The timer would add a loop
+/// iteration to both waits.
+void Watchers::defer_sync() {
+  if (!context_.is_stopped && !std::exchange(is_sync_deferred_, true)) {
+    context_.loop.defer(Callback<>::to<&Watchers::run_deferred_sync>(this));
+  }
+}
+
+void Watchers::run_deferred_sync(std::uint64_t) {
+  is_sync_deferred_ = false;
   sync_timer_.cancel();
   sync_watchers(0);
 }

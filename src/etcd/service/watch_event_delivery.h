@@ -177,7 +177,9 @@ class Watchers final : public WatchHub {
   void wait_for_engine(Watcher& watcher, std::size_t bytes);
   void end_fetch(Watcher& watcher);
   void on_fetched(std::uint64_t id);
-  void serve_fetched(std::uint64_t);
+  /// Serves the queue at the end of this loop iteration.
+  void defer_sync();
+  void run_deferred_sync(std::uint64_t);
   void remove(Watcher& watcher);
 
   // ---- progress notifications
@@ -200,7 +202,7 @@ class Watchers final : public WatchHub {
   std::vector<WatchEvent> out_;
   bool is_flush_scheduled_ = false;
   bool is_flushing_ = false;
-  bool has_fetched_ = false;  ///< serve_fetched() runs at the end of this loop iteration
+  bool is_sync_deferred_ = false;
 
   std::deque<WatcherId> queue_;  ///< unsynced watchers that can make progress
   std::int64_t growing_ = 0;     ///< the revision whose many events are still arriving in parts; 0 if none
