@@ -16,7 +16,13 @@ std::string go_architecture() {
   utsname system{};
   ::uname(&system);
   const std::string_view machine = system.machine;
-  return machine == "x86_64" ? "amd64" : machine == "aarch64" ? "arm64" : std::string(machine);
+  if (machine == "x86_64") {
+    return "amd64";
+  }
+  if (machine == "aarch64") {
+    return "arm64";
+  }
+  return std::string(machine);
 }
 
 /// Prints the version in exactly etcd's format, because other programs parse it.

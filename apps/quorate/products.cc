@@ -18,9 +18,10 @@ std::string value_of_server_flag(const server::Flag& flag) {
   if (flag.type != server::FlagType::text) {
     return flag.type == server::FlagType::duration ? "DURATION" : "";
   }
-  return !flag.choices.empty()             ? join(flag.choices, "|")
-         : parse_number(flag.default_text) ? "N"
-                                           : value_of_flag("--" + flag.name);
+  if (!flag.choices.empty()) {
+    return join(flag.choices, "|");
+  }
+  return parse_number(flag.default_text) ? "N" : value_of_flag("--" + flag.name);
 }
 
 Usage usage_of_serve(const server::Program& program) {

@@ -52,7 +52,8 @@ std::optional<PlayLink> parse_play_link(std::string_view text) {
   const std::vector<std::string_view> parts = parts_of(text, '/');
   PlayLink link;
   link.protocol = find_simulated(parts[0]);
-  if (link.protocol == nullptr || parts.size() < 2 || parts.size() > 3 || !parse_begin(parts[1], link)) {
+  const bool has_all_parts = parts.size() == 2 || parts.size() == 3;  // the actions are optional
+  if (link.protocol == nullptr || !has_all_parts || !parse_begin(parts[1], link)) {
     return std::nullopt;
   }
   if (parts.size() == 2 || parts[2].empty()) {
@@ -61,8 +62,11 @@ std::optional<PlayLink> parse_play_link(std::string_view text) {
   for (const std::string_view action : parts_of(parts[2], ',')) {
     const std::size_t colon = action.find(':');
     const std::optional<std::uint64_t> step = parse_number(action.substr(0, colon));
-    if (colon == std::string_view::npos || !step || (!link.actions.empty() && *step <= link.actions.back().step) ||
-        link.actions.size() == kMaxPlayActions) {
+    if (colon == std::string_view::npos || !step) {
+      return std::nullopt;
+    }
+    const bool is_in_order = link.actions.empty() || *step > link.actions.back().step;
+    if (!is_in_order || link.actions.size() == kMaxPlayActions) {
       return std::nullopt;
     }
     std::string command;

@@ -155,7 +155,13 @@ int sim_command(std::span<const std::string> arguments) {
     return *ended;
   }
   const std::string& verb = app.get_subcommands().front()->get_name();
-  return verb == "explore" ? check_model() : verb == "check-history" ? check_history() : run_sim_verb(verb, options);
+  if (verb == "explore") {
+    return check_model();
+  }
+  if (verb == "check-history") {
+    return check_history();
+  }
+  return run_sim_verb(verb, options);
 }
 
 }  // namespace quorate

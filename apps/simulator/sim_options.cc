@@ -78,12 +78,14 @@ std::string validate_options(const SimOptions& options, bool shrinks) {
   if ((service == "both" || service == "helm") && overrides.nodes > 5U) {
     return "--service " + service + " starts with at most 5 nodes";
   }
-  if ((service == "all" || service.contains("ranges") || service.contains("transactions")) &&
-      (overrides.nodes || (!options.protocol.empty() && options.protocol != protocols::default_protocol().name()))) {
+  const bool has_ranges = service == "all" || service.contains("ranges") || service.contains("transactions");
+  const bool is_default_protocol = options.protocol.empty() || options.protocol == protocols::default_protocol().name();
+  if (has_ranges && (overrides.nodes || !is_default_protocol)) {
     return "--service " + service + " supports only the default protocol, and not --nodes";
   }
-  if (service == "library" && (shrinks || !overrides.faults.empty() || overrides.nodes ||
-                               (!options.protocol.empty() && protocols::find(options.protocol) == nullptr))) {
+  const bool is_server_protocol = options.protocol.empty() || protocols::find(options.protocol) != nullptr;
+  const bool changes_run = shrinks || !overrides.faults.empty() || overrides.nodes;
+  if (service == "library" && (changes_run || !is_server_protocol)) {
     return "--service library supports only the server's protocols, and not shrinking, --faults or --nodes; use "
            "--trace to print a run";
   }
@@ -202,12 +204,17 @@ std::string repeat_command(const sim::RunSettings& settings, const SimOptions& o
   add("--watchers", settings.watchers, whole.watchers);
   add("--safety-ms", settings.safety_phase / milliseconds(1), whole.safety_phase / milliseconds(1));
   if (settings.nodes.mix != whole.nodes.mix) {
-    command += settings.nodes.mix.versions ? " --mix versions"
-               : settings.nodes.mix.flags  ? " --mix flags"
-                                           : " --mix none";
+    if (settings.nodes.mix.versions) {
+      command += " --mix versions";
+    } else if (settings.nodes.mix.flags) {
+      command += " --mix flags";
+    } else {
+      command += " --mix none";
+    }
   }
-  command +=
-      settings.faults.schedule != whole.faults.schedule ? " --faults " + sim::to_text(*settings.faults.schedule) : "";
+  if (settings.faults.schedule != whole.faults.schedule) {
+    command += " --faults " + sim::to_text(*settings.faults.schedule);
+  }
   return command;
 }
 

@@ -64,6 +64,14 @@ std::string content_of(const consensus::Entry& entry) {
   return words.substr(words.find(' ') + 1);
 }
 
+/// Empty if the command is no assignment.
+std::string_view assignment_sign_in(std::string_view command) {
+  if (command.contains("<-")) {
+    return "<-";
+  }
+  return command.contains('=') ? "=" : "";
+}
+
 /// The state produced by a node's committed commands. "x=1" and "x<-1" set x; any other command sets the key "".
 std::string values_json(const scenarios::Cluster& cluster, NodeId node, LogIndex commit) {
   const auto& log = cluster.written(node).log;
@@ -74,7 +82,7 @@ std::string values_json(const scenarios::Cluster& cluster, NodeId node, LogIndex
     const consensus::Entry& entry = log.contains(index) ? log.at(index) : committed;
     if (index <= commit && entry.kind == consensus::EntryKind::command) {
       const std::string_view command = entry.payload.view();
-      const std::string_view sign = command.contains("<-") ? "<-" : command.contains('=') ? "=" : "";
+      const std::string_view sign = assignment_sign_in(command);
       const std::size_t at = command.find(sign);
       values[command.substr(0, at)] = command.substr(at + sign.size());
     }

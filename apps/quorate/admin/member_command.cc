@@ -103,7 +103,10 @@ int add(ClusterClient& cluster, const MemberOptions& options) {
   for (const std::string_view url : split_items(options.peer_urls)) {
     request.add_peer_urls(std::string(url));
   }
-  const Result<std::string> response = before ? cluster.change(kAddLearner, request) : std::unexpected(before.error());
+  if (!before) {
+    return print_error(kMemberCommand, before.error().text);
+  }
+  const Result<std::string> response = cluster.change(kAddLearner, request);
   if (!response) {
     return print_error(kMemberCommand, response.error().text);
   }
@@ -143,36 +146,45 @@ int can_stop(ClusterClient& cluster, const MemberOptions& options) {
   const Clock::time_point end = Clock::now() + std::chrono::seconds(options.stop_wait);
   for (;; std::this_thread::sleep_for(kMembershipPollInterval)) {
     const Result<MembershipView> view = cluster.fetch_view();
-    const Result<const v1::MemberDescription*> member =
-        view ? view->find(options.member) : std::unexpected(view.error());
-    if (view && !member) {
+    if (!view && Clock::now() < end) {
+      continue;
+    }
+    if (!view) {
+      return print_error(kMemberCommand, view.error().text);
+    }
+    const Result<const v1::MemberDescription*> member = view->find(options.member);
+    if (!member) {
       return print_error(kMemberCommand, member.error().text);
     }
     const Result<std::string> sent =
-        member ? cluster.inspect(service::encode_operator_request(server::kCanStopCall, hex((*member)->id())))
-               : std::unexpected(member.error());
+        cluster.inspect(service::encode_operator_request(server::kCanStopCall, hex((*member)->id())));
     const Result<std::string> blocker = sent ? service::decode_operator_response(*sent) : sent;
-    if (blocker != "" && Clock::now() < end) {
+    const bool is_safe = blocker && blocker->empty();
+    if (!is_safe && Clock::now() < end) {
       continue;
     }
     if (!blocker) {
       return print_error(kMemberCommand, blocker.error().text);
     }
     const std::string name = view->label((*member)->id());
-    const std::string text = blocker->empty() ? name + " is safe to stop" : name + " is not safe to stop: " + *blocker;
-    std::puts((options.is_json()
-                   ? json::Object().text("member", name).flag("can_stop", blocker->empty()).text("why", *blocker).done()
-                   : text)
-                  .c_str());
-    return blocker->empty() ? 0 : 1;
+    if (options.is_json()) {
+      std::puts(json::Object().text("member", name).flag("can_stop", is_safe).text("why", *blocker).done().c_str());
+    } else if (is_safe) {
+      std::printf("%s is safe to stop\n", name.c_str());
+    } else {
+      std::printf("%s is not safe to stop: %s\n", name.c_str(), blocker->c_str());
+    }
+    return is_safe ? 0 : 1;
   }
 }
 
 /// Sends one of etcd's single-member changes. `done`: the verb that reports success, such as "removed".
 int change_one(ClusterClient& cluster, const MemberOptions& options, const char* path, const char* done) {
   const Result<MembershipView> before = cluster.fetch_view();
-  const Result<const v1::MemberDescription*> member =
-      before ? before->find(options.member) : std::unexpected(before.error());
+  if (!before) {
+    return print_error(kMemberCommand, before.error().text);
+  }
+  const Result<const v1::MemberDescription*> member = before->find(options.member);
   if (!member) {
     return print_error(kMemberCommand, member.error().text);
   }
@@ -266,8 +278,10 @@ bool is_done(const MembershipView& view, const std::vector<std::uint64_t>& voter
 
 int set(ClusterClient& cluster, const MemberOptions& options) {
   Result<MembershipView> view = cluster.fetch_view();
-  const Result<std::vector<std::uint64_t>> voters =
-      view ? resolve(*view, options.voters) : std::unexpected(view.error());
+  if (!view) {
+    return print_error(kMemberCommand, view.error().text);
+  }
+  const Result<std::vector<std::uint64_t>> voters = resolve(*view, options.voters);
   if (!voters) {
     return print_error(kMemberCommand, voters.error().text);
   }
@@ -409,13 +423,25 @@ int member_command(std::span<const std::string> arguments) {
     }
   }
   ClusterClient cluster(options.endpoints, options.security);
-  return *list_app       ? list(cluster, options)
-         : *can_stop_app ? can_stop(cluster, options)
-         : *add_app      ? add(cluster, options)
-         : *remove_app   ? change_one(cluster, options, kRemove, "removed")
-         : *promote_app  ? change_one(cluster, options, kPromote, "promoted")
-         : *update_app   ? change_one(cluster, options, kUpdate, "updated")
-                         : set(cluster, options);
+  if (*list_app) {
+    return list(cluster, options);
+  }
+  if (*can_stop_app) {
+    return can_stop(cluster, options);
+  }
+  if (*add_app) {
+    return add(cluster, options);
+  }
+  if (*remove_app) {
+    return change_one(cluster, options, kRemove, "removed");
+  }
+  if (*promote_app) {
+    return change_one(cluster, options, kPromote, "promoted");
+  }
+  if (*update_app) {
+    return change_one(cluster, options, kUpdate, "updated");
+  }
+  return set(cluster, options);
 }
 
 }  // namespace quorate

@@ -40,6 +40,21 @@ struct TopRow {
   double watches = 0;
 };
 
+using TopColumn = double TopRow::*;
+
+TopColumn top_column_named(std::string_view name) {
+  if (name == "requests") {
+    return &TopRow::requests;
+  }
+  if (name == "bytes") {
+    return &TopRow::bytes;
+  }
+  if (name == "watches") {
+    return &TopRow::watches;
+  }
+  return &TopRow::work_ms;
+}
+
 struct TopTables {
   std::array<std::vector<TopRow>, service::kUsageTables> tables;
   std::vector<Error> errors;       ///< of the members that are not included
@@ -95,10 +110,7 @@ Result<TopTables> collect_top(ClusterClient& cluster, std::string_view sort, std
   if (!top.errors.empty() && top.errors.size() == members.size()) {
     return std::unexpected(top.errors.front());
   }
-  const auto column = sort == "requests"  ? &TopRow::requests
-                      : sort == "bytes"   ? &TopRow::bytes
-                      : sort == "watches" ? &TopRow::watches
-                                          : &TopRow::work_ms;
+  const TopColumn column = top_column_named(sort);
   for (std::size_t i = 0; i < top.tables.size(); ++i) {
     std::vector<TopRow>& rows = top.tables[i];
     for (auto& [key, row] : sums[static_cast<service::UsageTable>(i)]) {

@@ -52,7 +52,8 @@ Result<ListedUsers> read_users(const std::string& path, const std::string& passw
     if (words.empty() || words.front().starts_with('#')) {
       continue;
     }
-    if (words.size() < 2 || words.size() > 3 || !types.contains(words[1]) || words.front() == "root") {
+    const bool is_well_formed = (words.size() == 2 || words.size() == 3) && types.contains(words[1]);
+    if (!is_well_formed || words.front() == "root") {
       return fail(ErrorCode::invalid, "'" + path + "': `" + line +
                                           "` must have the form NAME read|write|readwrite [PREFIX], for a user other "
                                           "than root");

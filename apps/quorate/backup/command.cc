@@ -169,11 +169,13 @@ void add_readers(CLI::App& app, Options& options) {
 /// Empty if the flags fit together.
 std::string_view usage_error(const CLI::App& command, const Options& options) {
   const std::string& name = command.get_name();
-  if ((name == "diff" || name == "undo") && command.count("--prefix") == 0 &&
-      !zookeeper::tree::is_valid_path(options.path)) {
-    return "specify --prefix KEY for etcd's keys, or --path with a valid znode path such as /app";
+  if (name == "diff" || name == "undo") {  // count() throws for a command without the flag
+    const bool selects_keys = command.count("--prefix") > 0 || zookeeper::tree::is_valid_path(options.path);
+    if (!selects_keys) {
+      return "specify --prefix KEY for etcd's keys, or --path with a valid znode path such as /app";
+    }
   }
-  if (name == "prune" && !options.keep && options.keep_for.count() == 0 && options.target.backup.empty()) {
+  if (name == "prune" && !options.retention() && options.target.backup.empty()) {
     return "prune needs --keep, --keep-for or --backup";
   }
   if (options.keep == 0U && (options.timeline.empty() || options.keep_for.count() != 0)) {
@@ -189,7 +191,10 @@ int run_on_repository(const std::string& command, Run run, Options& options) {
   range_cli::catch_interruptions();
   const Result<StorePointer> store =
       open_repository(options.repository, options.key_file, std::chrono::seconds(options.wait_s));
-  const Status done = store ? run(**store, options) : std::unexpected(store.error());
+  if (!store) {
+    return print_error(command, store.error().text);
+  }
+  const Status done = run(**store, options);
   return done ? 0 : print_error(command, done.error().text);
 }
 

@@ -30,8 +30,10 @@ class Verifier {
     QUORATE_TRY(engine.open());
     if (service->key_space) {
       const auto groups = restore_key_space(store_, part, {}, {NodeId(1)}, NodeId(1), engine);
-      return groups ? Result<std::string>(version_text(part.service, part.version))
-                    : with_advice(groups.error(), catalog_, archive::RestorePoint::end_of(window));
+      if (!groups) {
+        return with_advice(groups.error(), catalog_, archive::RestorePoint::end_of(window));
+      }
+      return version_text(part.service, part.version);
     }
     PastState past(store_, *service, GroupId(1), engine);
     QUORATE_TRY(past.go_to(catalog_, archive::RestorePoint::start_of(window)));

@@ -43,9 +43,15 @@ class KeySpaceWriter final : public range_cli::BackupSink {
       record.varint(pair.ttl_s * 1000);
       record.bytes(pair.value.view());
       QUORATE_TRY(add_deletions(pair.key.view()));
-      const bool is_known = parent_.has_record && parent_.key == pair.key.view();
-      QUORATE_TRY(is_known && parent_.value == record.view() ? Status() : out_.add(pair.key.view(), record.view()));
-      QUORATE_TRY(is_known ? parent_.next() : Status());
+      // An incremental backup stores only what differs from its parent.
+      const bool is_in_parent = parent_.has_record && parent_.key == pair.key.view();
+      const bool is_unchanged = is_in_parent && parent_.value == record.view();
+      if (!is_unchanged) {
+        QUORATE_TRY(out_.add(pair.key.view(), record.view()));
+      }
+      if (is_in_parent) {
+        QUORATE_TRY(parent_.next());
+      }
     }
     return {};
   }
@@ -58,6 +64,7 @@ class KeySpaceWriter final : public range_cli::BackupSink {
   }
 
  private:
+  /// The parent's keys that the scan has skipped no longer exist. An empty record marks each as deleted.
   Status add_deletions(std::optional<ByteView> before) {
     while (parent_.has_record && (!before || parent_.key < *before)) {
       QUORATE_TRY(out_.add(parent_.key, {}));
@@ -82,10 +89,17 @@ Status merge_with_parent(archive::ObjectStore& store, const archive::Part& part,
   QUORATE_TRY(older.next());
   QUORATE_TRY(newer.next());
   while (older.has_record || newer.has_record) {
-    QUORATE_TRY(older.has_record && newer.has_record && older.key == newer.key ? older.next() : Status());
-    archive::PartReader& first = !newer.has_record || (older.has_record && older.key < newer.key) ? older : newer;
+    const bool is_superseded = older.has_record && newer.has_record && older.key == newer.key;
+    if (is_superseded) {
+      QUORATE_TRY(older.next());
+    }
+    const bool is_older_first = !newer.has_record || (older.has_record && older.key < newer.key);
+    archive::PartReader& first = is_older_first ? older : newer;
+    // The record of a deleted key has no value.
     const std::optional<ranges::records::Value> value = ranges::records::decode_value(first.value);
-    QUORATE_TRY(value && first.key.starts_with(prefix) ? out.add(first.key, *value) : Status());
+    if (value && first.key.starts_with(prefix)) {
+      QUORATE_TRY(out.add(first.key, *value));
+    }
     QUORATE_TRY(first.next());
   }
   return out.finish();

@@ -66,9 +66,13 @@ class EtcdKeys final : public LiveKeys {
   Status call(const std::string& method, const google::protobuf::Message& request,
               google::protobuf::Message& response) {
     const Result<std::string> bytes = members_.send(member_, "/etcdserverpb." + method, request.SerializeAsString());
-    return bytes && response.ParseFromString(*bytes)
-               ? Status()
-               : fail(ErrorCode::io, bytes ? "the response is malformed" : bytes.error().text);
+    if (!bytes) {
+      return fail(ErrorCode::io, bytes.error().text);
+    }
+    if (!response.ParseFromString(*bytes)) {
+      return fail(ErrorCode::io, "the response is malformed");
+    }
+    return {};
   }
 
   MemberClient& members_;

@@ -11,8 +11,10 @@ Result<archive::Catalog> filter_backups(Result<archive::Catalog> catalog, const 
                                         const std::string& timeline, const std::string& backup) {
   QUORATE_TRY(catalog);
   std::erase_if(catalog->windows, [&](const archive::Window& one) {
-    return (!timeline.empty() && one.part.timeline != timeline) || (!backup.empty() && one.part.backup != backup) ||
-           (!options.services.empty() && std::ranges::count(options.services, one.part.service) == 0);
+    const bool matches_timeline = timeline.empty() || one.part.timeline == timeline;
+    const bool matches_backup = backup.empty() || one.part.backup == backup;
+    const bool matches_service = options.services.empty() || std::ranges::count(options.services, one.part.service) > 0;
+    return !(matches_timeline && matches_backup && matches_service);
   });
   std::erase_if(catalog->damaged, [&](const auto& one) { return !backup.empty() && one.first != backup; });
   if (catalog->windows.empty()) {

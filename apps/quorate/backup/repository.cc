@@ -45,13 +45,23 @@ bool run_cipher(Direction direction, std::string key, std::string name, std::str
   const bool encrypts = direction == Direction::encrypt;
   unsigned char* const text = octets(sealed) + kNonceBytes;
   int written = 0;
-  return (!encrypts || RAND_bytes(octets(sealed), kNonceBytes) == 1) &&
-         EVP_CipherInit(context.get(), EVP_aes_256_gcm(), octets(key), octets(sealed), encrypts ? 1 : 0) == 1 &&
-         EVP_CipherUpdate(context.get(), nullptr, &written, octets(name), static_cast<int>(name.size())) == 1 &&
-         EVP_CipherUpdate(context.get(), text, &written, text, size) == 1 &&
-         (encrypts || EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_AEAD_SET_TAG, kTagBytes, text + size) == 1) &&
-         EVP_CipherFinal_ex(context.get(), text + size, &written) == 1 &&
-         (!encrypts || EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_AEAD_GET_TAG, kTagBytes, text + size) == 1);
+  unsigned char* const nonce = octets(sealed);
+  unsigned char* const tag = text + size;
+  if (encrypts && RAND_bytes(nonce, kNonceBytes) != 1) {
+    return false;
+  }
+  if (EVP_CipherInit(context.get(), EVP_aes_256_gcm(), octets(key), nonce, encrypts ? 1 : 0) != 1 ||
+      EVP_CipherUpdate(context.get(), nullptr, &written, octets(name), static_cast<int>(name.size())) != 1 ||
+      EVP_CipherUpdate(context.get(), text, &written, text, size) != 1) {
+    return false;
+  }
+  // The final step computes the tag when it encrypts, and checks the tag when it decrypts.
+  if (encrypts) {
+    return EVP_CipherFinal_ex(context.get(), tag, &written) == 1 &&
+           EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_AEAD_GET_TAG, kTagBytes, tag) == 1;
+  }
+  return EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_AEAD_SET_TAG, kTagBytes, tag) == 1 &&
+         EVP_CipherFinal_ex(context.get(), tag, &written) == 1;
 }
 
 class Repository final : public archive::ObjectStore {
@@ -59,7 +69,9 @@ class Repository final : public archive::ObjectStore {
   Repository(StorePointer base, std::string key) : base_(std::move(base)), key_(std::move(key)) {}
 
   Status put(const std::string& name, ByteView bytes) override {
-    QUORATE_TRY(count(name.starts_with("log/") ? 0 : bytes.size()));
+    // The log is uploaded continuously, so its progress would be printed forever.
+    const std::size_t progress_bytes = name.starts_with("log/") ? 0 : bytes.size();
+    QUORATE_TRY(count(progress_bytes));
     const std::size_t nonce_bytes = key_.empty() ? 0 : kNonceBytes;
     std::string body(nonce_bytes + ZSTD_compressBound(bytes.size()), '\0');
     const std::size_t size =
@@ -140,9 +152,10 @@ class Repository final : public archive::ObjectStore {
         return fail(ErrorCode::invalid, name + " is not encrypted",
                     "omit --encryption-key-file, or use a new repository");
       }
-      return key_.empty() ? fail(ErrorCode::invalid, name + " is encrypted", "add --encryption-key-file")
-                          : fail(ErrorCode::invalid,
-                                 name + " is encrypted with another key; nothing can be restored without it");
+      if (key_.empty()) {
+        return fail(ErrorCode::invalid, name + " is encrypted", "add --encryption-key-file");
+      }
+      return fail(ErrorCode::invalid, name + " is encrypted with another key; nothing can be restored without it");
     }
     return in.rest();
   }

@@ -59,7 +59,13 @@ void ScratchEngine::on_flushed(std::uint64_t, Status flushed) {
 env::Lookup ScratchEngine::get(ByteView key, Callback<> /*ready*/) {
   using State = env::Lookup::State;
   const Result<std::optional<Buffer>> found = get_blocking(key);
-  return found && *found ? env::Lookup{State::value, **found} : env::Lookup{found ? State::absent : State::pending, {}};
+  if (!found) {
+    return {State::pending, {}};
+  }
+  if (!found->has_value()) {
+    return {State::absent, {}};
+  }
+  return {State::value, **found};
 }
 
 }  // namespace quorate::backup_cli

@@ -33,16 +33,24 @@ inline constexpr std::array kServices{
 
 [[nodiscard]] inline Result<Service> find_service(const std::string& name) {
   const auto found = std::ranges::find(kServices, name, &Service::name);
-  return found != kServices.end() ? Result<Service>(*found)
-                                  : fail(ErrorCode::invalid, "this version cannot back up or restore the service " +
-                                                                 name + "; see --services");
+  if (found == kServices.end()) {
+    return fail(ErrorCode::invalid, "this version cannot back up or restore the service " + name + "; see --services");
+  }
+  return *found;
 }
 
 [[nodiscard]] inline std::string version_text(const std::string& service, std::int64_t version) {
-  return service == kEtcd   ? "revision " + std::to_string(version)
-         : service == kTree ? "zxid 0x" + hex(static_cast<std::uint64_t>(version))
-         : version != 0     ? "timestamp " + std::to_string(version)
-                            : "range by range";
+  if (service == kEtcd) {
+    return "revision " + std::to_string(version);
+  }
+  if (service == kTree) {
+    return "zxid 0x" + hex(static_cast<std::uint64_t>(version));
+  }
+  // Raw keys have no common version, because each range is read at a different moment.
+  if (service == ranges::service_name(ranges::KeySpaceKind::raw)) {
+    return "range by range";
+  }
+  return "timestamp " + std::to_string(version);
 }
 
 }  // namespace quorate::backup_cli

@@ -197,7 +197,13 @@ int snapshot_command(std::span<const std::string> args) {
   if (const std::optional<int> ended = parse_command_line(app, args)) {
     return *ended;
   }
-  return save_app.parsed() ? save(options) : status_app.parsed() ? show_status(options) : restore(options);
+  if (save_app.parsed()) {
+    return save(options);
+  }
+  if (status_app.parsed()) {
+    return show_status(options);
+  }
+  return restore(options);
 }
 
 }  // namespace quorate

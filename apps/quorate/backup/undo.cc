@@ -79,7 +79,10 @@ class Comparison {
   PastState& begin(Side& side) { return side.past.emplace(store_, service_of(options_), GroupId(++groups_), engine_); }
 
   Status load(Side& side, const archive::Catalog& catalog, const archive::RestorePoint& point) {
-    QUORATE_TRY((side.past ? *side.past : begin(side)).go_to(catalog, point));
+    if (!side.past) {
+      begin(side);
+    }
+    QUORATE_TRY(side.past->go_to(catalog, point));
     Result<std::vector<std::string>> keys = side.past->state->list(prefix());
     QUORATE_TRY(keys);
     side.keys = std::move(*keys);
@@ -185,9 +188,11 @@ Status show_changes(archive::ObjectStore& store, const Options& options) {
     const std::string key = ranges::key_text(change.key);
     const std::string time = change.write.time_ms == 0 ? "" : precise_utc_text(change.write.time_ms);
     const std::string user = ranges::key_text(change.write.author);
-    print_line(options.format == "json"
-                   ? json::Object().text("change", kind).text("key", key).text("time", time).text("user", user).done()
-                   : kind + " " + key + (time.empty() ? "" : " at " + time) + (user.empty() ? "" : " by " + user));
+    if (options.format == "json") {
+      print_line(json::Object().text("change", kind).text("key", key).text("time", time).text("user", user).done());
+    } else {
+      print_line(kind + " " + key + (time.empty() ? "" : " at " + time) + (user.empty() ? "" : " by " + user));
+    }
     return Status();
   });
 }

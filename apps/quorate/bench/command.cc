@@ -153,9 +153,9 @@ Status measure(const BenchOptions& options, const std::vector<client::Endpoint>&
   const Result<std::vector<StageStats>> before = read_stages(endpoints);
   const Result<std::vector<Duration>> took = put_all(client, options.total, options.value_bytes, random);
   const Result<std::vector<StageStats>> after = read_stages(endpoints);
-  if (!before || !took || !after) {
-    return std::unexpected(!before ? before.error() : !took ? took.error() : after.error());
-  }
+  QUORATE_TRY(before);
+  QUORATE_TRY(took);
+  QUORATE_TRY(after);
   std::printf("%llu sequential puts of %zu bytes to the leader %s\n", static_cast<unsigned long long>(options.total),
               options.value_bytes, endpoints[leader].text().c_str());
   std::fputs(latency_line(*took).c_str(), stdout);

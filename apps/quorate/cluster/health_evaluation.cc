@@ -55,9 +55,12 @@ health::NodeReport report_of_older(const MembershipView& view) {
 
 /// True if `other` comes from a node of a different cluster than `view`. `view` must be the result of best_view().
 bool is_foreign(const MembershipView& view, const MembershipView& other) {
-  const std::optional<health::NodeReport>& ours = view.health;
-  const std::optional<health::NodeReport>& its = other.health;
-  return &view != &other && (view.find(other.node.id()) == nullptr || (ours && its && ours->cluster != its->cluster));
+  if (&view == &other) {
+    return false;
+  }
+  const bool is_member = view.find(other.node.id()) != nullptr;
+  const bool has_other_cluster_id = view.health && other.health && view.health->cluster != other.health->cluster;
+  return !is_member || has_other_cluster_id;
 }
 
 /// True if two processes claim to be the same member. Clusters bootstrapped with the same flags have the same ids.
@@ -70,8 +73,13 @@ std::vector<health::NodeReport> reports_of(const MembershipView& view, const std
   std::vector<health::NodeReport> reports;
   for (const bool is_best : {true, false}) {
     for (const NodeResponse& response : responses) {
-      if (!response.view || (&*response.view == &view) != is_best || is_foreign(view, *response.view) ||
-          std::ranges::find(reports, NodeId(response.view->node.id()), &health::NodeReport::self) != reports.end()) {
+      if (!response.view || (&*response.view == &view) != is_best) {
+        continue;
+      }
+      // Several endpoints may lead to the same member.
+      const bool is_reported =
+          std::ranges::find(reports, NodeId(response.view->node.id()), &health::NodeReport::self) != reports.end();
+      if (is_reported || is_foreign(view, *response.view)) {
         continue;
       }
       reports.push_back(response.view->health ? *response.view->health : report_of_older(*response.view));
@@ -127,7 +135,8 @@ void check_endpoint(const MembershipView& view, const std::vector<NodeResponse>&
   }
   const NodeResponse& first = *response_of(responses, response.view->node.id());
   const std::optional<health::NodeReport>& its = response.view->health;
-  if (is_foreign(view, *response.view) && its && view.health && its->cluster == view.health->cluster) {
+  const bool has_our_cluster_id = its && view.health && its->cluster == view.health->cluster;
+  if (is_foreign(view, *response.view) && has_our_cluster_id) {
     findings.push_back({.kind = "former_member",
                         .headline = response.endpoint + " (" + its->name + ") is no longer a member of the cluster",
                         .impact = "its data is stale, and its clients cannot write",

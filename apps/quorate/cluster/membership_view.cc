@@ -30,7 +30,11 @@ std::string role_of(const MembershipView& view, const v1::MemberDescription& mem
   if (!stays && !leaves) {
     return member.joining() ? "learner (joining)" : "learner";
   }
-  return view.outgoing_voters.empty() || (stays && leaves) ? "voter" : stays ? "voter (incoming)" : "voter (outgoing)";
+  const bool is_joint = !view.outgoing_voters.empty();
+  if (!is_joint || (stays && leaves)) {
+    return "voter";
+  }
+  return stays ? "voter (incoming)" : "voter (outgoing)";
 }
 
 std::string tree_role_of(const MembershipView& view, std::uint64_t member) {
@@ -38,10 +42,10 @@ std::string tree_role_of(const MembershipView& view, std::uint64_t member) {
   if (found == view.node.tree().end()) {
     return "";
   }
-  return found->weight() != 0
-             ? "weight " + std::to_string(found->weight()) + " in group " + std::to_string(found->group())
-         : found->votes() ? "voter"
-                          : "observer";
+  if (found->weight() != 0) {
+    return "weight " + std::to_string(found->weight()) + " in group " + std::to_string(found->group());
+  }
+  return found->votes() ? "voter" : "observer";
 }
 
 std::string state_of(const MembershipView& view, const v1::MemberDescription& member) {

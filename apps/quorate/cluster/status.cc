@@ -39,15 +39,19 @@ std::string leader_of(const health::ClusterSummary& summary, const health::Servi
   return service.report->leader.is_none() ? "-" : summary.name_of(service.report->leader);
 }
 
+std::string availability_of(const health::ServiceSummary& service) {
+  if (!service.report->is_hosted) {
+    return "not running";
+  }
+  return service.is_available() ? "available" : "down";
+}
+
 std::string describe_services(const health::ClusterSummary& summary) {
   std::vector<std::vector<std::string>> rows = {{"SERVICE", "STATE", "LEADER", "VOTERS"}};
   for (const health::ServiceSummary& service : summary.services()) {
     const bool is_hosted = service.report->is_hosted;
-    rows.push_back({service.report->name,
-                    !is_hosted               ? "not running"
-                    : service.is_available() ? "available"
-                                             : "down",
-                    leader_of(summary, service), is_hosted ? service.count_text() : "-"});
+    rows.push_back({service.report->name, availability_of(service), leader_of(summary, service),
+                    is_hosted ? service.count_text() : "-"});
   }
   return table_of(std::move(rows));
 }

@@ -94,9 +94,13 @@ CommandAction add_zookeeper_migration(CLI::App& migrate) {
       command.add_subcommand("start", "replicate until the cutover, then create this member's data directory");
   command.add_subcommand("cutover", "tell all replicating members to cut over now; needs only --from");
   return [move, start] {
-    const Status valid = start->parsed() ? complete_migration(*move) : Status();
-    const Status done = !valid ? valid : start->parsed() ? follow_ensemble(*move) : take_over_ensemble(*move);
-    return done ? 0 : print_error("quorate migrate", done.error().text, valid ? 1 : 2);
+    if (start->parsed()) {
+      if (const Status valid = complete_migration(*move); !valid) {
+        return print_error("quorate migrate", valid.error().text, 2);
+      }
+    }
+    const Status done = start->parsed() ? follow_ensemble(*move) : take_over_ensemble(*move);
+    return done ? 0 : print_error("quorate migrate", done.error().text, 1);
   };
 }
 

@@ -20,13 +20,18 @@ void take_peer_urls_of_cluster(server::MemberOptions& member) {
   }
 }
 
+bool matters_only_at_start(const server::Flag& flag) {
+  constexpr std::string_view kNames[] = {"initial-cluster-state", "force-new-cluster", "join", "skip-entry",
+                                         "members-file"};
+  return std::ranges::count(kNames, flag.name) > 0;
+}
+
 }  // namespace
 
 void add_member_flags(CLI::App& command, server::MemberOptions& member) {
   for (const server::Flag& flag : server::member_flags(member)) {
-    if (flag.name == "initial-cluster-state" || flag.name == "force-new-cluster" || flag.name == "join" ||
-        flag.name == "skip-entry" || flag.name == "members-file") {
-      continue;  // these flags matter only when a member starts
+    if (matters_only_at_start(flag)) {
+      continue;
     }
     command.add_option_function<std::string>(
         "--" + flag.name + (flag.name == "consensus" ? ",--protocol" : ""),

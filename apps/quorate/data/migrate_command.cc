@@ -155,10 +155,16 @@ Status check(const FollowerOptions& options, Directory& directory, const SwitchO
 Status print_status(const FollowerOptions& options, Directory& directory) {
   const Result<FollowerState> state = load_state(directory.files());
   QUORATE_TRY(state);
-  if (state->has_ended || state->is_given_up || state->cluster == 0) {
-    print_line(state->has_ended     ? kSwitchIsComplete
-               : state->is_given_up ? "the migration was aborted"
-                                    : "the migration has not started");
+  if (state->has_ended) {
+    print_line(kSwitchIsComplete);
+    return {};
+  }
+  if (state->is_given_up) {
+    print_line("the migration was aborted");
+    return {};
+  }
+  if (state->cluster == 0) {
+    print_line("the migration has not started");
     return {};
   }
   QUORATE_TRY(directory.connect());
@@ -221,11 +227,19 @@ Status run_verb(const std::string& verb, const MigrateFlags& flags) {
   QUORATE_TRY(options);
   Result<Directory> directory = Directory::open(flags.directory, /*creates=*/may_be_new);
   QUORATE_TRY(directory);
-  return verb == "check"     ? check(*options, *directory, flags.cutover)
-         : verb == "start"   ? run_follower(*options, *directory)
-         : verb == "status"  ? print_status(*options, *directory)
-         : verb == "cutover" ? cut_over(*directory, flags.cutover)
-                             : give_up(*options, *directory);
+  if (verb == "check") {
+    return check(*options, *directory, flags.cutover);
+  }
+  if (verb == "start") {
+    return run_follower(*options, *directory);
+  }
+  if (verb == "status") {
+    return print_status(*options, *directory);
+  }
+  if (verb == "cutover") {
+    return cut_over(*directory, flags.cutover);
+  }
+  return give_up(*options, *directory);
 }
 
 void add_common_flags(CLI::App& command, MigrateFlags& flags) {

@@ -43,9 +43,13 @@ Status check_ports(const NodePlan& node, bool is_new_cluster) {
 /// The first node gets etcd's default port. The second and third get the ports from etcd's examples. The others get
 /// 23379, 24379 and so on, which are below the kernel's ephemeral port range.
 std::uint16_t usual_client_port(int index) {
-  return static_cast<std::uint16_t>(index == 0  ? 2379
-                                    : index < 3 ? 2379 + (index + 1) * 10'000
-                                                : 20'379 + index * 1000);
+  if (index == 0) {
+    return 2379;
+  }
+  if (index < 3) {
+    return static_cast<std::uint16_t>(2379 + (index + 1) * 10'000);
+  }
+  return static_cast<std::uint16_t>(20'379 + index * 1000);
 }
 
 Result<NodePlan> plan_node(int index, std::vector<std::string>& notes) {

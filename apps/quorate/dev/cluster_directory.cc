@@ -44,8 +44,9 @@ std::optional<std::vector<NodePlan>> parse_nodes(const std::string& text) {
     NodePlan node;
     fields >> node.name;
     std::vector<std::uint16_t> ports{std::istream_iterator<std::uint16_t>(fields), {}};
-    if (!fields.eof() || ports.size() < 2 || ports.size() > 7 || nodes.size() == kMaxNodes ||
-        node.name != name_of_node(nodes.size())) {
+    const bool is_well_formed = fields.eof() && ports.size() >= 2 && ports.size() <= 7;
+    const bool is_next_node = nodes.size() != kMaxNodes && node.name == name_of_node(nodes.size());
+    if (!is_well_formed || !is_next_node) {
       return std::nullopt;
     }
     ports.resize(7);

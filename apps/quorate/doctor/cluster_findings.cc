@@ -124,7 +124,12 @@ void ClusterChecker::check_client_urls() {
     for (const std::string& url : member.client_urls()) {
       // Skip Unix sockets, which are local by design.
       const Result<env::Url> parsed = env::Url::parse(url);
-      if (parsed && !parsed->is_unix() && (parsed->is_wildcard() || (parsed->is_loopback() && hosts.size() > 1))) {
+      if (!parsed || parsed->is_unix()) {
+        continue;
+      }
+      // A loopback address is fine for a cluster on one machine.
+      const bool spans_machines = hosts.size() > 1;
+      if (parsed->is_wildcard() || (parsed->is_loopback() && spans_machines)) {
         findings_.push_back(
             {.urgency = Urgency::later,
              .kind = "client_url_local",
@@ -267,7 +272,9 @@ void ClusterChecker::check_process(const v1::MemberDescription& member) {
   const double changes = metric(member, "etcd_server_leader_changes_seen_total").value_or(0);
   const double started = metric(member, "process_start_time_seconds").value_or(0);
   const double runs = observed_.now - started;
-  if (changes >= kManyLeaderChanges && started > 0 && runs > 0 && runs < changes * kSecondsPerChange) {
+  const bool is_uptime_known = started > 0 && runs > 0;
+  const bool changes_often = changes >= kManyLeaderChanges && runs < changes * kSecondsPerChange;
+  if (is_uptime_known && changes_often) {
     findings_.push_back(
         {.urgency = Urgency::soon,
          .kind = "leader_changes",
@@ -299,8 +306,9 @@ void ClusterChecker::check_network(const v1::MemberDescription& member) {
     const double average = metric(member, trips + "_sum{To=\"" + id + "\"}").value_or(0) / std::max(count, 1.0);
     // A few pauses of a member also raise the average, so check that most round trips are slow.
     const bool is_typical = count_up_to(probe(member).metrics, trips, "To=\"" + id + "\"", average / 2) < count / 2;
-    if (member.id() == view_.leader && count >= kFewestRoundTrips && is_typical && timeout > 0 &&
-        average * kTripsPerElection > timeout) {
+    const bool is_average_reliable = count >= kFewestRoundTrips && is_typical;
+    const bool is_timeout_short = timeout > 0 && average * kTripsPerElection > timeout;
+    if (member.id() == view_.leader && is_average_reliable && is_timeout_short) {
       findings_.push_back({.urgency = Urgency::soon,
                            .kind = "election_timeout_short",
                            .headline = "the round-trip time from " + view_.label(member.id()) + " to " +

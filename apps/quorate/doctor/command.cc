@@ -124,7 +124,10 @@ int doctor_command(std::span<const std::string> arguments) {
       options.directories.empty() ? examine_running(cluster, kLinkTimeout) : examine_stopped(options);
   print_diagnosis(diagnosis, options.format == "json");
   const auto is_problem = [](const Finding& finding) { return finding.kind != health::kStandbyFinding; };
-  return std::ranges::any_of(diagnosis.findings, is_problem) ? 1 : diagnosis.failed_requests.empty() ? 0 : 2;
+  if (std::ranges::any_of(diagnosis.findings, is_problem)) {
+    return 1;
+  }
+  return diagnosis.failed_requests.empty() ? 0 : 2;
 }
 
 }  // namespace quorate

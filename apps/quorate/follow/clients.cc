@@ -25,8 +25,10 @@ Result<Response> call(ClusterConnection& connection, const std::string& method,
   const Result<std::string> bytes = connection.call("/etcdserverpb." + method, request.SerializeAsString(), is_slow);
   QUORATE_TRY(bytes);
   Response response;
-  return response.ParseFromString(*bytes) ? Result<Response>(std::move(response))
-                                          : fail(ErrorCode::io, "the response to " + method + " is malformed");
+  if (!response.ParseFromString(*bytes)) {
+    return fail(ErrorCode::io, "the response to " + method + " is malformed");
+  }
+  return response;
 }
 
 Result<ComparedData::Hash> hash_of(ClusterConnection& connection, std::int64_t revision) {
@@ -76,8 +78,10 @@ Status add_users_and_roles(ClusterConnection& connection, std::set<std::string>&
     pb::AuthRoleGetRequest request;
     request.set_role(name);
     // The root role has all permissions, which etcd's versions show in different ways.
-    const auto role =
-        name == "root" ? pb::AuthRoleGetResponse() : call<pb::AuthRoleGetResponse>(connection, "Auth/RoleGet", request);
+    if (name == "root") {
+      continue;
+    }
+    const auto role = call<pb::AuthRoleGetResponse>(connection, "Auth/RoleGet", request);
     QUORATE_TRY(role);
     for (const authpb::Permission& permission : role->perm()) {
       items.insert("the permission " + authpb::Permission::Type_Name(permission.permtype()) + " of the role " + name +
@@ -215,7 +219,9 @@ Result<EtcdSetup> EtcdClient::setup() {
     setup.may_have_v2_keys = setup.may_have_v2_keys || keys.status == 401 || keys.body.contains("\"nodes\"");
     const std::string variables = get("/debug/vars").body;
     // Every etcd serves its variables. Only with them does a 404 mean that the v2 API is off.
-    if (!variables.contains("\"memstats\"") || (keys.status != 200 && keys.status != 401 && keys.status != 404)) {
+    const bool has_variables = variables.contains("\"memstats\"");
+    const bool is_v2_status_known = keys.status == 200 || keys.status == 401 || keys.status == 404;
+    if (!has_variables || !is_v2_status_known) {
       setup.unchecked_endpoints.push_back(member.text());
     }
     if (variables.contains("-force-new-cluster\"") || variables.contains("-force-new-cluster=true")) {
@@ -251,9 +257,10 @@ Result<Etcd::LocalStatus> EtcdClient::local_status() {
 Status EtcdClient::send(const Member& to, const RaftMessage& message) {
   const std::string urls = quorate::join(to.peer_urls, ",");
   const std::vector<std::string> headers = peer_headers(connection_.cluster(), message.from, version_);
-  return Poster(peer_security_).post(urls, headers, encode_raft_message(message))
-             ? Status()
-             : fail(ErrorCode::io, urls + " does not accept the follower's messages");
+  if (!Poster(peer_security_).post(urls, headers, encode_raft_message(message))) {
+    return fail(ErrorCode::io, urls + " does not accept the follower's messages");
+  }
+  return {};
 }
 
 Result<std::vector<Etcd::Member>> EtcdClient::members() {

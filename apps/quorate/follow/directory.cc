@@ -53,12 +53,21 @@ Status Directory::lock(bool stops_owner) {
   if (!lock_.is_open() || ::fcntl(lock_.get(), F_GETLK, &owner) != 0) {
     return refused("lock '" + path_ + "'");
   }
-  // The owner's id is 0 if it runs in another container.
-  if (owner.l_type != F_UNLCK && (!stops_owner || owner.l_pid <= 0 || ::kill(owner.l_pid, SIGKILL) != 0)) {
-    return fail(ErrorCode::busy, "a follower is running in '" + path_ + "'", stops_owner ? "stop it first" : "");
+  if (owner.l_type != F_UNLCK) {
+    const std::string running = "a follower is running in '" + path_ + "'";
+    if (!stops_owner) {
+      return fail(ErrorCode::busy, running);
+    }
+    // The owner's id is 0 if it runs in another container.
+    if (owner.l_pid <= 0 || ::kill(owner.l_pid, SIGKILL) != 0) {
+      return fail(ErrorCode::busy, running, "stop it first");
+    }
   }
-  return ::fcntl(lock_.get(), stops_owner ? F_SETLKW : F_SETLK, &wanted) == 0 ? Status()
-                                                                              : refused("lock '" + path_ + "'");
+  // A killed owner keeps its lock until it has exited, so wait for that.
+  if (::fcntl(lock_.get(), stops_owner ? F_SETLKW : F_SETLK, &wanted) != 0) {
+    return refused("lock '" + path_ + "'");
+  }
+  return {};
 }
 
 /// A socket's path is limited to about 100 bytes, so it goes through the directory's descriptor.

@@ -26,6 +26,17 @@ using namespace std::chrono_literals;
 using Clock = std::chrono::steady_clock;
 using Phase = etcd::store::StandbyState::Phase;
 
+constexpr auto kTick = 50ms;
+constexpr std::uint64_t kTicksPerRound = 2s / kTick;
+constexpr std::uint64_t kTicksPerEarlyListing = 200ms / kTick;
+constexpr std::uint64_t kTicksToBeReached = 5s / kTick;
+
+/// The follower lists etcd's members once per round, and more often just after its start.
+bool is_member_list_due(std::uint64_t tick) {
+  const bool is_first_round = tick < kTicksPerRound;
+  return tick % (is_first_round ? kTicksPerEarlyListing : kTicksPerRound) == 0;
+}
+
 void say(const std::string& text) {
   std::printf("%s\n", text.c_str());
   std::fflush(stdout);
@@ -59,23 +70,28 @@ class Follower {
     std::thread([this] { control(); }).detach();
     Reminder reminder;
     for (std::uint64_t tick = 0, messages = 0;; ++tick) {
-      if ((tick % 40 == 0 || (tick < 40 && tick % 4 == 0)) && !has_ended_) {
+      if (is_member_list_due(tick) && !has_ended_) {
         if (const Result<std::vector<Etcd::Member>> members = etcd.members()) {
           port_.set_members(*members);
         } else if (!is_switching_) {
           reminder.say("cannot list etcd's members: " + members.error().text);
         }
       }
-      std::this_thread::sleep_for(50ms);
+      std::this_thread::sleep_for(kTick);
       const LogStatus log = port_.status();
       if (log.stop_reason) {
         stop(etcd, *log.stop_reason);
       }
-      if (tick > 100 && !port_.was_reached() && log.messages != 0) {
+      if (tick > kTicksToBeReached && !port_.was_reached() && log.messages != 0) {
         reminder.say("etcd has not connected to " + options_.peer_url.text() + "; its log has the reason");
       }
+      const bool ends_round = (tick + 1) % kTicksPerRound == 0;
+      if (!ends_round) {
+        continue;
+      }
+      const bool has_new_messages = std::exchange(messages, log.messages) != log.messages;
       // A removed learner gets no more messages. During the switch, --from may already be Quorate's addresses.
-      if (tick % 40 != 39 || std::exchange(messages, log.messages) != log.messages || is_switching_ || has_ended_) {
+      if (has_new_messages || is_switching_ || has_ended_) {
         continue;
       }
       reminder.say(log.has_space ? "no message from etcd's leader; does it have one, and accept --peer-cert-file?"

@@ -39,10 +39,15 @@ class ServiceSafePointGuard {
     const Result<ranges::mvcc::Timestamp> now = take_timestamp(client_);
     QUORATE_TRY(now);
     at_ = *now;
-    return set(ErrorCode::busy);
+    return set(/*if_passed=*/ErrorCode::busy);  // the next attempt takes a newer timestamp
   }
   /// Makes one attempt to renew the service safe point, if a renewal is due.
-  Status renew() { return std::chrono::steady_clock::now() < renew_at_ ? Status() : set(ErrorCode::invalid); }
+  Status renew() {
+    if (std::chrono::steady_clock::now() < renew_at_) {
+      return {};
+    }
+    return set(/*if_passed=*/ErrorCode::invalid);  // no retry brings back the versions that GC has removed
+  }
   [[nodiscard]] ranges::mvcc::Timestamp at() const { return at_; }
 
  private:
@@ -129,7 +134,9 @@ class Saver {
     };
     QUORATE_TRY(client_.repeat(read));
     const ranges::Descriptor& range = page->ranges.front();
-    QUORATE_TRY(range.start == from_ ? sink_.begin_range(from_, range.is_manual_split) : Status());
+    if (range.start == from_) {
+      QUORATE_TRY(sink_.begin_range(from_, range.is_manual_split));
+    }
     from_ = page->next.view();
     return add(*page);
   }

@@ -196,8 +196,10 @@ Result<ranges::RangeList> RangeClient::list(const ranges::ListQuery& query) {
     return take_response(ranges::decode_range_list(*response), page);
   };
   QUORATE_TRY(repeat(fetch));
-  return page.ranges.empty() ? fail(ErrorCode::invalid, "the member's response has no range")
-                             : Result<ranges::RangeList>(std::move(page));
+  if (page.ranges.empty()) {
+    return fail(ErrorCode::invalid, "the member's response has no range");
+  }
+  return page;
 }
 
 Status RangeClient::for_each_range(ranges::ListQuery query,

@@ -94,10 +94,12 @@ std::string_view missing_arguments(const CLI::App& command, const Options& optio
   if (name == "show" && options.range == 0 && command.count("--at") == 0) {
     return "show needs an ID or --at KEY";
   }
-  if (name == "split" && options.keys.empty() && options.file.empty() && options.count == 0) {
+  const bool has_split_keys = !options.keys.empty() || !options.file.empty() || options.count != 0;
+  if (name == "split" && !has_split_keys) {
     return "split needs a KEY, --file FILE or --count N";
   }
-  if (name == "move" && options.voters.empty() && options.from.empty() && options.leader.empty()) {
+  const bool names_nodes = !options.voters.empty() || !options.from.empty() || !options.leader.empty();
+  if (name == "move" && !names_nodes) {
     return "move needs --from NODE --to NODE, --voters NODES or --leader NODE";
   }
   return "";

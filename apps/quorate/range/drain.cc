@@ -54,15 +54,20 @@ Result<std::vector<Share>> find_shares(RangeClient& client, std::string name) {
       return std::unexpected(found.error());
     }
   }
-  return shares.empty() ? Result<std::vector<Share>>(std::unexpected(unknown)) : shares;
+  if (shares.empty()) {
+    return std::unexpected(unknown);
+  }
+  return shares;
 }
 
 /// Starts or cancels the drain in all key spaces. A drain starts only if each key space has enough other nodes for the
 /// replicas.
 Status set_draining(RangeClient& client, const std::vector<Share>& shares, bool is_draining) {
-  for (const Share& share : shares) {
-    client.use(share.kind);
-    QUORATE_TRY(is_draining ? check_room(client, share.totals) : Status());
+  if (is_draining) {
+    for (const Share& share : shares) {
+      client.use(share.kind);
+      QUORATE_TRY(check_room(client, share.totals));
+    }
   }
   for (const Share& share : shares) {
     client.use(share.kind);

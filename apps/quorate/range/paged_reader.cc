@@ -12,12 +12,10 @@ namespace {
 Result<ranges::Reply> fetch_page(RangeClient& client, std::string_view call, ByteView request,
                                  const std::string& from) {
   Result<std::string> response = client.call(Access::root, call, request);
-  if (!response) {
-    return fail(response.error().code,
-                response.error().code != ErrorCode::busy
-                    ? response.error().text
-                    : "the range of the key `" + ranges::key_text(from) + "`: " + response.error().text);
+  if (!response && response.error().code == ErrorCode::busy) {
+    return fail(ErrorCode::busy, "the range of the key `" + ranges::key_text(from) + "`: " + response.error().text);
   }
+  QUORATE_TRY(response);
   std::optional<ranges::Reply> reply = ranges::decode_reply(Buffer::adopt(std::move(*response)));
   if (!reply || reply->ranges.empty() || !reply->ranges.front().contains(from)) {
     return fail(ErrorCode::invalid, "the member's response is malformed");

@@ -18,12 +18,21 @@ struct Recovery {
   ranges::RecoveryPlan plan;
 
   [[nodiscard]] std::string_view loss_of(const ranges::Copy& copy) const {
-    return copy.range.is_none()           ? "ALL KEYS: no copy is left, so this key range will be empty"
-           : copy.version < named.version ? "ALL WRITES since a split or merge that this copy has missed"
-           : copy.is_damaged              ? "the last writes, and those that damage or a rollback took from this copy"
-           : !plan.range.is_none() && copy.range == plan.range && named.has_voter(copy.node)
-               ? "the last writes, if only the lost nodes had them; more if this node was down"
-               : "ALL WRITES since this copy was last updated";
+    if (copy.range.is_none()) {
+      return "ALL KEYS: no copy is left, so this key range will be empty";
+    }
+    if (copy.version < named.version) {
+      return "ALL WRITES since a split or merge that this copy has missed";
+    }
+    if (copy.is_damaged) {
+      return "the last writes, and those that damage or a rollback took from this copy";
+    }
+    // Only the range's voters are known to have received its writes until the end.
+    const bool is_on_voter = copy.range == plan.range && named.has_voter(copy.node);
+    if (is_on_voter) {
+      return "the last writes, if only the lost nodes had them; more if this node was down";
+    }
+    return "ALL WRITES since this copy was last updated";
   }
 };
 
@@ -42,8 +51,9 @@ Result<std::vector<ranges::Descriptor>> find_suspects(RangeClient& client, const
   std::vector<ranges::Descriptor> suspects;
   ranges::Descriptor left;
   const auto add = [&](const ranges::Descriptor& range) {
-    if ((suspects.empty() || suspects.back().id != range.id) &&
-        (options.ranges.empty() || std::ranges::count(options.ranges, range.id.value()) > 0)) {
+    const bool is_listed = !suspects.empty() && suspects.back().id == range.id;
+    const bool is_selected = options.ranges.empty() || std::ranges::count(options.ranges, range.id.value()) > 0;
+    if (is_selected && !is_listed) {
       suspects.push_back(range);
     }
   };

@@ -26,12 +26,19 @@ std::string names_json(const RangeClient& client, const std::vector<NodeId>& nod
   return json::list(split_items(names), json::text);
 }
 
+std::string_view step_kind_text(ranges::Step::Kind kind) {
+  if (kind == ranges::Step::Kind::move) {
+    return "move";
+  }
+  if (kind == ranges::Step::Kind::lead) {
+    return "lead";
+  }
+  return "merge";
+}
+
 std::string step_json(const RangeClient& client, const ranges::Step& step) {
-  using Kind = ranges::Step::Kind;
   return json::Object()
-      .text("kind", step.kind == Kind::move   ? "move"
-                    : step.kind == Kind::lead ? "lead"
-                                              : "merge")
+      .text("kind", step_kind_text(step.kind))
       .add("voters", names_json(client, step.voters))
       .text("leader", client.name_of(step.leader))
       .number("source", step.source.value())

@@ -114,9 +114,13 @@ Status split_ranges(RangeClient& client, const Options& options) {
   const Result<std::vector<std::string>> keys = collect_split_keys(options);
   QUORATE_TRY(keys);
   QUORATE_TRY(split_at(client, *keys));
-  print_line(options.is_json()   ? json::Object().number("keys", keys->size()).done()
-             : keys->size() == 1 ? "a range begins at " + ranges::key_text(keys->front())
-                                 : "a range begins at each of the " + std::to_string(keys->size()) + " keys");
+  if (options.is_json()) {
+    print_line(json::Object().number("keys", keys->size()).done());
+  } else if (keys->size() == 1) {
+    print_line("a range begins at " + ranges::key_text(keys->front()));
+  } else {
+    print_line("a range begins at each of the " + std::to_string(keys->size()) + " keys");
+  }
   return {};
 }
 

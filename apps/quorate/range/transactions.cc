@@ -108,10 +108,14 @@ std::string summary_text(const RangeClient& client, const ClusterReport& cluster
                                               with_age(service_safe_point.at) + "; it expires in " +
                                               ranges::age_text(time_left_ms(all, service_safe_point))});
   }
-  const std::uint64_t count = all.ranges_with_old_locks;
-  rows.push_back(
-      {"old locks", (count == 0 ? "none" : "in " + std::to_string(count) + (count == 1 ? " range" : " ranges")) +
-                        (cluster.silent.empty() ? "" : "; no response from " + client.names_of(cluster.silent))});
+  std::string old_locks = "none";
+  if (const std::uint64_t count = all.ranges_with_old_locks; count > 0) {
+    old_locks = "in " + std::to_string(count) + (count == 1 ? " range" : " ranges");
+  }
+  if (!cluster.silent.empty()) {
+    old_locks += "; no response from " + client.names_of(cluster.silent);
+  }
+  rows.push_back({"old locks", old_locks});
   return table_of(std::move(rows));
 }
 

@@ -157,9 +157,11 @@ Result<std::string> KeyReader::history(const std::string& key, std::int64_t revi
                            .number("bytes", line.value().size())
                            .done());
     at = line.mod_revision() - 1;
-    ended = line.version() == 1 || at == 0    ? "it was created here"
-            : versions.size() >= kMaxVersions ? "there are older versions"
-                                              : "";
+    if (line.version() == 1 || at == 0) {
+      ended = "it was created here";
+    } else if (versions.size() >= kMaxVersions) {
+      ended = "there are older versions";
+    }
   }
   return json::Object().number("revision", newest).add("versions", json::list(versions)).text("ended", ended).done();
 }

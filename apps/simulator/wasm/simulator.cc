@@ -33,9 +33,13 @@ std::optional<std::string> print_named_run(std::string_view name, bool is_verbos
 std::optional<std::string> response_to(std::string_view question) {
   constexpr std::string_view kNarrationPath = "told/";
   constexpr std::string_view kRun = "run/";
-  return question.starts_with(kNarrationPath) ? print_named_run(question.substr(kNarrationPath.size()), true)
-         : question.starts_with(kRun)         ? print_named_run(question.substr(kRun.size()), false)
-                                              : g_plays.respond(question);
+  if (question.starts_with(kNarrationPath)) {
+    return print_named_run(question.substr(kNarrationPath.size()), true);
+  }
+  if (question.starts_with(kRun)) {
+    return print_named_run(question.substr(kRun.size()), false);
+  }
+  return g_plays.respond(question);
 }
 
 }  // namespace
