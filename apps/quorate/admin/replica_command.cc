@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <memory>
 #include <random>
 #include <vector>
 
@@ -21,13 +20,16 @@ namespace quorate {
 namespace {
 
 constexpr std::string_view kCompareCommand = "quorate replica compare";
+constexpr CallLimits kCompareLimits{.call_timeout_ms = 60'000};
 
 class ReplicaComparer {
  public:
-  ReplicaComparer(const ClusterClient& cluster, const MembershipView& view) : cluster_(cluster), view_(view) {}
+  ReplicaComparer(ClusterClient& cluster, const MembershipView& view) : cluster_(cluster), view_(view) {}
 
-  /// Learns the groups of the member at `endpoint`.
-  [[nodiscard]] Status add_member(const std::string& endpoint) {
+  /// Learns the member's groups.
+  [[nodiscard]] Status add_member(const NodeResponse& member) {
+    QUORATE_TRY(member.view);
+    const std::string& endpoint = member.endpoint;
     const Result<std::string> response = call(endpoint, service::kInspectMethod, server::kComparableGroupsCall, "");
     QUORATE_TRY(response);
     using Groups = std::vector<server::ComparableGroup>;
@@ -110,29 +112,15 @@ class ReplicaComparer {
 
   Result<std::string> call(const std::string& endpoint, std::string_view method, std::string_view name,
                            std::string_view request) {
-    constexpr int kStepTimeoutMs = 60'000;
-    std::unique_ptr<client::RpcClient> connection = std::move(connections_[endpoint]);  // dropped after an error
-    if (connection == nullptr) {
-      const Result<client::Endpoint> where = client::Endpoint::parse(endpoint, cluster_.security());
-      QUORATE_TRY(where);
-      Result<client::Socket> socket = client::connect_to(*where, cluster_.timeout_ms());
-      QUORATE_TRY(socket);
-      socket->set_timeout(kStepTimeoutMs);
-      connection = std::make_unique<client::RpcClient>(std::move(*socket), *where);
-    }
-    std::string response;
-    QUORATE_TRY(connection->call(method, service::encode_operator_request(name, request), [&](std::string_view one) {
-      response = one;
-      return Status();
-    }));
-    connections_[endpoint] = std::move(connection);
-    return service::decode_operator_response(response);
+    const Result<std::string> response =
+        cluster_.call(endpoint, method, service::encode_operator_request(name, request));
+    QUORATE_TRY(response);
+    return service::decode_operator_response(*response);
   }
 
-  const ClusterClient& cluster_;
+  ClusterClient& cluster_;
   const MembershipView& view_;
   std::map<GroupId, Group> groups_;
-  std::map<std::string, std::unique_ptr<client::RpcClient>> connections_;
   std::map<std::string, int> failures_;
   std::random_device random_;
   range_cli::Progress progress_;
@@ -155,7 +143,7 @@ int replica_command(std::span<const std::string> arguments) {
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;
   }
-  ClusterClient cluster(endpoints, security);
+  ClusterClient cluster(endpoints, security, kCompareLimits);
   const Result<MembershipView> view = cluster.fetch_view();
   if (!view || !view->needs_leader()) {
     return print_error(kCompareCommand, view ? "this check needs a protocol with a log" : view.error().text);
@@ -163,8 +151,7 @@ int replica_command(std::span<const std::string> arguments) {
   ReplicaComparer comparer(cluster, *view);
   int exit_code = 0;
   for (const NodeResponse& member : cluster.query_all()) {
-    if (const Status added = member.view ? comparer.add_member(member.endpoint) : std::unexpected(member.view.error());
-        !added) {
+    if (const Status added = comparer.add_member(member); !added) {
       exit_code = print_error(kCompareCommand, "cannot list the groups of a member: " + added.error().text);
     }
   }

@@ -11,26 +11,34 @@
 namespace quorate::backup_cli {
 namespace {
 
-constexpr int kMemberConnectTimeoutMs = 3000;
-constexpr int kMemberCallTimeoutMs = 10'000;
+constexpr CallLimits kMemberLimits{
+    .connect_timeout_ms = 3000, .call_timeout_ms = 10'000, .allows_large_responses = true};
+
+/// The order in which members are tried. Followers come first, so that a backup does not slow down the leader.
+enum class SourceRank : std::uint8_t { follower, leader, unreachable };
+
+SourceRank source_rank_of(const NodeResponse& response) {
+  if (!response.view) {
+    return SourceRank::unreachable;
+  }
+  return response.view->told_by_leader ? SourceRank::leader : SourceRank::follower;
+}
 
 }  // namespace
 
 Result<MemberClient> MemberClient::discover(const Options& options, const std::string& endpoints) {
-  ClusterClient client(endpoints, options.security);
-  std::vector<NodeResponse> responses = client.query_all();
-  std::ranges::stable_sort(responses, {}, [](const NodeResponse& one) {
-    return !one.view ? 2 : one.view->told_by_leader ? 1 : 0;
-  });
-  Cluster cluster{.security = client.security(),
-                  .zookeeper_login = options.zookeeper_login,
+  ClusterClient given(endpoints, options.security);
+  std::vector<NodeResponse> responses = given.query_all();
+  std::ranges::stable_sort(responses, {}, source_rank_of);
+  ClusterClient members("", given.security(), kMemberLimits);
+  Cluster cluster{.zookeeper_login = options.zookeeper_login,
                   .repository = codec::crc32c(repository_identity(options.repository))};
   if (cluster.zookeeper_login.empty() && options.security.login != nullptr) {
     cluster.zookeeper_login = options.security.login->user_and_password();
   }
   std::string reasons;
   for (const NodeResponse& response : responses) {
-    cluster.endpoints.push_back(response.endpoint);
+    members.add_endpoint(response.endpoint);
     if (!response.view || !response.view->health) {
       reasons +=
           "; " + (response.view ? response.endpoint + " does not name its services" : response.view.error().text);
@@ -47,10 +55,8 @@ Result<MemberClient> MemberClient::discover(const Options& options, const std::s
     if (!can_be_queried(member)) {
       continue;
     }
-    const std::string& endpoint = cluster.advertised.emplace_back(endpoint_of_url(member.client_urls(0)));
-    if (std::ranges::count(cluster.endpoints, endpoint) == 0) {
-      cluster.endpoints.push_back(endpoint);
-    }
+    cluster.advertised.push_back(endpoint_of_url(member.client_urls(0)));
+    members.add_endpoint(cluster.advertised.back());
   }
   if (cluster.services.empty() && options.lacks_quorum) {  // a restarted survivor describes nothing
     cluster.services.insert(options.services.begin(), options.services.end());
@@ -59,36 +65,17 @@ Result<MemberClient> MemberClient::discover(const Options& options, const std::s
   if (cluster.services.empty()) {
     return fail(ErrorCode::busy, "no member is available" + reasons);
   }
-  return MemberClient(std::move(cluster));
+  return MemberClient(members, std::move(cluster));
 }
 
 void MemberClient::add_members_of(const MemberClient& other) {
   for (const std::string& endpoint : other.endpoints()) {
-    if (std::ranges::count(endpoints(), endpoint) == 0) {
-      cluster_.endpoints.push_back(endpoint);
-    }
+    client_.add_endpoint(endpoint);
   }
 }
 
 Result<std::string> MemberClient::send(std::size_t member, std::string_view path, std::string_view message) {
-  if (!connections_.contains(member)) {
-    const Result<client::Endpoint> endpoint = client::Endpoint::parse(endpoints()[member], security());
-    QUORATE_TRY(endpoint);
-    Result<client::Socket> socket = client::connect_to(*endpoint, kMemberConnectTimeoutMs);
-    QUORATE_TRY(socket);
-    socket->set_timeout(kMemberCallTimeoutMs);
-    connections_.try_emplace(member, std::move(*socket), *endpoint).first->second.allow_large_messages();
-  }
-  std::string response;
-  const Status done = connections_.at(member).call(path, message, [&response](std::string_view one) {
-    response = one;
-    return Status();
-  });
-  if (!done) {
-    connections_.erase(member);
-    return std::unexpected(done.error());
-  }
-  return response;
+  return client_.call(endpoints()[member], path, message);
 }
 
 Result<archive::Response> MemberClient::call(std::size_t member, const std::string& service, archive::Request request) {
@@ -99,7 +86,7 @@ Result<archive::Response> MemberClient::call(std::size_t member, const std::stri
            service::encode_operator_request(archive::call_of(service),
                                             codec::encode_message(request, archive::kRequestFields)));
   if (!sent) {
-    return fail(sent.error().lacks_rights() ? sent.error().code : ErrorCode::busy, sent.error().text);
+    return busy_unless_denied(sent.error());
   }
   const Result<std::string> bytes = service::decode_operator_response(*sent);
   if (!bytes && bytes.error().code == ErrorCode::foreign && request.kind != archive::Request::Kind::log) {
@@ -109,8 +96,10 @@ Result<archive::Response> MemberClient::call(std::size_t member, const std::stri
     return std::unexpected(bytes.error().with_context(endpoints()[member]));
   }
   auto response = codec::decode_message<archive::Response>(*bytes, archive::kResponseFields);
-  return response ? Result<archive::Response>(std::move(*response))
-                  : fail(ErrorCode::invalid, endpoints()[member] + " sent a malformed response");
+  if (!response) {
+    return fail(ErrorCode::invalid, endpoints()[member] + " sent a malformed response");
+  }
+  return std::move(*response);
 }
 
 void MemberClient::tell_all(const std::string& service, const archive::Request& request) {

@@ -1,14 +1,12 @@
 #pragma once
 // Connections to all members of a running cluster. Blocking. A copy has its own connections, for another thread.
 
-#include <map>
-#include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "backup/subcommands.h"
-#include "net/client/rpc_client.h"
+#include "cluster/client.h"
 #include "node/archive/archiver.h"
 #include "node/health/report.h"
 
@@ -21,12 +19,11 @@ class MemberClient final : public archive::Members {
   [[nodiscard]] static Result<MemberClient> discover(const Options& options) {
     return discover(options, options.endpoints);
   }
-  MemberClient(const MemberClient& other) : cluster_(other.cluster_) {}
   /// The present members keep their numbers.
   void add_members_of(const MemberClient& other);
 
-  [[nodiscard]] const std::vector<std::string>& endpoints() const { return cluster_.endpoints; }
-  [[nodiscard]] const client::Security& security() const { return cluster_.security; }
+  [[nodiscard]] const std::vector<std::string>& endpoints() const { return client_.endpoints(); }
+  [[nodiscard]] const client::Security& security() const { return client_.security(); }
   [[nodiscard]] const std::set<std::string>& services() const { return cluster_.services; }
   /// The endpoints that the current members advertise.
   [[nodiscard]] const std::vector<std::string>& advertised() const { return cluster_.advertised; }
@@ -41,18 +38,16 @@ class MemberClient final : public archive::Members {
 
  private:
   struct Cluster {
-    std::vector<std::string> endpoints{};
     std::vector<std::string> advertised{};
     std::vector<health::DiskReport> disks{};
     std::set<std::string> services{};
-    client::Security security{};
     std::string zookeeper_login{};
     std::uint32_t repository = 0;  ///< see archive::Request
   };
-  explicit MemberClient(Cluster cluster) : cluster_(std::move(cluster)) {}
+  MemberClient(const ClusterClient& client, Cluster cluster) : client_(client), cluster_(std::move(cluster)) {}
 
+  ClusterClient client_;  ///< a member's number is its index in the endpoints
   Cluster cluster_;
-  std::map<std::size_t, client::RpcClient> connections_;
 };
 
 }  // namespace quorate::backup_cli

@@ -14,13 +14,12 @@
 namespace quorate {
 namespace {
 
-constexpr std::string_view kDescribe = "/quorate.v1.Membership/Describe";
 constexpr int kChangeTimeoutMs = 10'000;
 constexpr auto kMaxResponseAge = std::chrono::seconds(1);
 
 Result<MembershipView> describe(const std::string& endpoint, const client::Security& security, int timeout_ms,
                                 const std::string& request) {
-  const Result<std::string> response = client::call_node(endpoint, kDescribe, request, timeout_ms, security);
+  const Result<std::string> response = client::call_node(endpoint, kDescribeMethod, request, timeout_ms, security);
   QUORATE_TRY(response);
   std::optional<MembershipView> view = read_membership_view(*response);
   if (!view) {
@@ -89,33 +88,46 @@ const Error* find_refusal(const std::vector<NodeResponse>& responses) {
   return found == responses.end() ? nullptr : &found->view.error();
 }
 
-ClusterClient::ClusterClient(std::string_view endpoints, client::Security security, int timeout_ms)
-    : security_(std::move(security)), timeout_ms_(timeout_ms) {
+std::unexpected<Error> busy_unless_denied(const Error& error) {
+  if (error.lacks_rights()) {
+    return fail(error.code, error.text);
+  }
+  return fail(ErrorCode::busy, error.text);
+}
+
+ClusterClient::ClusterClient(std::string_view endpoints, client::Security security, CallLimits limits)
+    : security_(std::move(security)), limits_(limits) {
   for (const std::string_view endpoint : split_items(endpoints)) {
     security_.insecure_transport = security_.insecure_transport && !endpoint.starts_with("https://");
     endpoints_.push_back(endpoint_of_url(std::string(endpoint)));
   }
 }
 
+void ClusterClient::add_endpoint(const std::string& endpoint) {
+  if (std::ranges::count(endpoints_, endpoint) == 0) {
+    endpoints_.push_back(endpoint);
+  }
+}
+
 std::vector<NodeResponse> ClusterClient::query_all(const v1::DescribeRequest& wanted) {
   const std::string request = wanted.SerializeAsString();
   const auto began = std::chrono::steady_clock::now();
-  std::vector<NodeResponse> responses = query_in_parallel(endpoints_, security_, timeout_ms_, request);
+  std::vector<NodeResponse> responses = query_in_parallel(endpoints_, security_, timeout_ms(), request);
   // Probe for a wrong port only if the queries failed quickly. After a timeout, the node may be frozen, and the probes
   // would time out too.
   if (best_view(responses) == nullptr &&
-      std::chrono::steady_clock::now() - began < std::chrono::milliseconds(timeout_ms_)) {
+      std::chrono::steady_clock::now() - began < std::chrono::milliseconds(timeout_ms())) {
     for (NodeResponse& response : responses) {
       response.view = std::unexpected(explain_wrong_port(response.endpoint, security_, response.view.error()));
     }
   }
-  std::vector<NodeResponse> more = query_in_parallel(remaining_endpoints(responses), security_, timeout_ms_, request);
+  std::vector<NodeResponse> more = query_in_parallel(remaining_endpoints(responses), security_, timeout_ms(), request);
   std::ranges::move(more, std::back_inserter(responses));
   if (std::chrono::steady_clock::now() - began > kMaxResponseAge) {
     // A frozen node delayed us, so query again: the early responses are stale, and may name that node as the leader.
     for (NodeResponse& response : responses) {
       if (response.view) {
-        response.view = describe(response.endpoint, security_, timeout_ms_, request);
+        response.view = describe(response.endpoint, security_, timeout_ms(), request);
       }
     }
   }
@@ -156,7 +168,7 @@ Result<MembershipView> ClusterClient::fetch_view() {
 Result<std::string> ClusterClient::inspect(const std::string& request) {
   Result<std::string> response = fail(ErrorCode::invalid, "--endpoints is empty");
   for (auto endpoint = endpoints_.begin(); !response && endpoint != endpoints_.end(); ++endpoint) {
-    response = client::call_node(*endpoint, service::kInspectMethod, request, timeout_ms_, security_);
+    response = client::call_node(*endpoint, service::kInspectMethod, request, timeout_ms(), security_);
   }
   return response;
 }
@@ -164,22 +176,23 @@ Result<std::string> ClusterClient::inspect(const std::string& request) {
 Result<std::string> ClusterClient::change(std::string_view path, const google::protobuf::Message& request) {
   Result<std::string> response = fail(ErrorCode::io, "no endpoint given");
   for (const std::string& endpoint : endpoints_) {
-    const Result<client::Endpoint> where = client::Endpoint::parse(endpoint, security_);
-    Result<client::Socket> socket =
-        where ? client::connect_to(*where, kChangeTimeoutMs) : std::unexpected(where.error());
-    if (!socket) {
-      response = std::unexpected(socket.error());
-      continue;
+    Result<NodeConnection> connection =
+        NodeConnection::open(endpoint, security_, {.connect_timeout_ms = kChangeTimeoutMs});
+    if (connection) {
+      return connection->call(path, request.SerializeAsString());
     }
-    std::string last;
-    const Status done = client::RpcClient(std::move(*socket), *where)
-                            .call(path, request.SerializeAsString(), [&last](std::string_view one) {
-                              last = one;
-                              return Status();
-                            });
-    return done ? Result<std::string>(std::move(last)) : std::unexpected(done.error());
+    response = std::unexpected(connection.error());
   }
   return response;
+}
+
+Result<std::string> ClusterClient::call(const std::string& endpoint, std::string_view path, std::string_view request) {
+  if (!connections_.contains(endpoint)) {
+    Result<NodeConnection> connection = NodeConnection::open(endpoint, security_, limits_);
+    QUORATE_TRY(connection);
+    connections_.emplace(endpoint, std::move(*connection));
+  }
+  return connections_.at(endpoint).call(path, request);
 }
 
 }  // namespace quorate

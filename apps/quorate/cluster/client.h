@@ -3,15 +3,19 @@
 //
 // Blocking, with a timeout per node. Not thread-safe.
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/result.h"
 #include "cluster/membership_view.h"
+#include "cluster/node_connection.h"
 #include "net/client/security.h"
 
 namespace quorate {
+
+inline constexpr std::string_view kDescribeMethod = "/quorate.v1.Membership/Describe";
 
 struct NodeResponse {
   std::string endpoint;  ///< host:port
@@ -21,11 +25,23 @@ struct NodeResponse {
 class ClusterClient {
  public:
   /// `endpoints`: comma-separated "host:port". If any starts with https://, all use TLS.
-  explicit ClusterClient(std::string_view endpoints, client::Security security = {}, int timeout_ms = 5000);
+  ClusterClient(std::string_view endpoints, client::Security security, CallLimits limits);
+  explicit ClusterClient(std::string_view endpoints, client::Security security = {}, int timeout_ms = 5000)
+      : ClusterClient(endpoints, std::move(security), CallLimits{.connect_timeout_ms = timeout_ms}) {}
+  /// The copy has its own connections. Another thread may be in other.call() meanwhile.
+  ClusterClient(const ClusterClient& other)
+      : endpoints_(other.endpoints_), security_(other.security_), limits_(other.limits_) {}
+  ClusterClient& operator=(const ClusterClient&) = delete;
+
+  /// Only fetch_view() changes their order.
+  [[nodiscard]] const std::vector<std::string>& endpoints() const { return endpoints_; }
+  /// Appends `endpoint`, unless it is known.
+  void add_endpoint(const std::string& endpoint);
 
   /// The settings for other connections to the same nodes.
   [[nodiscard]] const client::Security& security() const { return security_; }
-  [[nodiscard]] int timeout_ms() const { return timeout_ms_; }  ///< the timeout for each node
+  /// The timeout for connecting to a node. It also limits query_all(), fetch_view() and inspect(), for each node.
+  [[nodiscard]] int timeout_ms() const { return limits_.connect_timeout_ms; }
   /// Queries the nodes at the endpoints, and the other members that they report.
   [[nodiscard]] std::vector<NodeResponse> query_all(const v1::DescribeRequest& wanted = {});
   /// Returns the leader's view, or else that of the most up-to-date node. Fails if no node responded.
@@ -36,11 +52,20 @@ class ClusterClient {
   /// Sends an encoded read-only operator call to the first node that responds.
   [[nodiscard]] Result<std::string> inspect(const std::string& request);
 
+  /// Sends one request to the node at `endpoint`, and keeps the connection for the next call.
+  [[nodiscard]] Result<std::string> call(const std::string& endpoint, std::string_view path, std::string_view request);
+  void disconnect(const std::string& endpoint) { connections_.erase(endpoint); }
+
  private:
   std::vector<std::string> endpoints_;
   client::Security security_;
-  int timeout_ms_;
+  CallLimits limits_;
+  std::map<std::string, NodeConnection> connections_;  ///< by endpoint
 };
+
+/// Converts a failure of ClusterClient::call() for a command that retries after ErrorCode::busy. Any failure may be
+/// temporary or limited to one member, except for missing rights.
+[[nodiscard]] std::unexpected<Error> busy_unless_denied(const Error& error);
 
 /// Returns the leader's view or, if the leader did not respond, the view of the most up-to-date node. Returns null if
 /// no node responded.

@@ -128,30 +128,29 @@ std::unexpected<Error> as_temporary(const Error& error) {
 }  // namespace
 
 Status ClusterConnection::connect() {
-  Result<client::Socket> socket = client::connect_to(endpoint(), kConnectTimeoutMs);
-  if (!socket) {  // without its advice, which names the flag of other commands
-    return fail(ErrorCode::io, socket.error().without_advice());
-  }
   client::Endpoint target = endpoint();
-  target.login = skips_login_ ? nullptr : target.login;
-  auto connected = std::make_unique<client::RpcClient>(std::move(*socket), target);
-  connected->set_timeout(kCallTimeoutMs);
-  const auto check_cluster = [this](std::string_view response) -> Status {
+  if (skips_login_) {
+    target.login = nullptr;
+  }
+  NodeConnection connection(std::move(target),
+                            {.connect_timeout_ms = kConnectTimeoutMs, .call_timeout_ms = kCallTimeoutMs});
+  if (const Status connected = connection.connect(); !connected) {
+    return fail(ErrorCode::io, connected.error().without_advice());  // the advice names a flag of other commands
+  }
+  if (cluster_ != 0) {
+    const Result<std::string> response = connection.call("/etcdserverpb.Maintenance/Status", "");
+    QUORATE_TRY(response);
     pb::StatusResponse status;
-    if (!status.ParseFromString(std::string(response)) || status.header().cluster_id() != cluster_) {
+    if (!status.ParseFromString(*response) || status.header().cluster_id() != cluster_) {
       return fail(ErrorCode::io, endpoint().text() + " does not belong to the etcd cluster " + hex(cluster_));
     }
-    return {};
-  };
-  if (cluster_ != 0) {
-    QUORATE_TRY(connected->call("/etcdserverpb.Maintenance/Status", "", check_cluster));
   }
-  client_ = std::move(connected);
+  node_ = std::move(connection);
   return {};
 }
 
 Result<std::string> ClusterConnection::call(std::string_view path, std::string_view request, bool is_slow) {
-  for (std::size_t tried = 1; client_ == nullptr; ++tried) {
+  for (std::size_t tried = 1; !node_; ++tried) {
     if (const Status connected = connect(); !connected) {
       use_next_endpoint();
       if (tried == endpoints_.size()) {
@@ -160,16 +159,12 @@ Result<std::string> ClusterConnection::call(std::string_view path, std::string_v
       }
     }
   }
-  client_->set_timeout(is_slow ? kSlowCallTimeoutMs : kCallTimeoutMs);
-  std::string response;
-  const Status done = client_->call(path, request, [&response](std::string_view message) {
-    response = message;
-    return Status();
-  });
-  if (!done) {
+  node_->set_call_timeout(is_slow ? kSlowCallTimeoutMs : kCallTimeoutMs);
+  Result<std::string> response = node_->call(path, request);
+  if (!response) {
     use_next_endpoint();
     skips_login_ = false;
-    return as_temporary(done.error());
+    return as_temporary(response.error());
   }
   return response;
 }

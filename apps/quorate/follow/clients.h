@@ -3,13 +3,13 @@
 //
 // Blocking. Each object is used by one thread.
 
-#include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "cluster/node_connection.h"
 #include "etcd/follow/interfaces.h"
-#include "net/client/rpc_client.h"
 
 namespace quorate::follow {
 
@@ -23,15 +23,15 @@ class ClusterConnection {
   /// From now on, each new connection must lead to this cluster.
   void expect_cluster(std::uint64_t cluster) {
     cluster_ = cluster;
-    client_.reset();
+    node_.reset();
   }
   /// Saves the attempts to log in, which need a quorum even if authentication is disabled. It lasts until a call fails.
   void skip_login() {
     skips_login_ = true;
-    client_.reset();
+    node_.reset();
   }
   void use_next_endpoint() {
-    client_.reset();
+    node_.reset();
     current_ = (current_ + 1) % endpoints_.size();
   }
   [[nodiscard]] std::uint64_t cluster() const { return cluster_; }
@@ -48,7 +48,7 @@ class ClusterConnection {
   std::size_t current_ = 0;
   std::uint64_t cluster_ = 0;  ///< 0: any
   bool skips_login_ = false;
-  std::unique_ptr<client::RpcClient> client_;
+  std::optional<NodeConnection> node_;  ///< to endpoint(), whose cluster was checked
 };
 
 class EtcdClient final : public Etcd {

@@ -14,8 +14,8 @@
 namespace quorate::range_cli {
 namespace {
 
-constexpr int kConnectTimeoutMs = 5000;
-constexpr int kCallTimeoutMs = 15'000;  // must cover the server's request timeout plus the call's own timeout
+/// The timeout of a call must cover the server's request timeout plus the call's own timeout.
+constexpr CallLimits kRangeLimits{.call_timeout_ms = 15'000, .allows_large_responses = true};
 constexpr auto kLongestPause = std::chrono::milliseconds(250);
 
 std::atomic<bool> g_is_range_command_interrupted = false;
@@ -37,15 +37,11 @@ Status take_response(std::optional<Response> decoded, Response& response) {
 }  // namespace
 
 RangeClient::RangeClient(std::string_view endpoints, client::Security security, std::chrono::seconds timeout)
-    : security_(ClusterClient(endpoints, std::move(security)).security()), timeout_(timeout) {
-  for (const std::string_view endpoint : split_items(endpoints)) {
-    endpoints_.push_back(endpoint_of_url(std::string(endpoint)));
-  }
-}
+    : cluster_(endpoints, std::move(security), kRangeLimits), timeout_(timeout) {}
 
 Status RangeClient::connect(std::optional<ranges::KeySpaceKind> wanted) {
   std::vector<std::string> reasons;
-  while (reasons.size() < endpoints_.size()) {
+  while (reasons.size() < cluster_.endpoints().size()) {
     const Status requested = fetch_key_spaces(wanted);
     if (requested || requested.error().code != ErrorCode::busy) {
       QUORATE_TRY(requested);
@@ -80,51 +76,37 @@ Status RangeClient::fetch_key_spaces(std::optional<ranges::KeySpaceKind> wanted)
 }
 
 void RangeClient::learn_endpoints() {
-  const Result<std::string> response = send("/quorate.v1.Membership/Describe", "");
+  const Result<std::string> response = cluster_.call(current_endpoint(), kDescribeMethod, "");
   const std::optional<MembershipView> view = response ? read_membership_view(*response) : std::nullopt;
-  for (const v1::MemberDescription& member : view ? view->members : std::vector<v1::MemberDescription>()) {
+  if (!view) {
+    return;  // the given endpoints still work
+  }
+  for (const v1::MemberDescription& member : view->members) {
     const std::string endpoint = member.client_urls().empty() ? "" : endpoint_of_url(member.client_urls(0));
-    if (!endpoint.empty() && std::ranges::find(endpoints_, endpoint) == endpoints_.end()) {
-      endpoints_.push_back(endpoint);
+    if (!endpoint.empty()) {
+      cluster_.add_endpoint(endpoint);
     }
   }
 }
 
 void RangeClient::choose_next_endpoint() {
-  connection_.reset();
-  current_ = (current_ + 1) % endpoints_.size();
-}
-
-Result<std::string> RangeClient::send(std::string_view path, std::string_view message) {
-  if (connection_ == nullptr) {
-    const Result<client::Endpoint> endpoint = client::Endpoint::parse(endpoints_[current_], security_);
-    QUORATE_TRY(endpoint);
-    Result<client::Socket> socket = client::connect_to(*endpoint, kConnectTimeoutMs);
-    QUORATE_TRY(socket);
-    socket->set_timeout(kCallTimeoutMs);
-    connection_ = std::make_unique<client::RpcClient>(std::move(*socket), *endpoint);
-    connection_->allow_large_messages();
-  }
-  std::string response;
-  QUORATE_TRY(connection_->call(path, message, [&response](std::string_view one) {
-    response = one;
-    return Status();
-  }));
-  return response;
+  cluster_.disconnect(current_endpoint());
+  current_ = (current_ + 1) % cluster_.endpoints().size();
 }
 
 Result<std::string> RangeClient::call_this_member(Access access, std::string_view name, std::string_view request) {
-  const Result<std::string> sent = send(access == Access::root ? service::kCommandMethod : service::kInspectMethod,
-                                        service::encode_operator_request(ranges::call_name(kind_, name), request));
+  const std::string_view method = access == Access::root ? service::kCommandMethod : service::kInspectMethod;
+  const Result<std::string> sent = cluster_.call(
+      current_endpoint(), method, service::encode_operator_request(ranges::call_name(kind_, name), request));
   if (!sent) {
     choose_next_endpoint();
-    return fail(sent.error().lacks_rights() ? ErrorCode::invalid : ErrorCode::busy, sent.error().text);
+    return busy_unless_denied(sent.error());
   }
   return service::decode_operator_response(*sent);
 }
 
 std::unexpected<Error> RangeClient::leave_member_without(std::optional<ranges::KeySpaceKind> kind) {
-  const std::string endpoint = endpoints_[current_];
+  const std::string endpoint = current_endpoint();
   choose_next_endpoint();
   const std::string what = kind ? std::string(ranges::adjective_of(*kind)) + " key space" : "ranges";
   const std::string flag =
@@ -164,7 +146,7 @@ Status RangeClient::repeat(const std::function<Status()>& attempt) const {
 
 std::vector<std::string> RangeClient::query_all_members(std::string_view name) {
   std::vector<std::string> responses;
-  for (std::size_t requested = 0; requested < endpoints_.size(); ++requested) {
+  for (std::size_t requested = 0; requested < cluster_.endpoints().size(); ++requested) {
     const std::size_t before = current_;
     if (Result<std::string> response = call(Access::any_user, name, "")) {
       responses.push_back(std::move(*response));
@@ -271,8 +253,6 @@ std::string RangeClient::names_of(const std::vector<NodeId>& nodes) const {
   std::ranges::sort(names);
   return join(names, ",");
 }
-
-ClusterClient RangeClient::cluster() const { return ClusterClient(join(endpoints_, ","), security_); }
 
 void catch_interruptions() {
   for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {

@@ -9,7 +9,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -17,7 +16,6 @@
 #include <vector>
 
 #include "cluster/client.h"
-#include "net/client/rpc_client.h"
 #include "ranges/admin/messages.h"
 
 namespace quorate::range_cli {
@@ -62,11 +60,11 @@ class RangeClient {
   [[nodiscard]] std::string name_of(NodeId node) const;
   [[nodiscard]] std::string names_of(const std::vector<NodeId>& nodes) const;
   /// A client with the same endpoints, for cluster membership calls.
-  [[nodiscard]] ClusterClient cluster() const;
+  [[nodiscard]] ClusterClient cluster() const { return cluster_; }
   [[nodiscard]] std::chrono::seconds timeout() const { return timeout_; }
 
  private:
-  [[nodiscard]] Result<std::string> send(std::string_view path, std::string_view message);
+  [[nodiscard]] const std::string& current_endpoint() const { return cluster_.endpoints()[current_]; }
   /// Like call(), but fails with ErrorCode::foreign if the current member does not serve the key space.
   [[nodiscard]] Result<std::string> call_this_member(Access access, std::string_view name, std::string_view request);
   [[nodiscard]] std::unexpected<Error> leave_member_without(std::optional<ranges::KeySpaceKind> kind);
@@ -75,11 +73,9 @@ class RangeClient {
   void learn_endpoints();
   void choose_next_endpoint();
 
-  std::vector<std::string> endpoints_;
-  client::Security security_;
+  ClusterClient cluster_;
   const std::chrono::seconds timeout_;
-  std::size_t current_ = 0;
-  std::unique_ptr<client::RpcClient> connection_;  ///< to endpoints_[current_], or null
+  std::size_t current_ = 0;  ///< an index into the endpoints
   std::vector<ranges::KeySpaceKind> key_spaces_;
   ranges::KeySpaceKind kind_ = ranges::KeySpaceKind::raw;
   std::array<ranges::NodeList, ranges::kKeySpaceKinds.size()> nodes_;  ///< indexed by KeySpaceKind

@@ -1,43 +1,30 @@
 #include "ui/key_history.h"
 
 #include <algorithm>
-#include <memory>
 #include <vector>
 
 #include "base/text.h"
+#include "cluster/node_connection.h"
 #include "codec/json.h"
 #include "etcd/rpc.pb.h"
-#include "net/client/rpc_client.h"
 
 namespace quorate {
 namespace {
 
 constexpr std::string_view kRange = "/etcdserverpb.KV/Range";
 
-Result<etcdserverpb::RangeResponse> fetch_range(client::RpcClient& client, const std::string& key,
+Result<etcdserverpb::RangeResponse> fetch_range(NodeConnection& connection, const std::string& key,
                                                 std::int64_t revision, etcdserverpb::RangeRequest request = {}) {
   request.set_key(key);
   request.set_revision(revision);
   request.set_serializable(true);
+  const Result<std::string> message = connection.call(kRange, request.SerializeAsString());
+  QUORATE_TRY(message);
   etcdserverpb::RangeResponse response;
-  bool is_valid = false;
-  QUORATE_TRY(client.call(kRange, request.SerializeAsString(), [&](std::string_view message) {
-    is_valid = response.ParseFromArray(message.data(), static_cast<int>(message.size()));
-    return Status();
-  }));
-  if (!is_valid) {
+  if (!response.ParseFromString(*message)) {
     return fail(ErrorCode::invalid, "the node sent a malformed response");
   }
   return response;
-}
-
-Result<std::unique_ptr<client::RpcClient>> connect(const std::string& endpoint, const client::Security& security,
-                                                   int timeout_ms) {
-  const Result<client::Endpoint> where = client::Endpoint::parse(endpoint, security);
-  QUORATE_TRY(where);
-  Result<client::Socket> socket = client::connect_to(*where, timeout_ms);
-  QUORATE_TRY(socket);
-  return std::make_unique<client::RpcClient>(std::move(*socket), *where);
 }
 
 /// The range end for a prefix scan: the first key after all keys with this prefix. If there is no such key, returns
@@ -108,8 +95,8 @@ std::string listed_names_as_json(const std::vector<ListedName>& names, std::int6
 }  // namespace
 
 Result<std::string> KeyReader::list(const KeyList& wanted) const {
-  const Result<std::unique_ptr<client::RpcClient>> client = connect(endpoint_, security_, timeout_ms_);
-  QUORATE_TRY(client);
+  Result<NodeConnection> connection = NodeConnection::open(endpoint_, security_, {.connect_timeout_ms = timeout_ms_});
+  QUORATE_TRY(connection);
   std::string begin = std::max({wanted.prefix, wanted.from, std::string(1, '\0')});
   etcdserverpb::RangeRequest page;
   page.set_range_end(end_of_prefix(wanted.prefix));
@@ -118,7 +105,7 @@ Result<std::string> KeyReader::list(const KeyList& wanted) const {
   std::vector<ListedName> names;
   std::int64_t revision = wanted.revision;
   for (int reads = 0; reads < kMaxReads && std::ssize(names) <= kPageKeys; ++reads) {
-    const auto response = fetch_range(**client, begin, revision, page);
+    const auto response = fetch_range(*connection, begin, revision, page);
     QUORATE_TRY(response);
     revision = revision == 0 ? response->header().revision() : revision;
     add_listed_names(*response, wanted.prefix, names);
@@ -132,13 +119,13 @@ Result<std::string> KeyReader::list(const KeyList& wanted) const {
 }
 
 Result<std::string> KeyReader::history(const std::string& key, std::int64_t revision) const {
-  const Result<std::unique_ptr<client::RpcClient>> client = connect(endpoint_, security_, timeout_ms_);
-  QUORATE_TRY(client);
+  Result<NodeConnection> connection = NodeConnection::open(endpoint_, security_, {.connect_timeout_ms = timeout_ms_});
+  QUORATE_TRY(connection);
   std::vector<std::string> versions;
   std::string ended;
   std::int64_t newest = 0;
   for (std::int64_t at = revision; ended.empty();) {
-    const auto response = fetch_range(**client, key, at);
+    const auto response = fetch_range(*connection, key, at);
     if (!response && versions.empty()) {
       return std::unexpected(response.error());
     }
