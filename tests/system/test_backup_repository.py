@@ -318,7 +318,13 @@ def test_undo_spares_later_changes_and_locks(tmp_path, repository):
             assert undo("--apply", "--overwrite", "--ephemeral") == dict.fromkeys(("changed", "deleted", "lock", "reused"), b"old")
 
 
+def test_check_does_not_create_a_mistyped_directory(repository):
+    assert f"'{repository.location}' does not exist" in repository.run("check", code=1)
+    assert not repository.location.exists()
+
+
 def test_check_needs_no_cluster_and_fails_if_it_cannot_write(repository):
+    repository.location.mkdir()
     assert "backups can be written" in repository.run("check")
     assert not list(repository.location.iterdir())
     if os.geteuid() == 0:

@@ -37,7 +37,7 @@ class ProcessEnvironment final : public archive::Environment {
   ProcessEnvironment(archive::ObjectStore& repository, const Options& options)
       : options_(options),
         directory_(repository, std::bind_front(disk_space_at, options.repository), options.disk_reserve_bytes),
-        store_(options.repository.contains("://") ? repository : directory_) {}
+        store_(names_directory(options.repository) ? directory_ : repository) {}
 
   [[nodiscard]] archive::ObjectStore& store() { return store_; }
 

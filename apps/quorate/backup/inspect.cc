@@ -1,11 +1,13 @@
 // `quorate backup check`, `list`, `verify` and `prune`.
 
 #include <algorithm>
+#include <filesystem>
 #include <map>
 #include <ranges>
 
 #include "backup/key_spaces.h"
 #include "backup/past_state.h"
+#include "backup/repository.h"
 #include "backup/scratch_engine.h"
 #include "base/utc_text.h"
 #include "cluster/status.h"
@@ -106,6 +108,12 @@ Result<bool> verify_catalog(archive::ObjectStore& store, const archive::Catalog&
   return has_verified;
 }
 
+bool is_missing_directory(const std::string& location) {
+  std::error_code error;
+  return names_directory(location) &&
+         std::filesystem::status(location, error).type() == std::filesystem::file_type::not_found;
+}
+
 void print_deleted(const Options& options, const std::string& backup) {
   print_line((options.is_dry_run ? "would delete backup " : "deleted backup ") + backup);
 }
@@ -113,6 +121,11 @@ void print_deleted(const Options& options, const std::string& backup) {
 }  // namespace
 
 Status check_repository(archive::ObjectStore& store, const Options& options) {
+  // The probe would create the directory, and so approve a mistyped path.
+  if (is_missing_directory(options.repository)) {
+    return fail(ErrorCode::not_found, "the directory '" + options.repository + "' does not exist",
+                "correct the path, or create it with `mkdir -p -m 700`");
+  }
   const std::string probe = "check/probe";
   QUORATE_TRY(store.list("manifests"));
   const Status written = store.put(probe, "probe");

@@ -193,7 +193,7 @@ Result<std::string> read_key(const std::string& path) {
 std::string repository_identity(const std::string& location) {
   std::string host;
   std::filesystem::path path = location;
-  if (location.contains("://")) {
+  if (!names_directory(location)) {
     for (const char* variable : {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}) {
       if (const char* const url = std::getenv(variable); url != nullptr && host.empty()) {
         host = trim(url, "/");
@@ -213,7 +213,7 @@ std::string repository_identity(const std::string& location) {
 Result<StorePointer> open_repository(const std::string& location, const std::string& key_file,
                                      std::chrono::seconds retry_timeout) {
   constexpr std::string_view kS3 = "s3://";
-  if (location.empty() || (location.contains("://") && !location.starts_with(kS3))) {
+  if (location.empty() || (!names_directory(location) && !location.starts_with(kS3))) {
     return fail(ErrorCode::invalid, "the repository '" + location + "' is neither a directory nor s3://BUCKET/PREFIX");
   }
   const Result<std::string> key = key_file.empty() ? Result<std::string>() : read_key(key_file);

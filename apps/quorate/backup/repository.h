@@ -19,6 +19,8 @@ using StorePointer = std::unique_ptr<archive::ObjectStore>;
 [[nodiscard]] Result<StorePointer> open_repository(const std::string& location, const std::string& key_file,
                                                    std::chrono::seconds retry_timeout);
 
+[[nodiscard]] inline bool names_directory(const std::string& location) { return !location.contains("://"); }
+
 /// Tells the members which holds and reports belong together. It is equal for all spellings of a location, and differs
 /// between machines and S3 endpoints. It is not stored in the repository, whose failure must be reported too.
 [[nodiscard]] std::string repository_identity(const std::string& location);
