@@ -11,7 +11,10 @@ namespace quorate {
 [[nodiscard]] inline std::string list_of_names(const std::vector<std::string>& names) {
   std::string text;
   for (std::size_t i = 0; i < names.size(); ++i) {
-    text += (i == 0 ? "" : i + 1 == names.size() ? " and " : ", ") + names[i];
+    if (i > 0) {
+      text += i + 1 == names.size() ? " and " : ", ";
+    }
+    text += names[i];
   }
   return text;
 }

@@ -14,8 +14,12 @@ namespace quorate::json {
 [[nodiscard]] inline std::string text(std::string_view value) {
   std::string quoted = "\"";
   for (const char c : value) {
-    if (c == '"' || c == '\\' || c == '\n' || c == '\t') {
-      quoted += {'\\', c == '\n' ? 'n' : c == '\t' ? 't' : c};
+    if (c == '"' || c == '\\') {
+      quoted += {'\\', c};
+    } else if (c == '\n') {
+      quoted += "\\n";
+    } else if (c == '\t') {
+      quoted += "\\t";
     } else if (static_cast<unsigned char>(c) < 0x20) {
       quoted += "\\u00" + bytes_to_hex({&c, 1});
     } else {

@@ -72,7 +72,8 @@ inline bool FieldReader::next() {
     return false;
   }
   field_offset_ = offset_;
-  return (read_tag() && type_ != WireType::end_group && read_payload()) || fail();
+  const bool is_read = read_tag() && type_ != WireType::end_group && read_payload();
+  return is_read || fail();
 }
 
 inline bool FieldReader::read_tag() {

@@ -56,8 +56,8 @@ bool append_groups(std::string_view text, std::vector<std::uint8_t>& bytes) {
 
 Result<Address> Address::parse(std::string_view text) {
   const std::string_view host = host_of(text);
-  if (host.find_first_of("[]/") != std::string_view::npos ||
-      (host.contains(':') && !(text.starts_with('[') && is_ip(host)))) {
+  const bool has_stray_colon = host.contains(':') && !(text.starts_with('[') && is_ip(host));
+  if (host.find_first_of("[]/") != std::string_view::npos || has_stray_colon) {
     return fail(ErrorCode::invalid, "the host must be a name, an IPv4 address, or an IPv6 address in brackets");
   }
   if (port_of(text).empty()) {
@@ -129,17 +129,22 @@ bool is_wildcard(std::string_view host) { return is_ip(host) && std::ranges::max
 
 bool is_loopback(std::string_view host) {
   const std::vector<std::uint8_t> bytes = ip_bytes(host);
-  return host == "localhost" || (bytes.size() == 4 && host.starts_with("127.")) || bytes == ip_bytes("::1");
+  const bool is_ipv4_loopback = bytes.size() == 4 && host.starts_with("127.");
+  return host == "localhost" || is_ipv4_loopback || bytes == ip_bytes("::1");
 }
 
 std::string_view scheme_of(std::string_view url) {
   const std::string_view scheme = url.substr(0, url.find(':'));
-  return url.substr(scheme.size()).starts_with(scheme == "unix" || scheme == "unixs" ? ":" : "://") ? scheme : "";
+  const std::string_view separator = scheme == "unix" || scheme == "unixs" ? ":" : "://";
+  return url.substr(scheme.size()).starts_with(separator) ? scheme : "";
 }
 
 std::string_view without_scheme(std::string_view url) {
   const std::size_t size = scheme_of(url).size();
-  return size == 0 ? url : url.substr(size + (url.substr(size).starts_with("://") ? 3 : 1));
+  if (size == 0) {
+    return url;
+  }
+  return url.substr(size + (url.substr(size).starts_with("://") ? 3 : 1));
 }
 
 std::string_view without_tls_prefix(std::string_view address) {

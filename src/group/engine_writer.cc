@@ -177,7 +177,8 @@ void EngineWriter::on_flush_due(std::uint64_t) {
 }
 
 void EngineWriter::start_flush() {
-  if (stopped_ || flush_runs_ || (to_flush_.empty() && await_next_flush_.empty())) {
+  const bool is_idle = to_flush_.empty() && await_next_flush_.empty();
+  if (stopped_ || flush_runs_ || is_idle) {
     return;
   }
   flush_timer_.cancel();

@@ -36,7 +36,8 @@ bool read_ids(codec::Reader& reader, std::uint64_t count, GroupMessage& out) {
   while (out.entries.size() < count) {
     const std::uint64_t run = reader.varint();
     const Term term(reader.varint());
-    if (!reader.ok() || term.is_none() || run == 0 || run > count - out.entries.size()) {
+    const bool has_bad_length = run == 0 || run > count - out.entries.size();
+    if (!reader.ok() || term.is_none() || has_bad_length) {
       return false;
     }
     for (std::uint64_t i = 0; i < run; ++i) {

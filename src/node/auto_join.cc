@@ -74,8 +74,10 @@ JoinStatus AutoJoin::join_status_of(std::string_view urls) {
   const bool has_not_started = known != members.end() && !members_.published_name(known->node);
   // Do not give the joining server its id before its addition is committed. A new leader may drop the addition, and the
   // other members would then refuse that id as a removed one.
-  if (has_not_started && status.is_changing_members && !status.membership.is_voter(known->node) &&
-      !members_.stored_urls().contains(known->node)) {
+  const bool is_addition_uncommitted = has_not_started && status.is_changing_members &&
+                                       !status.membership.is_voter(known->node) &&
+                                       !members_.stored_urls().contains(known->node);
+  if (is_addition_uncommitted) {
     return JoinStatus::awaited;
   }
   const ServerList list = config_.read_list();
@@ -126,8 +128,8 @@ NodeId AutoJoin::predecessor_of(const ListedServer& server, const ServerList& li
     if (name == server.name) {
       return member.node;
     }
-    if (!name && config_.list_decides_addresses && find_by_url(list, member.urls) == nullptr &&
-        !members_.is_linked(member.node)) {
+    const bool is_unlisted = !name && config_.list_decides_addresses && find_by_url(list, member.urls) == nullptr;
+    if (is_unlisted && !members_.is_linked(member.node)) {
       nameless = member.node;
     }
   }
@@ -183,7 +185,8 @@ void AutoJoin::on_server_reported(NodeId member, const ListedServer& server) {
   is_querying_ = false;
   const Result<Buffer>& bytes = members_query_->outcomes().front().response;
   const std::optional<group::MembersReply> response = group::members_reply_in(bytes);
-  if (response && response->join_status == JoinStatus::no_data && changing_ == 0 && !members_.is_linked(member)) {
+  const bool has_lost_data = response && response->join_status == JoinStatus::no_data;
+  if (has_lost_data && changing_ == 0 && !members_.is_linked(member)) {
     change({.kind = MemberChange::Kind::replace, .urls = server.urls, .replaced = member},
            server.name +
                (host_.has_known_incarnation(member) || members_.published_name(member) ? " has lost its data"
@@ -230,8 +233,10 @@ void AutoJoin::on_tick(std::uint64_t) {
 /// did. A lone member works with a wrong address, but joining servers need the right one.
 bool AutoJoin::corrects_own_address() {
   const std::vector<MemberUrls> members = members_.urls();
-  if (members.size() != 1 || members.front().node != context_.self || is_wildcard(config_.own_urls) ||
-      has_common_url(members.front().urls, config_.own_urls)) {
+  if (members.size() != 1 || members.front().node != context_.self) {
+    return false;
+  }
+  if (is_wildcard(config_.own_urls) || has_common_url(members.front().urls, config_.own_urls)) {
     return false;
   }
   change({.kind = MemberChange::Kind::update, .node = context_.self, .urls = config_.own_urls},
@@ -270,8 +275,10 @@ void AutoJoin::correct_address(NodeId member, const ListedServer& server) {
 
 bool AutoJoin::compare() {
   const ServerList list = config_.read_list();
-  if (corrects_own_address() || (config_.list_decides_addresses && corrects_other_address(list)) ||
-      context_.clock.now() < compare_at_) {
+  if (corrects_own_address() || (config_.list_decides_addresses && corrects_other_address(list))) {
+    return false;
+  }
+  if (context_.clock.now() < compare_at_) {
     return false;
   }
   if (config_.is_authoritative) {
@@ -291,7 +298,9 @@ bool AutoJoin::compare() {
   }
   std::string missing;
   for (const ListedServer& server : list) {
-    missing += present.contains(server.name) ? "" : (missing.empty() ? "" : ", ") + server.name;
+    if (!present.contains(server.name)) {
+      missing += (missing.empty() ? "" : ", ") + server.name;
+    }
   }
   if (!missing.empty()) {
     context_.notify(

@@ -68,8 +68,9 @@ void CanStopCheck::begin_round(Check& check, const std::set<NodeId>& members, Du
 }
 
 void CanStopCheck::on_response(NodeId from, Message response) {
-  if (!check_ || response.process != check_->findings.process || response.round != check_->findings.round ||
-      check_->awaited.erase(from) == 0) {
+  const bool is_stale =
+      !check_ || response.process != check_->findings.process || response.round != check_->findings.round;
+  if (is_stale || check_->awaited.erase(from) == 0) {
     return;
   }
   Message& findings = check_->findings;
@@ -224,10 +225,12 @@ bool CanStopCheck::evaluate(Evaluation& evaluation) const {
         return false;
       }
       const bool is_changing = host.status(group).is_changing_members;
-      response.blocker = is_changing ? node_.name_of(group) + " is changing its members; try again"
-                                     : node_.name_of(group) + " would have no quorum without " +
-                                           node_.name_of(response.member) +
-                                           (shortfall->reasons.empty() ? "" : ": " + join(shortfall->reasons, ", "));
+      if (is_changing) {
+        response.blocker = node_.name_of(group) + " is changing its members; try again";
+      } else {
+        response.blocker = node_.name_of(group) + " would have no quorum without " + node_.name_of(response.member) +
+                           (shortfall->reasons.empty() ? "" : ": " + join(shortfall->reasons, ", "));
+      }
       return true;
     }
     evaluation.unmet.erase(group);

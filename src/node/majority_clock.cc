@@ -19,8 +19,9 @@ std::int64_t to_ms(Duration time) { return time / std::chrono::milliseconds(1); 
 env::MajorityTime MajorityClock::majority_time() const {
   const WallTime own = wall();
   const Instant at = now();
-  if (!last_ || !last_->result.has_majority || to_ms(at - last_->at) >= kCacheMs ||
-      std::abs(own.unix_ms - last_->own.unix_ms) >= kCacheMs) {
+  const bool is_outdated = !last_ || !last_->result.has_majority || to_ms(at - last_->at) >= kCacheMs ||
+                           std::abs(own.unix_ms - last_->own.unix_ms) >= kCacheMs;
+  if (is_outdated) {
     last_ = Comparison{at, own, compare(at, own)};
   }
   env::MajorityTime time = last_->result;

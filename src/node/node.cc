@@ -123,8 +123,9 @@ Status Node::open(std::vector<std::unique_ptr<Service>> services) {
   }
   for (const wal::RecoveredGroup& logged : host_->recovery().groups) {
     // A program with a dedicated membership group may open its other groups later.
-    if (!needs_own_group && !group::is_range(logged.group) && !host_->has_group(logged.group) &&
-        (!logged.entries.empty() || !logged.discarded.index.is_none())) {
+    const bool was_used = !logged.entries.empty() || !logged.discarded.index.is_none();
+    const bool is_disabled = !needs_own_group && !group::is_range(logged.group) && !host_->has_group(logged.group);
+    if (is_disabled && was_used) {
       member_sync_.add_disabled(group::latest_membership(options_.core.initial_membership, logged));
     }
   }
@@ -332,7 +333,11 @@ Status Node::leave_group(GroupId group, Callback<> removed, bool leaves_tombston
   }
   member_sync_.remove(group);
   const auto on_removed = Callback<>::to<&Node::on_group_removed>(this, group.value());
-  QUORATE_TRY(leaves_tombstone ? host_->retire_group(group, on_removed) : host_->remove_group(group, on_removed));
+  if (leaves_tombstone) {
+    QUORATE_TRY(host_->retire_group(group, on_removed));
+  } else {
+    QUORATE_TRY(host_->remove_group(group, on_removed));
+  }
   groups_[group].removed = removed;
   groups_[group].is_being_removed = true;
   return {};

@@ -41,8 +41,13 @@ Status check_no_second_cluster(const Node& node, std::span<const peer::MembersQu
   std::map<ClusterId, std::vector<std::string>> clusters;
   for (const peer::MembersQuery::Outcome& outcome : outcomes) {
     const std::optional<group::MembersReply> reply = group::members_reply_in(outcome.response);
-    if (!reply || reply->cluster == node.identity().cluster || own.empty() || reply->listed_urls.empty() ||
-        !(is_wildcard(own) || has_common_url(reply->listed_urls, own))) {
+    if (!reply || reply->cluster == node.identity().cluster) {
+      continue;
+    }
+    if (own.empty() || reply->listed_urls.empty()) {
+      continue;
+    }
+    if (!is_wildcard(own) && !has_common_url(reply->listed_urls, own)) {
       continue;
     }
     std::vector<std::string>& servers = clusters[reply->cluster];

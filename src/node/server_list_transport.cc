@@ -99,9 +99,12 @@ std::vector<std::string> ServerListTransport::candidates_for(std::string_view ad
   // have been cloned into another environment, and must not connect to the original cluster.
   // Members that have left an authoritative list need links to each other until they are removed.
   const AutoJoinConfig& config = *node_.options().auto_join;
-  if ((!is_stored && std::ranges::find(list, address, listed_address) != list.end()) ||
-      (!config.list_decides_addresses && has_first_address()) ||
-      (config.is_authoritative && is_stored && candidates.empty() && has_stored_address(members))) {
+  const bool is_only_listed = !is_stored && std::ranges::find(list, address, listed_address) != list.end();
+  const auto has_left_list = [&] {
+    return config.is_authoritative && is_stored && candidates.empty() && has_stored_address(members);
+  };
+  const auto may_list_be_stale = [&] { return !config.list_decides_addresses && has_first_address(); };
+  if (is_only_listed || may_list_be_stale() || has_left_list()) {
     add(address);
   }
   return candidates;
@@ -131,7 +134,10 @@ bool ServerListTransport::has_stored_address(const std::vector<consensus::Member
 
 bool ServerListTransport::has_only_new_addresses() {
   const std::vector<consensus::MemberUrls> members = node_.member_sync().members().urls();
-  return members.size() > 1 && members.size() <= others().size() + 1 && !has_first_address() &&
+  if (members.size() <= 1 || members.size() > others().size() + 1) {
+    return false;
+  }
+  return !has_first_address() &&
          std::ranges::none_of(members, [this](const auto& one) { return find_by_url(others(), one.urls) != nullptr; });
 }
 

@@ -83,8 +83,8 @@ void UnlistedMembers::on_tick(std::uint64_t) {
   const ServerList list = read_list_();
   note_listed(list);
   unlisted_ = find_unlisted(list);
-  if (!unlisted_.empty() && !is_querying_ && removing_ == 0 && members_.status().role == consensus::Role::leader &&
-      do_all_vote(list)) {
+  const bool may_begin_removal = !unlisted_.empty() && !is_querying_ && removing_ == 0;
+  if (may_begin_removal && members_.status().role == consensus::Role::leader && do_all_vote(list)) {
     ask_others_about(unlisted_.front(), list);
   }
 }

@@ -73,9 +73,17 @@ Status ClientPort::listen(const std::vector<Url>& urls, ClientListener& clients)
     });
     if (!has_twin || url.is_secure()) {
       using Security = ClientTransport::Security;
-      const Security security = has_twin ? Security::both : url.is_secure() ? Security::tls : Security::plaintext;
-      QUORATE_TRY(&clients == &clients_ ? transport_.listen(url.address(), security, clients)
-                                        : transport_.listen_on_loop(url.address(), security, clients));
+      Security security = Security::plaintext;
+      if (has_twin) {
+        security = Security::both;
+      } else if (url.is_secure()) {
+        security = Security::tls;
+      }
+      if (&clients == &clients_) {
+        QUORATE_TRY(transport_.listen(url.address(), security, clients));
+      } else {
+        QUORATE_TRY(transport_.listen_on_loop(url.address(), security, clients));
+      }
     }
     if (url.is_secure()) {
       log_.info("serving client traffic securely", {{"traffic", "grpc+http"}, {"address", url.address()}});

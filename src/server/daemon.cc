@@ -94,15 +94,18 @@ Result<bool> ignores_force_flag(const ServerOptions& options, NodeResources& res
 
 void warn_of_new_cluster(const ServerOptions& options, ClusterId cluster, bool has_forcing_line, EventLog& log) {
   const bool is_forced = options.member.force_new_cluster;
+  std::string next_step = "no action needed; to rejoin the other servers, restore their zoo.cfg entries and delete '" +
+                          options.member.data_dir + "'";
+  if (has_forcing_line) {
+    next_step = "remove the line from the members file; empty servers now join by themselves";
+  } else if (is_forced) {
+    next_step = "remove the flag; a former member can rejoin only with an empty data directory";
+  }
   log.warn(is_forced || has_forcing_line ? "--force-new-cluster: this is now the only member"
                                          : "zoo.cfg lists no other server: this is now the only member",
            {{"cluster", hex(cluster.value())},
             {"means", "the cluster has a new ID, so the former members reject this member"},
-            {"next", has_forcing_line ? "remove the line from the members file; empty servers now join by themselves"
-                     : is_forced
-                         ? "remove the flag; a former member can rejoin only with an empty data directory"
-                         : "no action needed; to rejoin the other servers, restore their zoo.cfg entries and delete '" +
-                               options.member.data_dir + "'"}});
+            {"next", next_step}});
 }
 
 }  // namespace
@@ -161,7 +164,8 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
   QUORATE_TRY(opened);
   const std::optional<EntrySkip>& skip = options.member.skip_entry;
   if (skip && is_due(*skip, *daemon->resources_.directory)) {
-    if (!had_data || is_forced || forces_new_cluster || !(*protocol)->keeps_log()) {
+    const bool is_forcing = is_forced || forces_new_cluster;
+    if (!had_data || is_forcing || !(*protocol)->keeps_log()) {
       return fail(ErrorCode::invalid, "--skip-entry needs a member with a log, and excludes --force-new-cluster");
     }
     QUORATE_TRY(check_skip(*skip, *daemon->node_));
@@ -226,8 +230,10 @@ Result<node::NodeOptions> Daemon::node_options() {
   options.cores = protocol_.cores;
   options.host.mesh.instance = resources_.instance;
   options.host.force_new_cluster = forces_new_cluster_;
-  options.host.commits_forced_change = forces_new_cluster_ && protocol_.keeps_log() &&
-                                       !protocol_.cores.uses_members_before_commit && identity_.quorum_sizes.fit(1);
+  const auto can_commit_alone = [&] {
+    return protocol_.keeps_log() && !protocol_.cores.uses_members_before_commit && identity_.quorum_sizes.fit(1);
+  };
+  options.host.commits_forced_change = forces_new_cluster_ && can_commit_alone();
   options.host.records_quarantined =
       std::ranges::any_of(*names, [](const std::string& name) { return name.starts_with(kQuarantined); });
   if (const MemberOptions& member = options_.member; member.server_file) {
@@ -471,8 +477,10 @@ void Daemon::on_removed(std::string_view reason) {
                           ? "no action needed: it joins as a new member whenever the members file lists it"
                           : "to reuse this machine, delete '" + member.data_dir +
                                 "' and add it as a new member (etcdctl member add, or quorate member add)"}});
-  if (queries_peers_before_bootstrap(member) &&
-      (member.server_file->clients_change_members || member.server_file->is_authoritative || !was_ready_)) {
+  const auto may_be_added_again = [&] {
+    return member.server_file->clients_change_members || member.server_file->is_authoritative || !was_ready_;
+  };
+  if (queries_peers_before_bootstrap(member) && may_be_added_again()) {
     next_action_ = NextAction::wait_until_added;
   }
 }
@@ -622,7 +630,13 @@ void Daemon::watch_for_stop(std::uint64_t) {
 
 void Daemon::begin_graceful_stop() {
   const bool exits = next_action() == NextAction::exit;
-  log_.info("stopping", {{"why", is_removed_ ? "removed from the cluster" : exits ? "signal" : "restart"}});
+  const char* why = "restart";
+  if (is_removed_) {
+    why = "removed from the cluster";
+  } else if (exits) {
+    why = "signal";
+  }
+  log_.info("stopping", {{"why", why}});
   if (exits) {
     resources_.systemd->stopping();
   }
@@ -642,8 +656,10 @@ void Daemon::end_when_drained(std::uint64_t) {
   if (node_->leads_others()) {
     lingers_until_ = loop_.now() + kLeaderLinger;
   }
-  if ((loop_.now() < lingers_until_ && passed < kTransferTimeout) ||
-      (node_->has_pending_requests() && passed < kDrainTimeout) || (has_clients && passed < kCloseTimeout)) {
+  const bool lingers = loop_.now() < lingers_until_ && passed < kTransferTimeout;
+  const bool awaits_requests = node_->has_pending_requests() && passed < kDrainTimeout;
+  const bool awaits_clients = has_clients && passed < kCloseTimeout;
+  if (lingers || awaits_requests || awaits_clients) {
     (void)loop_.arm(loop_.now() + kStopStep, Callback<>::to<&Daemon::end_when_drained>(this));
     return;
   }

@@ -127,7 +127,8 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   Status ended_;
   std::atomic<bool> stop_requested_{false};
   Instant stop_began_{};
-  Instant lingers_until_{};  ///< of a former leader that is stopping
+  /// A former leader that is stopping keeps running until this time.
+  Instant lingers_until_{};
   Instant next_eviction_log_{};
   NextAction next_action_ = NextAction::exit;
   bool forces_new_cluster_ = false;

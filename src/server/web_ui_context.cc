@@ -14,9 +14,13 @@ const Url& own_url(const ClientOptions& options) {
   const bool is_secure = !reported.empty() && reported.front().is_secure();
   const auto found = std::ranges::find_if(
       options.listen_urls, [is_secure](const Url& url) { return !url.is_unix() && url.is_secure() == is_secure; });
-  return found != options.listen_urls.end() ? *found
-         : reported.empty()                 ? options.listen_urls.front()
-                                            : reported.front();
+  if (found != options.listen_urls.end()) {
+    return *found;
+  }
+  if (reported.empty()) {
+    return options.listen_urls.front();
+  }
+  return reported.front();
 }
 
 }  // namespace

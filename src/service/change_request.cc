@@ -19,9 +19,14 @@ bool is_sound(const MemberChange& change) {
   const bool may_lack_node = is_set || change.adds_member();
   const bool has_urls = change.adds_member() || change.kind == Kind::update;
   const bool is_printable = std::ranges::all_of(change.urls, [](char c) { return c > 0x20 && c < 0x7F; });
-  return change.kind >= Kind::add && change.kind <= Kind::demote && (may_lack_node || !change.node.is_none()) &&
-         has_urls == !change.urls.empty() && change.urls.size() <= consensus::kMaxMemberUrlsBytes && is_printable &&
-         is_set == !change.voters.empty();
+  const bool is_known_kind = change.kind >= Kind::add && change.kind <= Kind::demote;
+  const bool has_valid_node = may_lack_node || !change.node.is_none();
+  const bool has_valid_urls =
+      has_urls == !change.urls.empty() && change.urls.size() <= consensus::kMaxMemberUrlsBytes && is_printable;
+  if (!is_known_kind) {
+    return false;
+  }
+  return has_valid_node && has_valid_urls && is_set == !change.voters.empty();
 }
 
 }  // namespace
@@ -60,8 +65,10 @@ std::optional<MemberChange> decode_member_change(ByteView bytes, codec::UnknownF
   change.node = NodeId(reader.varint());
   change.max_learners = static_cast<std::uint32_t>(reader.varint());
   change.urls = std::string(reader.sized_bytes());
-  if (layout != kChangeLayout || !consensus::read_nodes(reader, change.voters) ||
-      (change.kind == MemberChange::Kind::follow && !consensus::read_nodes(reader, change.learners))) {
+  if (layout != kChangeLayout || !consensus::read_nodes(reader, change.voters)) {
+    return std::nullopt;
+  }
+  if (change.kind == MemberChange::Kind::follow && !consensus::read_nodes(reader, change.learners)) {
     return std::nullopt;
   }
   if (change.kind == MemberChange::Kind::replace) {

@@ -345,8 +345,8 @@ bool is_safe_for(const FollowingGroup& group, const Membership& target, const Me
   }
   const Membership& own = group.status.membership;
   const auto can_take_weight = [&](NodeId node) { return !own.is_voter(node) && view.is_linked(node); };
-  return is_in_step(group.status, view.membership) && has_quorum(group, view.is_linked) &&
-         (own.weights.empty() || std::ranges::any_of(target.voters, can_take_weight));
+  const bool can_change = is_in_step(group.status, view.membership) && has_quorum(group, view.is_linked);
+  return can_change && (own.weights.empty() || std::ranges::any_of(target.voters, can_take_weight));
 }
 
 bool is_safe_for_other_groups(const Membership& target, const MemberView& view) {
@@ -416,8 +416,11 @@ bool has_happened(const MemberChange& change, const Membership& committed) {
 }
 
 NodeId successor_of(NodeId self, const MemberChange& change, const MemberView& view) {
-  if (change.kind != Kind::follow || is_overtaken(change, view) || has(change.voters, self) ||
-      has(change.learners, self)) {
+  if (change.kind != Kind::follow || is_overtaken(change, view)) {
+    return {};
+  }
+  // A leader that remains a member needs no successor.
+  if (has(change.voters, self) || has(change.learners, self)) {
     return {};
   }
   const auto next = std::ranges::find_if(change.voters, [&](NodeId node) {

@@ -267,7 +267,13 @@ class PendingCalls final : public CallRegistry::Table {
     for_each([&](Call& call) {
       const bool is_late =
           options_.times_out_early ? call.deadline < now + options_.sweep_interval : call.deadline <= now;
-      on_sweep_(call, is_stopped_ ? CallStatus::stopped : is_late ? CallStatus::timed_out : CallStatus::pending);
+      CallStatus call_status = CallStatus::pending;
+      if (is_stopped_) {
+        call_status = CallStatus::stopped;
+      } else if (is_late) {
+        call_status = CallStatus::timed_out;
+      }
+      on_sweep_(call, call_status);
     });
     sweep_later(now);
   }

@@ -82,7 +82,10 @@ const Request* RequestTable::find(Ticket number) const {
 
 Request* RequestTable::find_proposal(RequestId request_id) {
   const std::uint32_t slot = slot_of(request_id.value());
-  if (slot == 0 || slot >= slots_.size() || slots_[slot].number == 0 || slots_[slot].request_id != request_id) {
+  if (slot == 0 || slot >= slots_.size()) {
+    return nullptr;
+  }
+  if (slots_[slot].number == 0 || slots_[slot].request_id != request_id) {
     return nullptr;
   }
   return &slots_[slot];

@@ -60,8 +60,9 @@ Result<SegmentHeader> decode_copy(ByteView copy) {
   header.capacity = in.u64();
   header.previous_cut_at = in.u64();
   header.uncertain_tail = (in.u64() & kUncertainTail) != 0;
-  if (header.log_id == 0 || header.first_live == 0 || header.first_live > header.sequence ||
-      (header.previous_cut_at != 0 && header.previous_cut_at < kSegmentHeaderBytes)) {
+  const bool has_bad_first_live = header.first_live == 0 || header.first_live > header.sequence;
+  const bool cuts_into_header = header.previous_cut_at != 0 && header.previous_cut_at < kSegmentHeaderBytes;
+  if (header.log_id == 0 || has_bad_first_live || cuts_into_header) {
     return fail(ErrorCode::corrupt, "the segment header has impossible values");
   }
   return header;
@@ -203,8 +204,12 @@ bool frame_head_valid(ByteView segment, std::uint64_t offset, const SegmentIdent
   }
   const ByteView bytes = segment.substr(offset);
   const FrameHead head = read_frame_head(bytes);
-  if (head.batch_start < kSegmentHeaderBytes || head.batch_start > offset || head.meta_size == 0 ||
-      head.size > bytes.size() || head.size < kFrameHeadBytes || head.meta_size > head.size - kFrameHeadBytes) {
+  // A batch begins after the segment's header, and no later than its frames.
+  if (head.batch_start < kSegmentHeaderBytes || head.batch_start > offset) {
+    return false;
+  }
+  const bool has_bad_size = head.size > bytes.size() || head.size < kFrameHeadBytes;
+  if (head.meta_size == 0 || has_bad_size || head.meta_size > head.size - kFrameHeadBytes) {
     return false;
   }
   return head.checksum == frame_checksum(identity, offset, bytes.substr(4, kFrameHeadBytes - 4 + head.meta_size));

@@ -230,8 +230,10 @@ std::optional<std::uint32_t> LogTable::checksum_of(GroupId group, LogIndex index
 bool LogTable::is_payload_of(GroupId group, EntryId id, ByteView payload) const {
   const Group* found = find(group);
   const EntrySlot* slot = found == nullptr ? nullptr : found->entries.find(id.index);
-  return slot != nullptr && slot->term == id.term && slot->size == payload.size() &&
-         slot->checksum == codec::crc32c(payload);
+  if (slot == nullptr || slot->term != id.term) {
+    return false;
+  }
+  return slot->size == payload.size() && slot->checksum == codec::crc32c(payload);
 }
 
 LogIndex LogTable::tail_begin(GroupId group, std::uint64_t max_entries, std::uint64_t max_bytes) const {
@@ -281,7 +283,8 @@ bool LogTable::add_to(FetchPlan& plan, std::uint64_t& high, LogIndex index, cons
   const std::uint64_t low = plan.items.empty() ? slot.offset : std::min<std::uint64_t>(plan.offset, slot.offset);
   const std::uint64_t end = std::max<std::uint64_t>(high, std::uint64_t{slot.offset} + slot.size);
   plan.size += slot.size;  // sums only the payloads; close_plan() later sets the size of the whole disk read
-  if (!plan.items.empty() && (sequence != plan.sequence || plan.size > max_bytes || end - low > kLargestFetch)) {
+  const bool needs_other_read = sequence != plan.sequence || plan.size > max_bytes || end - low > kLargestFetch;
+  if (!plan.items.empty() && needs_other_read) {
     return false;
   }
   plan.sequence = sequence;
@@ -339,7 +342,8 @@ LogTable::CheckPlan LogTable::plan_check(std::pair<GroupId, LogIndex> last_check
         at->first == last_checked.first ? std::max(last_checked.second.next(), entries.first()) : entries.first();
     for (; index < entries.end(); index = index.next()) {
       const EntrySlot* slot = entries.find(index);
-      if (slot == nullptr || slot->damaged || slot->size == 0 || slot->serial > durable) {
+      const bool lacks_payload = slot == nullptr || slot->damaged || slot->size == 0;
+      if (lacks_payload || slot->serial > durable) {
         continue;
       }
       // Skip an entry whose segment is gone. The entry had been discarded and its segment released, but the frame that

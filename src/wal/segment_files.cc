@@ -96,8 +96,8 @@ void SegmentFiles::prepare(std::uint64_t first_live, bool needed) {
     }
   }
   const std::size_t ahead = spares_.size() + (next_ != nullptr ? 1 : 0);
-  if (!preparing_ && (needed || (!prepare_failed_ && !expects_spare())) &&
-      ahead < std::max(options_.spare_segments, 1U)) {
+  const auto wants_spare = [&] { return needed || (!prepare_failed_ && !expects_spare()); };
+  if (!preparing_ && wants_spare() && ahead < std::max(options_.spare_segments, 1U)) {
     preparing_ = true;
     const std::uint32_t number = ++last_number_;
     files_.prepare_async(path_of(number), options_.segment_bytes,

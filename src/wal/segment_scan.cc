@@ -25,9 +25,10 @@ std::uint64_t next_valid_head(ByteView segment, const SegmentIdentity& identity,
     }
     const FrameHead head = read_frame_head(segment.substr(at, kFrameHeadBytes));
     const std::uint64_t left = segment.size() - at;
-    const bool plausible = head.batch_start >= kSegmentHeaderBytes && head.batch_start <= at && head.meta_size != 0 &&
-                           head.size <= left && head.size > kFrameHeadBytes &&
-                           head.meta_size <= head.size - kFrameHeadBytes;
+    const bool has_valid_start = head.batch_start >= kSegmentHeaderBytes && head.batch_start <= at;
+    const bool fits_segment = head.size <= left && head.size > kFrameHeadBytes;
+    const bool plausible =
+        has_valid_start && head.meta_size != 0 && fits_segment && head.meta_size <= head.size - kFrameHeadBytes;
     if (plausible) {
       if (frame_head_valid(segment, at, identity)) {
         return at;

@@ -285,7 +285,8 @@ void WriteAheadLog::on_report_failure(std::uint64_t) {
 }
 
 void WriteAheadLog::on_segments_changed(std::uint64_t, Status status) {
-  if (!status.has_value() && waiting_ && !segments_.header_failed() && kept_from_ < first_live_) {
+  const bool lacks_segment = !status.has_value() && waiting_ && !segments_.header_failed();
+  if (lacks_segment && kept_from_ < first_live_) {
     release_segments();  // the disk is full: recycle obsolete segments earlier than usual instead of stopping
     segments_.prepare(kept_from_, true);
     return;
@@ -313,7 +314,8 @@ void WriteAheadLog::note_activity() {
 /// there was activity since the timer was armed, the timer is just re-armed for the remaining time, so individual
 /// writes need not reset it.
 void WriteAheadLog::on_quiet(std::uint64_t) {
-  if (failure_.has_value() || marked_ || writing_ != nullptr || !queue_.empty()) {
+  const bool has_pending_write = writing_ != nullptr || !queue_.empty();
+  if (failure_.has_value() || marked_ || has_pending_write) {
     return;  // if a write is pending, its completion arms the timer again
   }
   const Instant due = last_activity_ + options_.idle_mark_after;
@@ -529,7 +531,8 @@ std::optional<std::size_t> WriteAheadLog::oldest_to_empty() const {
 /// moves some of them, until move_budget_ for the active segment is used up.
 void WriteAheadLog::move_old_records() {
   const std::uint64_t at_once = std::max<std::uint64_t>(batch_bytes_ / kMovesPerBatch, 1);
-  while (!failure_.has_value() && !moving_ && move_budget_ > 0 && moved_ < at_once) {
+  const auto may_move_more = [&] { return move_budget_ > 0 && moved_ < at_once; };
+  while (!failure_.has_value() && !moving_ && may_move_more()) {
     const std::optional<std::size_t> oldest = oldest_to_empty();
     if (!oldest.has_value()) {
       move_budget_ = 0;

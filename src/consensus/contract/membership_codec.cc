@@ -46,7 +46,8 @@ bool read_weights(ByteView bytes, std::vector<quorum::VoterWeight>& weights) {
     const std::uint64_t group = reader.varint();
     const NodeId node(reader.varint());
     const std::uint64_t weight = reader.varint();
-    if (!reader.ok() || weight == 0 || weight > UINT32_MAX || quorum::find_weight(weights, node) != nullptr) {
+    const bool has_bad_weight = weight == 0 || weight > UINT32_MAX;
+    if (!reader.ok() || has_bad_weight || quorum::find_weight(weights, node) != nullptr) {
       return false;
     }
     weights.push_back({group, node, static_cast<std::uint32_t>(weight)});
@@ -78,8 +79,9 @@ bool read_member_urls(codec::Reader& reader, std::vector<MemberUrls>& member_url
     const NodeId node(reader.varint());
     const std::uint8_t flags = reader.u8();
     const ByteView urls = reader.sized_bytes();
-    if (!reader.ok() || node.is_none() || flags > 1 || !is_readable(urls) ||
-        (!member_urls.empty() && node <= member_urls.back().node)) {
+    const bool is_malformed = !reader.ok() || node.is_none() || flags > 1 || !is_readable(urls);
+    const bool is_out_of_order = !member_urls.empty() && node <= member_urls.back().node;
+    if (is_malformed || is_out_of_order) {
       return false;
     }
     member_urls.push_back({node, std::string(urls), flags == 1});
@@ -163,8 +165,10 @@ std::optional<Configuration> decode_configuration(ByteView bytes, codec::Unknown
   codec::Reader reader(bytes);
   const std::uint8_t layout = reader.u8();
   Configuration configuration;
-  if ((layout != kLayout && layout != kLayoutWithMemberUrls) || !read_membership(reader, configuration.membership) ||
-      (layout == kLayoutWithMemberUrls && !read_member_urls(reader, configuration.member_urls)) ||
+  if ((layout != kLayout && layout != kLayoutWithMemberUrls) || !read_membership(reader, configuration.membership)) {
+    return std::nullopt;
+  }
+  if ((layout == kLayoutWithMemberUrls && !read_member_urls(reader, configuration.member_urls)) ||
       !read_added_fields(reader, configuration.membership, unknown)) {
     return std::nullopt;
   }

@@ -20,9 +20,11 @@ inline constexpr std::uint64_t kMaxUncommittedToDefer = 8;
 
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::replicate_new(LogIndex first, std::span<const Proposal> commands) {
-  bool may_defer = config_.defers_appends && !config_.may_quiesce && !commands.empty() &&
-                   !leader_state_->notice_for.is_none() &&
-                   first.previous().value() + commands.size() <= commit_.value() + kMaxUncommittedToDefer;
+  const bool is_enabled = config_.defers_appends && !config_.may_quiesce;
+  const auto has_few_uncommitted = [&] {
+    return first.previous().value() + commands.size() <= commit_.value() + kMaxUncommittedToDefer;
+  };
+  bool may_defer = is_enabled && !commands.empty() && !leader_state_->notice_for.is_none() && has_few_uncommitted();
   for (std::size_t i = 0; may_defer && i < commands.size(); ++i) {
     leader_state_->deferred_bytes += commands[i].payload.size();
     may_defer = leader_state_->deferred_bytes <= kMaxDeferredBytes;
@@ -32,7 +34,9 @@ void LeaderBasedCore<Self, Point, Leadership>::replicate_new(LogIndex first, std
   }
   for (Follower& follower : leader_state_->followers) {
     const bool keeps_up = follower.has_deferred || follower.next() == first;
-    if (may_defer && follower.is_spare && keeps_up && !follower.has_waiting_client() && !is_delay_visible(follower)) {
+    // The quorum does not need a spare follower, so only its own clients could notice a delay.
+    const bool can_wait = follower.is_spare && keeps_up && !follower.has_waiting_client();
+    if (may_defer && can_wait && !is_delay_visible(follower)) {
       trace(Point::append_deferred, follower.node().value(), first.value());
       follower.has_deferred = true;
     } else {

@@ -88,7 +88,8 @@ void LeaderBasedCore<Self, Point, Leadership>::handle(const PeerSuspected& input
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::shorten_timeout_when_connected() {
   const bool waits = role_ == Role::follower || role_ == Role::pre_candidate;
-  if (!waits || heard_any_leader_ || !leader_.is_none() || !self().may_campaign()) {
+  const bool has_known_leader = heard_any_leader_ || !leader_.is_none();
+  if (!waits || has_known_leader || !self().may_campaign()) {
     return;
   }
   const auto is_connected = [this](NodeId node) { return node == config_.self || links_.is_up(node); };

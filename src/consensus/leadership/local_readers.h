@@ -44,8 +44,10 @@ void LeaderBasedCore<Self, Point, Leadership>::count_commit() {
 /// holds for every follower, because such a client may connect before the leader's next message.
 template <class Self, class Point, class Leadership>
 bool LeaderBasedCore<Self, Point, Leadership>::is_delay_visible(const Follower& follower) const {
-  return config_.notifies_readers && !config_.may_quiesce &&
-         (follower.has_readers || leader_state_->recent_commits <= kMaxCommitsWhenQuiet);
+  if (!config_.notifies_readers || config_.may_quiesce) {
+    return false;
+  }
+  return follower.has_readers || leader_state_->recent_commits <= kMaxCommitsWhenQuiet;
 }
 
 }  // namespace quorate::consensus

@@ -19,8 +19,10 @@ bool is_sorted_set(const std::vector<NodeId>& nodes) {
 bool is_valid_target(const Membership& target) {
   std::vector<NodeId> both;
   std::ranges::set_intersection(target.voters, target.learners, std::back_inserter(both));
-  return !target.voters.empty() && !target.is_joint() && is_sorted_set(target.voters) &&
-         is_sorted_set(target.learners) && both.empty();
+  if (target.voters.empty() || target.is_joint()) {
+    return false;
+  }
+  return is_sorted_set(target.voters) && is_sorted_set(target.learners) && both.empty();
 }
 
 bool keeps_weights(const Membership& from, const Membership& to) {

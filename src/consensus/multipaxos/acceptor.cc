@@ -33,8 +33,9 @@ void MultiPaxosCore::on(NodeId from, const Prepare& message) {
     promise(from, message.first);
     return;
   }
-  if (message.ballot == state_.promised && (state_.proposer.is_none() || state_.proposer == from) &&
-      leader_.is_none()) {
+  const bool is_repeated_prepare =
+      message.ballot == state_.promised && (state_.proposer.is_none() || state_.proposer == from);
+  if (is_repeated_prepare && leader_.is_none()) {
     trace(TracePoint::promise_repeated, from.value(), requested);
     promise(from, message.first);
     return;
@@ -120,7 +121,8 @@ bool MultiPaxosCore::are_valid_entries(LogIndex first, Entries entries, Term hig
   for (const Entry& entry : entries) {
     const bool is_readable =
         entry.kind != EntryKind::configuration || decode_configuration(entry.payload.view()).has_value();
-    if (entry.id.index != first || entry.id.term.is_none() || entry.id.term > highest || !is_readable) {
+    const bool has_bad_ballot = entry.id.term.is_none() || entry.id.term > highest;
+    if (entry.id.index != first || has_bad_ballot || !is_readable) {
       return false;
     }
     first = first.next();

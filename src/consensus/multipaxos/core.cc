@@ -229,8 +229,10 @@ bool MultiPaxosCore::admit(NodeId from, const Message& message) {
     // two messages check the ballot themselves.
     return true;
   }
-  if (std::holds_alternative<Accept>(message) || std::holds_alternative<Decide>(message) ||
-      std::holds_alternative<Heartbeat>(message) || std::holds_alternative<CampaignNow>(message)) {
+  const bool is_from_leader = std::holds_alternative<Accept>(message) || std::holds_alternative<Decide>(message) ||
+                              std::holds_alternative<Heartbeat>(message) ||
+                              std::holds_alternative<CampaignNow>(message);
+  if (is_from_leader) {
     return admit_from_leader(from, message);
   }
   if (ballot > state_.promised) {

@@ -14,8 +14,10 @@ std::string number(std::uint64_t value) { return std::to_string(value); }
 
 std::string words(Term ballot) {
   const Ballot parts = Ballot::of(ballot);
-  return ballot.is_none() ? "none"
-                          : number(parts.round) + (parts.member == 0 ? ".nobody" : ".n" + number(parts.member));
+  if (ballot.is_none()) {
+    return "none";
+  }
+  return number(parts.round) + (parts.member == 0 ? ".nobody" : ".n" + number(parts.member));
 }
 
 std::string slots(LogIndex first, LogIndex last) {

@@ -52,9 +52,12 @@ void MultiPaxosCore::become_follower(NodeId leader, RoleCause cause) {
 
 void MultiPaxosCore::adopt_ballot(Term ballot, NodeId leader, RoleCause cause) {
   QUORATE_ASSERT(ballot > state_.promised, "promises rise", ballot, state_.promised);
-  const TracePoint met = is_leader()      ? TracePoint::pre_empted
-                         : is_preparing() ? TracePoint::duel_lost
-                                          : TracePoint::ballot_adopted;
+  TracePoint met = TracePoint::ballot_adopted;
+  if (is_leader()) {
+    met = TracePoint::pre_empted;
+  } else if (is_preparing()) {
+    met = TracePoint::duel_lost;
+  }
   trace(met, round(), Ballot::of(ballot).round);
   state_.promised = ballot;
   state_.proposer = leader;

@@ -115,8 +115,10 @@ const Buffer& MultiPaxosCore::encoded_accept(Term term, LogIndex decided) {
 
 void MultiPaxosCore::on(NodeId from, const Accepted& message) {
   Follower* follower = leader_state_ ? find_follower(from) : nullptr;
-  if (follower == nullptr || message.first < leader_state_->first || message.last > leader_state_->last ||
-      message.first > message.last) {
+  const auto is_outside_proposals = [&] {
+    return message.first < leader_state_->first || message.last > leader_state_->last || message.first > message.last;
+  };
+  if (follower == nullptr || is_outside_proposals()) {
     trace(TracePoint::stale_message_ignored, from.value(), Ballot::of(message.ballot).round);
     return;
   }

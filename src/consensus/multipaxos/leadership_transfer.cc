@@ -62,7 +62,8 @@ void MultiPaxosCore::try_transfer() {
 }
 
 void MultiPaxosCore::on(NodeId from, const CampaignNow& message) {
-  if (role_ != Role::follower || from != leader_ || !is_voter() || is_uncertain()) {
+  const bool is_from_own_leader = role_ == Role::follower && from == leader_;
+  if (!is_from_own_leader || !is_voter() || is_uncertain()) {
     trace(TracePoint::stale_message_ignored, from.value(), Ballot::of(message.ballot).round);
     return;
   }

@@ -231,7 +231,8 @@ void MultiPaxosCore::on(NodeId from, const Confirmed& message) {
   while (last < message.last && log_.term_at(last.next()) == message.term) {
     last = last.next();
   }
-  if (message.first > chosen_.next() || last == chosen_ || message.term.is_none() || leader_state_) {
+  const bool adds_nothing = message.first > chosen_.next() || last == chosen_;
+  if (adds_nothing || message.term.is_none() || leader_state_) {
     trace(TracePoint::learn_not_continued, from.value(), message.first.value());
     return;
   }

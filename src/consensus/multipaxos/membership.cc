@@ -82,8 +82,10 @@ bool MultiPaxosCore::is_ready_to_vote(NodeId node) const {
     return true;
   }
   const Follower* learner = find_follower(node);
-  return learner != nullptr && learner->has_reported() && !learner->is_in_repair &&
-         learner->match().value() + config_.window_entries >= commit_.value();
+  if (learner == nullptr || !learner->has_reported() || learner->is_in_repair) {
+    return false;
+  }
+  return learner->match().value() + config_.window_entries >= commit_.value();
 }
 
 // ---- in the log -----------------------------------------------------------------------------------------

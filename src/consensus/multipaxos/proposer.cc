@@ -108,8 +108,8 @@ void MultiPaxosCore::on(NodeId from, const Promise& message) {
 
 void MultiPaxosCore::on(NodeId from, const PromisedRun& message, Entries entries) {
   const LogIndex first = entries.empty() ? LogIndex() : entries.front().id.index;
-  if (!are_valid_entries(first, entries, message.ballot) || message.accepted > message.ballot ||
-      message.accepted < message.term || message.after >= first) {
+  const bool has_bad_ballot = message.accepted > message.ballot || message.accepted < message.term;
+  if (!are_valid_entries(first, entries, message.ballot) || has_bad_ballot || message.after >= first) {
     trace_refused(from, entries);
     return;
   }
@@ -152,8 +152,10 @@ bool MultiPaxosCore::has_promised(NodeId node, bool unconditionally) const {
     return campaign_->own_promise.is_none() && !(unconditionally && is_uncertain());
   }
   const auto at = std::ranges::lower_bound(campaign_->acceptors, node, {}, &PromiseProgress::node);
-  return at != campaign_->acceptors.end() && at->node == node && is_complete(*at) &&
-         !(unconditionally && at->conditional);
+  if (at == campaign_->acceptors.end() || at->node != node) {
+    return false;
+  }
+  return is_complete(*at) && !(unconditionally && at->conditional);
 }
 
 void MultiPaxosCore::check_phase_1() {

@@ -63,8 +63,9 @@ bool ignores(const consensus::CoreStatus& replica, ByteView message) {
           return false;
         }
         const bool cannot_lead = replica.role == Role::follower || replica.role == Role::learner;
-        return is_one_of<One, Refused> || (is_promise && replica.role != Role::candidate) ||
-               ((is_acceptance || is_for_leader) && cannot_lead);
+        const bool is_late_promise = is_promise && replica.role != Role::candidate;
+        const bool needs_leader = is_acceptance || is_for_leader;
+        return is_one_of<One, Refused> || is_late_promise || (needs_leader && cannot_lead);
       },
       *decoded);
 }

@@ -55,7 +55,9 @@ std::optional<AcceptorCell> decode_cell(const Buffer& blob, codec::UnknownField*
     return std::nullopt;
   }
   const ByteView value = reader.rest();
-  if (!reader.finished() || (!value.empty() && !cell.decided && cell.accepted.is_none())) {
+  // Only a cell that has accepted or decided something has a value.
+  const bool has_stray_value = !value.empty() && !cell.decided && cell.accepted.is_none();
+  if (!reader.finished() || has_stray_value) {
     return std::nullopt;
   }
   if (!value.empty()) {

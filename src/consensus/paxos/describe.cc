@@ -13,9 +13,11 @@ namespace {
 std::string number(std::uint64_t value) { return std::to_string(value); }
 
 std::string words(const Ballot& ballot) {
-  return ballot.is_none() ? "nothing"
-                          : number(ballot.round) + ".n" + number(ballot.proposer.value()) +
-                                (ballot.incarnation.value() > 1 ? "/" + number(ballot.incarnation.value()) : "");
+  if (ballot.is_none()) {
+    return "nothing";
+  }
+  return number(ballot.round) + ".n" + number(ballot.proposer.value()) +
+         (ballot.incarnation.value() > 1 ? "/" + number(ballot.incarnation.value()) : "");
 }
 
 std::string text(ByteView bytes) {

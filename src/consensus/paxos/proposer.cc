@@ -154,9 +154,13 @@ quorum::Outcome PaxosCore::outcome_of(const Attempt& attempt) const {
     granted += response == quorum::Vote::granted ? 1U : 0U;
     missing += response == quorum::Vote::none ? 1U : 0U;
   }
-  return granted >= needed_votes             ? quorum::Outcome::won
-         : granted + missing >= needed_votes ? quorum::Outcome::pending
-                                             : quorum::Outcome::lost;
+  if (granted >= needed_votes) {
+    return quorum::Outcome::won;
+  }
+  if (granted + missing >= needed_votes) {
+    return quorum::Outcome::pending;
+  }
+  return quorum::Outcome::lost;
 }
 
 /// Counts one vote, and advances the attempt if the outcome is clear. `attempt` may have been destroyed when this
@@ -194,8 +198,9 @@ void PaxosCore::on(NodeId from, const Promise& message) {
 
 void PaxosCore::on(NodeId from, const Accepted& message) {
   const auto at = attempts_.find(message.cell);
-  if (at == attempts_.end() || at->second.phase != Phase::accepting || at->second.ballot != message.ballot ||
-      !is_voter(from)) {
+  const bool is_for_other_attempt =
+      at == attempts_.end() || at->second.phase != Phase::accepting || at->second.ballot != message.ballot;
+  if (is_for_other_attempt || !is_voter(from)) {
     trace(TracePoint::acceptance_late, from.value(), message.ballot.round);
     return;
   }

@@ -88,7 +88,8 @@ void PaxosCore::on(NodeId from, const RecoveryResponse& message) {
     return;
   }
   RecoveryProgress::NodeProgress& reported = recovery_->reported[from];
-  if (reported.complete || reported.after.view() != message.after || (message.cells.empty() && !message.last)) {
+  const bool makes_no_progress = message.cells.empty() && !message.last;
+  if (reported.complete || reported.after.view() != message.after || makes_no_progress) {
     return;  // ignore a duplicate or out-of-date response
   }
   trace(TracePoint::recovery_page, from.value(), message.cells.size());

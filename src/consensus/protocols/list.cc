@@ -44,7 +44,9 @@ std::string validate_name(std::string_view name) {
 std::string names(std::span<const consensus::Protocol* const> list) {
   std::string text;
   for (std::size_t i = 0; i < list.size(); ++i) {
-    text += i == 0 ? "" : i + 1 == list.size() ? " and " : ", ";
+    if (i > 0) {
+      text += i + 1 == list.size() ? " and " : ", ";
+    }
     text += list[i]->name();
   }
   return text;

@@ -175,8 +175,9 @@ bool ReplicatedLogCore<Types>::are_valid_entries(EntryId previous, Entries entri
     return false;
   }
   for (const Entry& entry : entries) {
-    if (entry.id.index != before.index.next() || entry.id.term < before.term || entry.id.term > hard_.term ||
-        entry.id.term.is_none()) {
+    // Terms never decrease along a log, and none exceeds the current term.
+    const bool has_bad_term = entry.id.term < before.term || entry.id.term > hard_.term || entry.id.term.is_none();
+    if (entry.id.index != before.index.next() || has_bad_term) {
       return false;
     }
     if (entry.kind == EntryKind::configuration && !decode_configuration(entry.payload.view())) {

@@ -116,8 +116,8 @@ void ReplicatedLogCore<Types>::become_leader() {
 /// Retries a new group's first campaigns quickly. They often fail just because the other replicas do not exist yet.
 template <class Types>
 void ReplicatedLogCore<Types>::hasten_first_election(Duration delay) {
-  if (quick_campaigns_ > 0 && !heard_any_leader_ && hard_.vote.is_none() && may_campaign() &&
-      context().can_find_leader()) {
+  const bool is_first_election = quick_campaigns_ > 0 && !heard_any_leader_ && hard_.vote.is_none();
+  if (is_first_election && may_campaign() && context().can_find_leader()) {
     quiescence_.set_quiesced(false);
     output_.set_timer(TimerKind::election, delay, delay);
   }

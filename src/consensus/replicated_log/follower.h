@@ -80,8 +80,11 @@ void ReplicatedLogCore<Types>::on(NodeId from, const Quiesce& message) {
 /// term, because only then does the index cover all earlier commits (Raft paper, 5.4.3).
 template <class Types>
 void ReplicatedLogCore<Types>::settle_tail(LogIndex leader_commit) {
-  if (!uncertain_tail_ || verified_ != log_.last_index() || leader_commit > verified_ ||
-      log_.term_at(leader_commit) != hard_.term) {
+  if (!uncertain_tail_) {
+    return;
+  }
+  const bool is_unverified = verified_ != log_.last_index() || leader_commit > verified_;
+  if (is_unverified || log_.term_at(leader_commit) != hard_.term) {
     return;
   }
   // The lost end of the log may have held a vote in this term. Record a vote for the leader, to rule out voting twice.

@@ -49,7 +49,9 @@ void ReplicatedLogCore<Types>::try_transfer() {
 
 template <class Types>
 void ReplicatedLogCore<Types>::on(NodeId from, const TimeoutNow& message) {
-  if (role_ != Role::follower || from != leader_ || !may_campaign() || uncertain_tail_ || repair_.is_damaged()) {
+  const bool is_from_own_leader = role_ == Role::follower && from == leader_;
+  const bool may_lack_entries = uncertain_tail_ || repair_.is_damaged();
+  if (!is_from_own_leader || !may_campaign() || may_lack_entries) {
     trace(Point::stale_message_ignored, from.value(), message.term.value());
     return;
   }

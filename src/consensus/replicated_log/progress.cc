@@ -10,8 +10,10 @@ bool Progress::may_send(const Window& window) const {
   if (paused_ || mode_ == Mode::snapshot) {
     return false;
   }
-  return mode_ == Mode::probe || in_flight_.empty() ||
-         (in_flight_.size() < window.messages && entries_in_flight() < window.entries);
+  if (mode_ == Mode::probe || in_flight_.empty()) {
+    return true;
+  }
+  return in_flight_.size() < window.messages && entries_in_flight() < window.entries;
 }
 
 std::uint64_t Progress::room(const Window& window) const {

@@ -100,9 +100,13 @@ bool Quiescence::end_step(const StepContext& replica) {
 
 bool Quiescence::is_idle(const StepContext& replica) const {
   const Leadership* leader_state = replica.leader_state;
-  if (!replica.config.may_quiesce || leader_state == nullptr || replica.commit != replica.log.last_index() ||
-      leader_state->own_match != replica.commit || !leader_state->reads.is_empty() || leader_state->transfer ||
-      !replica.memberships.current().is_voter(replica.config.self)) {
+  if (!replica.config.may_quiesce || leader_state == nullptr) {
+    return false;
+  }
+  const bool has_pending_entries =
+      replica.commit != replica.log.last_index() || leader_state->own_match != replica.commit;
+  const bool has_pending_requests = !leader_state->reads.is_empty() || leader_state->transfer;
+  if (has_pending_entries || has_pending_requests || !replica.memberships.current().is_voter(replica.config.self)) {
     return false;
   }
   const auto has_all = [&replica](NodeId node) {

@@ -20,8 +20,11 @@ template <class Vote, class One>
   // A follower or learner can never become the leader of its current term: only a candidate of that term can, and a new
   // campaign starts a new term.
   const bool cannot_lead = replica.role == Role::follower || replica.role == Role::learner;
-  return message.term == replica.term &&
-         ((is_vote && replica.role != Role::candidate) || (is_for_leader && cannot_lead));
+  if (message.term != replica.term) {
+    return false;
+  }
+  const bool is_late_vote = is_vote && replica.role != Role::candidate;
+  return is_late_vote || (is_for_leader && cannot_lead);
 }
 
 }  // namespace quorate::consensus

@@ -109,7 +109,10 @@ std::string encode(const Identity& identity) {
 /// Removes "name value\n" from the front of `text` and returns the value; nullopt if it is not there.
 std::optional<std::string_view> take_line(std::string_view& text, std::string_view name) {
   const std::size_t end = text.find('\n');
-  if (end == std::string_view::npos || !text.starts_with(name) || end <= name.size() || text[name.size()] != ' ') {
+  if (end == std::string_view::npos || !text.starts_with(name)) {
+    return std::nullopt;
+  }
+  if (end <= name.size() || text[name.size()] != ' ') {
     return std::nullopt;
   }
   const std::string_view value = text.substr(name.size() + 1, end - name.size() - 1);
@@ -217,8 +220,8 @@ std::optional<Identity> decode(std::string_view text) {
   take_added_lines(text, identity);
   const std::string_view summed = whole.substr(0, whole.size() - text.size());
   const auto checksum = take_number(text, "checksum", 16);
-  if (!cluster || !member || !protocol || !restored || !data_dir_id || !incarnation || !checksum ||
-      *checksum != checksum_of(summed) || !text.empty()) {
+  const bool lacks_line = !cluster || !member || !protocol || !restored || !data_dir_id || !incarnation || !checksum;
+  if (lacks_line || *checksum != checksum_of(summed) || !text.empty()) {
     return std::nullopt;
   }
   identity.who = {ClusterId(*cluster), NodeId(*member), std::string(*protocol), *restored, sizes};
@@ -260,8 +263,9 @@ bool holds_data(const std::string& path, bool ignores_foreign) {
       break;
     }
     const std::string_view name = entry->d_name;
-    found = name != "." && name != ".." && name != "lock" && name != "identity.new" && name != "lost+found" &&
-            (!ignores_foreign || is_node_data_name(name));
+    const bool is_of_file_system = name == "." || name == ".." || name == "lost+found";
+    const bool precedes_identity = name == "lock" || name == "identity.new";
+    found = !is_of_file_system && !precedes_identity && (!ignores_foreign || is_node_data_name(name));
   }
   if (stream != nullptr) {
     ::closedir(stream);
@@ -367,8 +371,11 @@ bool DataDirectory::has_lost_marker(const std::string& path) {
   const Result<std::optional<std::string>> text = read_small(directory.get(), "identity", path);
   const std::optional<Identity> found = text && *text ? decode(**text) : std::nullopt;
   struct stat about{};
-  return found && found->marked_at != 0 && found->marked_at == found->incarnation && found->critical_line.empty() &&
-         ::fstatat(directory.get(), std::string(kMarkerFolder).c_str(), &about, AT_SYMLINK_NOFOLLOW) != 0 &&
+  const bool was_marked_at_last_start = found && found->marked_at != 0 && found->marked_at == found->incarnation;
+  if (!was_marked_at_last_start || !found->critical_line.empty()) {
+    return false;
+  }
+  return ::fstatat(directory.get(), std::string(kMarkerFolder).c_str(), &about, AT_SYMLINK_NOFOLLOW) != 0 &&
          errno == ENOENT;
 }
 
@@ -398,7 +405,9 @@ Result<DataDirectory> DataDirectory::open(const std::string& path, const DataIde
   while (directory.data_dir_id_ == 0) {
     directory.data_dir_id_ = SystemEntropy().next();
   }
-  QUORATE_TRY(sharing.has_marker ? directory.make_marker() : Status());
+  if (sharing.has_marker) {
+    QUORATE_TRY(directory.make_marker());
+  }
   QUORATE_TRY(directory.write_identity());
   return directory;
 }

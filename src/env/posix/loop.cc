@@ -89,8 +89,9 @@ struct EventLoop::State {
   void run_deferred();
   void write_streams();
   [[nodiscard]] bool has_work() const {
-    return !requested.empty() || !deferred.empty() || !flushes.empty() || !last_flushes.empty() ||
-           !behind_writes.empty() || stopping.load(std::memory_order_relaxed);
+    const bool has_callbacks = !requested.empty() || !deferred.empty();
+    const bool has_output = !flushes.empty() || !last_flushes.empty() || !behind_writes.empty();
+    return has_callbacks || has_output || stopping.load(std::memory_order_relaxed);
   }
   [[nodiscard]] Source* find(SourceId id) const {
     const auto slot = static_cast<std::uint32_t>(id);

@@ -54,7 +54,8 @@ void find_listeners(const char* table, const SocketAddress& address, std::vector
     std::from_chars(local.data() + colon + 1, local.data() + local.size(), port, 16);
     const std::string_view host = std::string_view(local).substr(0, colon);
     const bool any = host.find_first_not_of('0') == std::string_view::npos;
-    if (port == address.port() && (any || address.is_wildcard() || host == wanted)) {
+    const bool overlaps_host = any || address.is_wildcard() || host == wanted;
+    if (port == address.port() && overlaps_host) {
       inodes.push_back(inode);
     }
   }

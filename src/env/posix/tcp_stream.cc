@@ -161,8 +161,9 @@ void TcpStream::try_next_address() {
     close_descriptor();
     descriptor_ = open_socket(address);
     const int on = 1;
-    if (descriptor_ >= 0 && ::setsockopt(descriptor_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) == 0 &&
-        (::connect(descriptor_, address.get(), address.size) == 0 || errno == EINPROGRESS)) {
+    const bool has_socket =
+        descriptor_ >= 0 && ::setsockopt(descriptor_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) == 0;
+    if (has_socket && (::connect(descriptor_, address.get(), address.size) == 0 || errno == EINPROGRESS)) {
       arm_limit(connect_limit_);
       // Watch the socket only now, because epoll reports a hang-up for a socket that never tried to connect.
       if (const Status watched = loop_.watch(id_, descriptor_); !watched) {
@@ -222,7 +223,8 @@ void TcpStream::on_ready(Readiness readiness) {
   }
   hung_up_ |= readiness.hung_up;
   // Flush if the stream was blocked, or if send_now() left unsent bytes.
-  if (readiness.writable && (blocked_ || (unsent_bytes_ > 0 && !flush_requested_))) {
+  const bool needs_flush = blocked_ || (unsent_bytes_ > 0 && !flush_requested_);
+  if (readiness.writable && needs_flush) {
     blocked_ = false;
     flush();
     if (loop.find(id) != this || state_ != State::open) {
@@ -305,7 +307,8 @@ void TcpStream::send(std::span<const Buffer> chunks) {
     }
   }
   unsent_bytes_ += size;
-  if (state_ == State::open && !blocked_ && !flush_requested_ && unsent_bytes_ > 0) {
+  const bool can_write = state_ == State::open && !blocked_;
+  if (can_write && !flush_requested_ && unsent_bytes_ > 0) {
     flush_requested_ = true;
     loop_.request_flush(id_);
   }

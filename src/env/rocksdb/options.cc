@@ -92,10 +92,14 @@ rocksdb::Options make_rocksdb_options(const EngineOptions& options) {
 }
 
 Error engine_error(const char* what, const rocksdb::Status& status) {
-  const ErrorCode code = status.IsCorruption() ? ErrorCode::corrupt
-                         : status.IsNoSpace()  ? ErrorCode::no_space
-                         : status.IsBusy()     ? ErrorCode::busy
-                                               : ErrorCode::io;
+  ErrorCode code = ErrorCode::io;
+  if (status.IsCorruption()) {
+    code = ErrorCode::corrupt;
+  } else if (status.IsNoSpace()) {
+    code = ErrorCode::no_space;
+  } else if (status.IsBusy()) {
+    code = ErrorCode::busy;
+  }
   return {code, "the record store cannot " + std::string(what) + ": " + status.ToString()};
 }
 

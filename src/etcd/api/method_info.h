@@ -49,9 +49,11 @@ enum class OnLearner : std::uint8_t {
 };
 /// How a member treats a call while it sends its clients away (service/serving/serving_state.h).
 enum class WhileBehind : std::uint8_t {
-  refused,    ///< in a way that makes clients repeat even a write elsewhere
+  /// The call is refused in a way that makes clients repeat it on another member, even if it is a write.
+  refused,
   explained,  ///< refused with the reason; for the calls that clients repeat after any UNAVAILABLE
-  served,     ///< for diagnosis and repair of this member, and for lease renewals, which only pass through it
+  /// The call is served. It diagnoses or repairs this member, or only passes through it, like a lease renewal.
+  served,
 };
 /// Selects the histogram in CallLatencies that records the method's latency.
 enum class Timing : std::uint8_t { none, range, txn, hash, hash_kv, backup };

@@ -58,9 +58,8 @@ bool Requests::admit(Request& request, ByteView user, Continuation then) {
   const RequestEstimate estimate =
       is_command ? RequestEstimate{service::kCostOfWrite + service::cost_of({.written_bytes = request.message.size()})}
                  : method.traits.estimate(request.message.view(), request.group.service->store());
-  service::FairQueue& queue = is_command         ? scheduler->commands
-                              : estimate.is_scan ? scheduler->scans
-                                                 : scheduler->requests;
+  service::FairQueue& read_queue = estimate.is_scan ? scheduler->scans : scheduler->requests;
+  service::FairQueue& queue = is_command ? scheduler->commands : read_queue;
   service::FairQueue::Flow& flow = *queue.flow_of(user, request.call.remote());
   request.key = estimate.key;
   request.response_bytes = estimate.response_bytes;

@@ -327,11 +327,19 @@ AuthError AuthState::check_operation(const Caller& caller, Operation operation, 
   if (operation == Operation::authenticate) {
     // A node sends this request on behalf of a client that has no token yet. The node verified the client's password at
     // auth revision `caller.revision`.
-    return caller.kind != Caller::Kind::node     ? AuthError::permission_denied
-           : !status_.is_enabled                 ? AuthError::not_enabled
-           : caller.revision != status_.revision ? AuthError::old_revision
-           : find_user(request.name) == nullptr  ? AuthError::authentication_failed
-                                                 : AuthError::none;
+    if (caller.kind != Caller::Kind::node) {
+      return AuthError::permission_denied;
+    }
+    if (!status_.is_enabled) {
+      return AuthError::not_enabled;
+    }
+    if (caller.revision != status_.revision) {
+      return AuthError::old_revision;
+    }
+    if (find_user(request.name) == nullptr) {
+      return AuthError::authentication_failed;
+    }
+    return AuthError::none;
   }
   const AuthError auth_error = check_root(caller);
   if (auth_error == AuthError::none || caller.kind == Caller::Kind::anonymous) {

@@ -219,8 +219,10 @@ class RestoredFolder {
   [[nodiscard]] bool is_own_log_in_wal() const {
     std::error_code error;
     const auto old = posix::DataDirectory::look(data_);
-    return fs::equivalent(data_ / "log", wal_, error) &&
-           (!old || !*old || server::has_own_wal(data_, (*old)->data_dir_id));
+    if (!fs::equivalent(data_ / "log", wal_, error)) {
+      return false;
+    }
+    return !old || !*old || server::has_own_wal(data_, (*old)->data_dir_id);
   }
 
   /// Returns the shell command that moves etcd's data away. The command recreates an empty `member` folder, because a
@@ -378,7 +380,8 @@ class RestoredFolder {
   std::string aside_;                     ///< the name of the folders to which replaced data is moved
   std::optional<std::int64_t> revision_;  ///< the restored revision; unset if an earlier start built the member
   std::size_t replayed_requests_ = 0;     ///< requests replayed from etcd's log
-  bool is_unused_restore_ = false;        ///< it is known that etcd has not run on the data
+                                          /// True if etcd is known not to have run on the restored data.
+  bool is_unused_restore_ = false;
   posix::Descriptor database_lock_;  ///< keeps a restarted etcd from accepting writes that the conversion would miss
 };
 

@@ -66,8 +66,8 @@ Result<std::vector<std::string>> movable_names(const fs::path& folder) {
   std::error_code error;
   for (fs::directory_iterator at(folder, error); !error && at != fs::directory_iterator(); at.increment(error)) {
     std::string name = at->path().filename();
-    if (name != "lost+found" && name != kNewLogFolder && !name.starts_with(kAsidePrefix) &&
-        !name.starts_with(server::kRemovedPrefix)) {
+    const bool is_set_aside = name.starts_with(kAsidePrefix) || name.starts_with(server::kRemovedPrefix);
+    if (name != "lost+found" && name != kNewLogFolder && !is_set_aside) {
       names.push_back(std::move(name));
     }
   }

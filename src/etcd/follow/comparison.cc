@@ -46,11 +46,14 @@ Result<KeyScan> scan_keys(Etcd& etcd, StandbyCluster& standby, std::int64_t revi
     }
     const bool only_in_etcd = ours->empty() || (!theirs->empty() && their->key < our->key);
     const bool only_in_standby = !only_in_etcd && (theirs->empty() || our->key < their->key);
-    scan.difference = "the key " + quoted_key(only_in_etcd ? their->key : our->key) +
-                      (only_in_etcd      ? " is only in etcd"
-                       : only_in_standby ? " is only in the standby"
-                                         : " has another value, revision or lease") +
-                      " at revision " + std::to_string(revision);
+    const char* how = " has another value, revision or lease";
+    if (only_in_etcd) {
+      how = " is only in etcd";
+    } else if (only_in_standby) {
+      how = " is only in the standby";
+    }
+    scan.difference = "the key " + quoted_key(only_in_etcd ? their->key : our->key) + how + " at revision " +
+                      std::to_string(revision);
     return scan;
   }
 }

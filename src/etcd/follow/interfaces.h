@@ -60,7 +60,8 @@ struct EtcdSetup {
   bool may_have_v2_keys = false;
   bool needs_tls = false;
   bool needs_client_certificate = false;
-  std::vector<std::string> unchecked_endpoints{};  ///< their v2 keys or flags could not be read
+  /// The endpoints whose v2 keys or flags could not be read.
+  std::vector<std::string> unchecked_endpoints{};
 };
 
 class Etcd : public ComparedData {

@@ -21,8 +21,11 @@ constexpr std::uint32_t kAddVoter = 0;
 
 void Learner::handle(RaftMessage message) {
   const bool is_from_leader = message.type == Type::append || message.type == Type::heartbeat;
-  if (message.to != id_ || message.term < term_ || !is_from_leader || is_silent_ ||
-      (!stop_reason_ && !spool_.has_space())) {
+  // Only the appends and heartbeats of a current leader matter to the learner.
+  if (message.to != id_ || message.term < term_ || !is_from_leader) {
+    return;
+  }
+  if (is_silent_ || (!stop_reason_ && !spool_.has_space())) {
     return;
   }
   if (message.term > term_) {

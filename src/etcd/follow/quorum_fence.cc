@@ -67,8 +67,11 @@ Result<std::optional<Etcd::LocalStatus>> remove_quorum(Etcd& etcd, EtcdLog& log,
   const auto other = std::ranges::find_if(status->members, [&](const Etcd::Member& member) {
     return member.id != kept->id && member.id != state.learner && !is_absent_voter(member);
   });
-  QUORATE_TRY(other != status->members.end() ? etcd.remove_member(other->id)
-                                             : etcd.add_member(std::string(kAbsentVoterUrl), /*is_learner=*/false));
+  if (other != status->members.end()) {
+    QUORATE_TRY(etcd.remove_member(other->id));
+  } else {
+    QUORATE_TRY(etcd.add_member(std::string(kAbsentVoterUrl), /*is_learner=*/false));
+  }
   return std::nullopt;
 }
 

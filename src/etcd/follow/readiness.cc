@@ -20,8 +20,10 @@ bool may_serve(std::string_view listener, std::string_view advertised) {
   const std::string_view own = env::host_of(env::without_scheme(listener));
   const std::string_view other = env::host_of(env::without_scheme(advertised));
   const auto is_specific = [](std::string_view host) { return env::is_ip(host) && !env::is_wildcard(host); };
-  return port_of(listener) == port_of(advertised) && is_https(listener) == is_https(advertised) &&
-         (!is_specific(own) || !is_specific(other) || env::ip_bytes(own) == env::ip_bytes(other));
+  if (port_of(listener) != port_of(advertised) || is_https(listener) != is_https(advertised)) {
+    return false;
+  }
+  return !is_specific(own) || !is_specific(other) || env::ip_bytes(own) == env::ip_bytes(other);
 }
 
 void check_etcd(const EtcdSetup& etcd, Findings& findings) {
@@ -75,10 +77,14 @@ void check_addresses(const StandbyCluster::Member& member, Readiness& readiness)
   std::set<std::string_view> etcd_ports;
   for (const auto& [url, server, certificate_error] : member.client_urls) {
     const auto serves_url = [&](const std::string& own) { return may_serve(own, url); };
-    const std::string problem = server == UrlServer::other                             ? "another program listens"
-                                : server == UrlServer::unreachable                     ? "the follower cannot connect"
-                                : std::ranges::none_of(member.listen_urls, serves_url) ? "it does not listen"
-                                                                                       : "";
+    std::string problem;
+    if (server == UrlServer::other) {
+      problem = "another program listens";
+    } else if (server == UrlServer::unreachable) {
+      problem = "the follower cannot connect";
+    } else if (std::ranges::none_of(member.listen_urls, serves_url)) {
+      problem = "it does not listen";
+    }
     if (!problem.empty()) {
       add("client-url", "advertises " + url + ", where " + problem + ". Correct --advertise-client-urls");
     }
@@ -105,8 +111,9 @@ void check_member(const StandbyCluster::Member& member, const EtcdSetup& etcd, F
                                               ". All members of the standby must run, with Quorate 0.5 or later"});
     return;
   }
-  if ((etcd.needs_tls && member.accepts_plaintext) ||
-      (etcd.needs_client_certificate && !member.needs_client_certificate)) {
+  const bool lacks_tls = etcd.needs_tls && member.accepts_plaintext;
+  const bool lacks_client_check = etcd.needs_client_certificate && !member.needs_client_certificate;
+  if (lacks_tls || lacks_client_check) {
     findings.push_back({"weaker-tls", name + " accepts clients without TLS or without a certificate, but etcd does "
                                              "not. Give it https URLs and etcd's TLS flags"});
   }

@@ -23,9 +23,10 @@ struct FollowerState {
   std::string etcd_version{};                 ///< when the follower joined
   std::uint64_t etcd_term = 0;                ///< when the switch last read etcd's members
   bool shares_addresses = false;              ///< see Readiness
-  std::string last_member{};     ///< the name of the member that the quorum fence keeps; empty until it begins
-  bool has_lost_quorum = false;  ///< that member has proven it; recorded only if etcd must also be stopped
-  bool is_given_up = false;      ///< see mark_given_up()
+  std::string last_member{};  ///< the name of the member that the quorum fence keeps; empty until it begins
+  /// True once the kept member has proven that etcd has no quorum. Recorded only if etcd must also be stopped.
+  bool has_lost_quorum = false;
+  bool is_given_up = false;  ///< see mark_given_up()
 
   friend bool operator==(const FollowerState&, const FollowerState&) = default;
 };

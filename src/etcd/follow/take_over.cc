@@ -75,7 +75,8 @@ Status TakeOver::resume(const StandbyStatus& status) {
   if (needs_stop()) {
     QUORATE_TRY(Readiness{{supervisor_finding()}}.verdict(options_.accepted));
   }
-  if (status.is_verified && (!options_.removes_quorum || state_.has_lost_quorum) && is_etcd_stopped().value_or(false)) {
+  const bool is_quorum_settled = !options_.removes_quorum || state_.has_lost_quorum;
+  if (status.is_verified && is_quorum_settled && is_etcd_stopped().value_or(false)) {
     step_ = Step::await_stop;
     return {};
   }
@@ -118,7 +119,9 @@ Result<EtcdStatus> TakeOver::record_etcd(bool shares_addresses) {
   state_.etcd_term = etcd_status->term;
   state_.has_lost_quorum = false;
   state_.shares_addresses = shares_addresses;
-  QUORATE_TRY(state_ == saved ? Status() : save_state(files_, state_));
+  if (state_ != saved) {
+    QUORATE_TRY(save_state(files_, state_));
+  }
   return etcd_status;
 }
 

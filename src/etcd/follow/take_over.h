@@ -67,7 +67,8 @@ class TakeOver {
   Step step_ = Step::compare;
   FollowerState state_;
   bool has_removed_quorum_ = false;
-  std::optional<Instant> stopped_at_;  ///< since when all probes have found etcd stopped
+  /// All probes since this time have found etcd stopped.
+  std::optional<Instant> stopped_at_;
   std::optional<Instant> ended_at_;
 };
 

@@ -139,12 +139,22 @@ bool Scanner::scalar() {
     return fail({});
   }
   const char c = text_[at_];
-  return c == '"'                  ? string()
-         : c == '-' || is_digit(c) ? number()
-         : c == 't'                ? word("true")
-         : c == 'f'                ? word("false")
-         : c == 'n'                ? word("null")
-                                   : fail("looking for beginning of value");
+  if (c == '"') {
+    return string();
+  }
+  if (c == '-' || is_digit(c)) {
+    return number();
+  }
+  if (c == 't') {
+    return word("true");
+  }
+  if (c == 'f') {
+    return word("false");
+  }
+  if (c == 'n') {
+    return word("null");
+  }
+  return fail("looking for beginning of value");
 }
 
 bool Scanner::key() {

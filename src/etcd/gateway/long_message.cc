@@ -53,11 +53,23 @@ std::optional<std::string> LongMessage::add(ByteView bytes) {
 }
 
 std::string_view LongMessage::separator(const Open& message, std::uint32_t next) {
-  return !message.has_fields ? "{" : message.list != 0 && message.list != next ? "]," : ",";
+  if (!message.has_fields) {
+    return "{";
+  }
+  if (message.list != 0 && message.list != next) {
+    return "],";
+  }
+  return ",";
 }
 
 std::string LongMessage::end_of(const Open& message) {
-  return !message.has_fields ? "{}" : message.list != 0 ? "]}" : "}";
+  if (!message.has_fields) {
+    return "{}";
+  }
+  if (message.list != 0) {
+    return "]}";
+  }
+  return "}";
 }
 
 void LongMessage::take(std::size_t size) {
@@ -106,8 +118,13 @@ bool LongMessage::begin_large_message(std::string& text) {
   const auto number = static_cast<std::uint32_t>(tag >> 3U);
   Open& message = open_.back();
   const google::protobuf::FieldDescriptor* field = message.type->FindFieldByNumber(static_cast<int>(number));
-  if (tag_size == 0 || size_size == 0 || (tag & 7U) != sized || size < kLargeMessageBytes || field == nullptr ||
-      field->message_type() == nullptr || field->is_map()) {
+  if (tag_size == 0 || size_size == 0 || (tag & 7U) != sized) {
+    return false;
+  }
+  if (size < kLargeMessageBytes) {
+    return false;
+  }
+  if (field == nullptr || field->message_type() == nullptr || field->is_map()) {
     return false;
   }
   text += separator(message, number);

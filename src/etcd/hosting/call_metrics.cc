@@ -61,7 +61,13 @@ std::string request_type(const MethodStats& stats) {
   static constexpr std::string_view kSame[] = {"Range",      "Put",         "DeleteRange", "Txn",
                                                "LeaseGrant", "LeaseRevoke", "Alarm"};
   const bool is_same = std::ranges::find(kSame, stats.method) != std::end(kSame);
-  return is_same ? std::string(stats.method) : stats.method == "Compact" ? "Compaction" : "";
+  if (is_same) {
+    return std::string(stats.method);
+  }
+  if (stats.method == "Compact") {
+    return "Compaction";
+  }
+  return "";
 }
 
 }  // namespace

@@ -52,7 +52,8 @@ Result<std::size_t> read_size(const DiscoveryOptions& discovery, const std::stri
   std::size_t size = 0;
   const std::string text = found->empty() ? "" : found->front().value;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), size);
-  if (error != std::errc() || end != text.data() + text.size() || size == 0 || size > kMaxMembers) {
+  const bool is_malformed = error != std::errc() || end != text.data() + text.size();
+  if (is_malformed || size == 0 || size > kMaxMembers) {
     return fail(ErrorCode::invalid, "the discovery service has no cluster size under " + key,
                 "set it before the members start, for example: etcdctl put " + key + " 3");
   }
@@ -132,7 +133,11 @@ Result<std::string> cluster_of(std::vector<RegisteredMember> members, std::size_
 
 Status discover_members(const DiscoveryOptions& discovery, server::MemberOptions& options, server::EventLog& log) {
   const bool has_token = !discovery.token.empty() || !discovery.endpoints.empty();
-  if ((discovery.srv.empty() && !has_token) || options.has_restored_data || server::is_bootstrapped(options.data_dir)) {
+  if (discovery.srv.empty() && !has_token) {
+    return {};
+  }
+  // A member that has data already knows its cluster.
+  if (options.has_restored_data || server::is_bootstrapped(options.data_dir)) {
     return {};
   }
   if (!options.initial_cluster.empty() || (has_token && !discovery.srv.empty())) {

@@ -43,9 +43,13 @@ struct EtcdOptions {
 
   /// The effective quota in bytes, or 0 if the quota is disabled.
   [[nodiscard]] std::uint64_t quota_bytes() const {
-    return quota_backend_bytes == 0  ? 2ULL << 30
-           : quota_backend_bytes < 0 ? 0
-                                     : static_cast<std::uint64_t>(quota_backend_bytes);
+    if (quota_backend_bytes == 0) {
+      return 2ULL << 30;
+    }
+    if (quota_backend_bytes < 0) {
+      return 0;
+    }
+    return static_cast<std::uint64_t>(quota_backend_bytes);
   }
   /// Fails if the retention is invalid for the mode.
   [[nodiscard]] Result<AutoCompactionConfig> auto_compaction() const;

@@ -246,9 +246,13 @@ std::string Jwt::signature_of(std::string_view text) const {
   const Context context(EVP_MD_CTX_new(), &EVP_MD_CTX_free);
   EVP_PKEY_CTX* key = nullptr;
   std::size_t size = 0;
-  if (EVP_DigestSignInit_ex(context.get(), &key, digest, nullptr, nullptr, private_.get(), nullptr) != 1 ||
-      (method_.family == Family::rsa_pss && !use_pss(key, RSA_PSS_SALTLEN_DIGEST)) ||
-      EVP_DigestSign(context.get(), nullptr, &size, bytes_of(text), text.size()) != 1) {
+  if (EVP_DigestSignInit_ex(context.get(), &key, digest, nullptr, nullptr, private_.get(), nullptr) != 1) {
+    return {};
+  }
+  if (method_.family == Family::rsa_pss && !use_pss(key, RSA_PSS_SALTLEN_DIGEST)) {
+    return {};
+  }
+  if (EVP_DigestSign(context.get(), nullptr, &size, bytes_of(text), text.size()) != 1) {
     return {};
   }
   std::string signature(size, '\0');
@@ -275,9 +279,11 @@ bool Jwt::is_signed(std::string_view text, std::string signature) const {
   const Context context(EVP_MD_CTX_new(), &EVP_MD_CTX_free);
   EVP_PKEY_CTX* key = nullptr;
   const char* digest = method_.digest.empty() ? nullptr : method_.digest.data();
-  return EVP_DigestVerifyInit_ex(context.get(), &key, digest, nullptr, nullptr,
-                                 public_ != nullptr ? public_.get() : private_.get(), nullptr) == 1 &&
-         (method_.family != Family::rsa_pss || use_pss(key, RSA_PSS_SALTLEN_AUTO)) &&
+  if (EVP_DigestVerifyInit_ex(context.get(), &key, digest, nullptr, nullptr,
+                              public_ != nullptr ? public_.get() : private_.get(), nullptr) != 1) {
+    return false;
+  }
+  return (method_.family != Family::rsa_pss || use_pss(key, RSA_PSS_SALTLEN_AUTO)) &&
          EVP_DigestVerify(context.get(), bytes_of(signature), signature.size(), bytes_of(text), text.size()) == 1;
 }
 
@@ -341,7 +347,10 @@ std::optional<TokenSigner::Claims> Jwt::verify(std::string_view token) {
     std::optional<std::string> signature = from_base64url(token.substr(last + 1));
     const std::optional<std::string> head = from_base64url(token.substr(0, first));
     const std::optional<std::string> payload = from_base64url(token.substr(first + 1, last - first - 1));
-    if (!signature || !head || !payload || !is_signed(token.substr(0, last), std::move(*signature))) {
+    if (!signature || !head || !payload) {
+      return std::nullopt;
+    }
+    if (!is_signed(token.substr(0, last), std::move(*signature))) {
       return std::nullopt;
     }
     std::optional<CachedToken> known = read_claims(*head, *payload);

@@ -83,6 +83,17 @@ std::string encode_export(const TracingOptions& options, std::string_view spans)
 
 // ---- traceparent
 
+/// Returns -1 for any other character.
+int lower_hex_digit_value(char c) {
+  if (c >= '0' && c <= '9') {
+    return c - '0';
+  }
+  if (c >= 'a' && c <= 'f') {
+    return c - 'a' + 10;
+  }
+  return -1;
+}
+
 /// Decodes hexadecimal digits to bytes. Returns an empty string if `digits` is not lower-case hexadecimal, or is all
 /// zeros.
 std::string from_hex(std::string_view digits) {
@@ -90,7 +101,7 @@ std::string from_hex(std::string_view digits) {
   bool has_value = false;
   for (std::size_t i = 0; i < digits.size(); ++i) {
     const char c = digits[i];
-    const int value = c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+    const int value = lower_hex_digit_value(c);
     if (value < 0) {
       return {};
     }
@@ -117,15 +128,20 @@ std::string random_bytes(env::Entropy& entropy, std::size_t count) {
 std::optional<TraceParent> parse_trace_parent(std::string_view header) {
   // "00-<32 digits>-<16 digits>-<2 digits>"; later versions may append more fields.
   constexpr std::size_t kSize = 55;
-  const bool has_form = header.size() >= kSize && header[2] == '-' && header[35] == '-' && header[52] == '-' &&
-                        (header.size() == kSize || (!header.starts_with("00") && header[kSize] == '-'));
-  if (!has_form || header.starts_with("ff") || (!header.starts_with("00") && from_hex(header.substr(0, 2)).empty())) {
+  const bool has_dashes = header.size() >= kSize && header[2] == '-' && header[35] == '-' && header[52] == '-';
+  const bool has_later_fields = header.size() > kSize && !header.starts_with("00") && header[kSize] == '-';
+  const bool has_form = has_dashes && (header.size() == kSize || has_later_fields);
+  if (!has_form || header.starts_with("ff")) {
+    return {};
+  }
+  if (!header.starts_with("00") && from_hex(header.substr(0, 2)).empty()) {
     return {};
   }
   TraceParent parent{from_hex(header.substr(3, 32)), from_hex(header.substr(36, 16)), false};
   const std::string_view flags = header.substr(53, 2);
   const std::string set = from_hex(flags);
-  if (parent.trace_id.empty() || parent.span_id.empty() || (set.empty() && flags != "00")) {
+  const bool has_bad_flags = set.empty() && flags != "00";
+  if (parent.trace_id.empty() || parent.span_id.empty() || has_bad_flags) {
     return {};
   }
   parent.is_sampled = !set.empty() && (set[0] & 1) != 0;

@@ -234,7 +234,8 @@ Status EtcdService::listen() {
   front_end_->monitoring_endpoints = std::make_unique<MonitoringEndpoints>(*front_end_->pages);
   QUORATE_TRY(open_ports(*http));
   if (page_socket) {
-    QUORATE_TRY((front_end_->standby_port ? front_end_->standby_port : front_end_->port)->listen({*page_socket}));
+    const auto& page_port = front_end_->standby_port ? front_end_->standby_port : front_end_->port;
+    QUORATE_TRY(page_port->listen({*page_socket}));
     QUORATE_TRY(keep_private(*page_socket));
   }
   return {};

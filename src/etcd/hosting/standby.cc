@@ -135,11 +135,14 @@ void add_standby_findings(const store::StandbyState& standby, WallTime now, std:
   if (!standby.is_active()) {
     return;
   }
-  const std::string comparison = standby.compared_ms == 0
-                                     ? "not compared yet"
-                                     : (standby.difference.empty() ? "equal at revision " : "compared at revision ") +
-                                           std::to_string(standby.compared_revision) + ", " +
-                                           std::to_string(seconds_since(standby.compared_ms, now)) + " s ago";
+  std::string comparison;
+  if (standby.compared_ms == 0) {
+    comparison = "not compared yet";
+  } else {
+    comparison = (standby.difference.empty() ? "equal at revision " : "compared at revision ") +
+                 std::to_string(standby.compared_revision) + ", " +
+                 std::to_string(seconds_since(standby.compared_ms, now)) + " s ago";
+  }
   findings.push_back({.urgency = health::Urgency::later,
                       .kind = std::string(health::kStandbyFinding),
                       .headline = "the cluster is a standby of etcd: " + std::to_string(standby.lag()) +
@@ -166,11 +169,16 @@ void add_standby_findings(const store::StandbyState& standby, WallTime now, std:
   const bool is_abandoned = standby.phase == store::StandbyState::Phase::abandoned;
   if (const std::int64_t silence = seconds_since(standby.heartbeat_ms, now);
       is_abandoned || silence > kMaxSilenceSeconds) {
+    std::string headline;
+    if (is_abandoned) {
+      headline = "the standby was given up";
+    } else if (standby.heartbeat_ms == 0) {
+      headline = "the follower has not connected to the standby yet";
+    } else {
+      headline = "the standby has not heard from etcd for " + std::to_string(silence) + " s";
+    }
     findings.push_back({.kind = "standby_not_following",
-                        .headline = is_abandoned ? "the standby was given up"
-                                    : standby.heartbeat_ms == 0
-                                        ? "the follower has not connected to the standby yet"
-                                        : "the standby has not heard from etcd for " + std::to_string(silence) + " s",
+                        .headline = headline,
                         .impact = "its data is stale",
                         .advice = is_abandoned ? "stop its members, and delete their data directories"
                                                : "check the output of `quorate migrate etcd start`, or start it again",

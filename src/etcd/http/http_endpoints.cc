@@ -68,9 +68,11 @@ void HttpEndpoints::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::Ht
     responder->respond({.status = 501, .body = std::string(kNoProfiles)});
     return;
   }
-  const bool is_page = path == "/health" || path == "/version" || path == "/metrics" || path == "/livez" ||
-                       path == "/readyz" || path.starts_with("/livez/") || path.starts_with("/readyz/") ||
-                       (stop_check_ && path == "/can-stop");
+  const bool is_probe =
+      path == "/livez" || path == "/readyz" || path.starts_with("/livez/") || path.starts_with("/readyz/");
+  const bool is_report = path == "/health" || path == "/version" || path == "/metrics";
+  const bool is_stop_check = stop_check_ && path == "/can-stop";
+  const bool is_page = is_report || is_probe || is_stop_check;
   if (!is_page) {
     responder->respond({.status = 404, .body = "404 page not found\n"});
     return;

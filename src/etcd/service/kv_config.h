@@ -20,7 +20,8 @@ struct KvConfig : service::ServiceConfig {
   std::size_t read_burst_bytes = 8U << 20;
   /// The history that a watcher reads at once. A larger revision is delivered in parts. At least 1.
   std::size_t watch_slice_bytes = 1U << 20;
-  Cost command_budget = kDefaultCommandBudget;  ///< while this node leads, it logs this with each transaction
+  /// While this node leads, it logs this budget with each transaction.
+  Cost command_budget = kDefaultCommandBudget;
 };
 
 }  // namespace quorate::etcd

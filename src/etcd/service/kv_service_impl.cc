@@ -96,8 +96,8 @@ Ticket KvServiceImpl::write(CommandKind kind, Buffer request, Failure invalid, c
 Ticket KvServiceImpl::read(ReadKind kind, Buffer request, ReadConsistency from, const Client& client,
                            service::ResponseCallback to) {
   // A standby lags behind etcd. The node's own reads only check its health.
-  if (from == ReadConsistency::linearizable && kind != ReadKind::auth && client.kind != auth::Caller::Kind::node &&
-      is_standby()) {
+  const bool is_client_read = kind != ReadKind::auth && client.kind != auth::Caller::Kind::node;
+  if (from == ReadConsistency::linearizable && is_client_read && is_standby()) {
     return engine_.refuse(service::Outcome::failed, Failure::standby, to);
   }
   StoredRead read = stored(kind, std::move(request), client.caller());

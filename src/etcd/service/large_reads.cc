@@ -127,10 +127,16 @@ bool LargeReads::serve(Read& read, service::Request& request) {
     const bool is_txn = requested.kind == ReadKind::txn;
     const bool is_lease = requested.kind == ReadKind::lease_keys;
     const Callback<> ready = Callback<>::to<&LargeReads::on_fetched>(this, read.number);
-    const group::WorkStatus progress = reply.failure != store::Failure::none ? group::WorkStatus::done
-                                       : is_lease                            ? group::WorkStatus::paused
-                                       : is_txn ? context_.store->read_txn(requested.bytes, reply, ready)
-                                                : context_.store->range(requested.bytes, reply, {});
+    group::WorkStatus progress{};
+    if (reply.failure != store::Failure::none) {
+      progress = group::WorkStatus::done;
+    } else if (is_lease) {
+      progress = group::WorkStatus::paused;
+    } else if (is_txn) {
+      progress = context_.store->read_txn(requested.bytes, reply, ready);
+    } else {
+      progress = context_.store->range(requested.bytes, reply, {});
+    }
     if (progress == group::WorkStatus::done) {
       context_.finish(request, KvContext::response_of(std::move(reply)));
       return true;
@@ -140,9 +146,13 @@ bool LargeReads::serve(Read& read, service::Request& request) {
       return false;
     }
     const Buffer bytes = request.bytes.slice_of(requested.bytes);
-    read.scan = is_lease ? context_.store->scan_lease(id_in_time_to_live_reply(requested.bytes), bytes, ready)
-                : is_txn ? context_.store->scan_txn(bytes)
-                         : context_.store->scan(bytes);
+    if (is_lease) {
+      read.scan = context_.store->scan_lease(id_in_time_to_live_reply(requested.bytes), bytes, ready);
+    } else if (is_txn) {
+      read.scan = context_.store->scan_txn(bytes);
+    } else {
+      read.scan = context_.store->scan(bytes);
+    }
     if (read.scan == nullptr) {
       read.is_fetching = true;
       return false;

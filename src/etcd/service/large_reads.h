@@ -55,8 +55,9 @@ class LargeReads {
 
   KvContext& context_;
   env::Timer timer_{context_.loop, Callback<>::to<&LargeReads::step>(this)};
-  std::deque<Read> reads_;    ///< served in rotation, one slice each
-  std::deque<Read> waiting_;  ///< for memory, oldest first
+  std::deque<Read> reads_;  ///< served in rotation, one slice each
+                            /// The reads that wait for memory, oldest first.
+  std::deque<Read> waiting_;
   std::uint64_t held_bytes_ = 0;
   /// The last read of start_one_large_request(), and its scan while the response is sent.
   Ticket unqueued_ = 0;

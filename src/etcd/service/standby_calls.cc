@@ -84,9 +84,13 @@ void StandbyCalls::on_response(std::uint64_t number, const service::Response& re
 
 Result<std::string> StandbyCalls::result_of(Outcome outcome) const {
   if (outcome != Outcome::ok) {
-    return fail(ErrorCode::busy, outcome == Outcome::no_space  ? "the standby's disks are full"
-                                 : outcome == Outcome::corrupt ? "the standby has the alarm CORRUPT"
-                                                               : "the standby has no leader, or is overloaded");
+    const char* reason = "the standby has no leader, or is overloaded";
+    if (outcome == Outcome::no_space) {
+      reason = "the standby's disks are full";
+    } else if (outcome == Outcome::corrupt) {
+      reason = "the standby has the alarm CORRUPT";
+    }
+    return fail(ErrorCode::busy, reason);
   }
   const store::Store& store = *context_.store;
   const std::uint64_t quota = context_.settings.quota_bytes;

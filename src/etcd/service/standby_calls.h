@@ -31,9 +31,11 @@ struct StandbySetup {
   std::string name{};
   std::vector<std::string> advertised_urls{};
   std::vector<std::string> listen_urls{};  ///< for clients
-  std::vector<std::string> busy_urls{};    ///< for clients or metrics; another process listens there now
-  std::vector<std::string> errors{};       ///< why other URLs cannot be opened
-  bool accepts_plaintext = false;          ///< from other machines
+                                           /// The client and metrics URLs at which another process listens now.
+  std::vector<std::string> busy_urls{};
+  std::vector<std::string> errors{};  ///< why other URLs cannot be opened
+                                      /// True if clients on other machines may connect without TLS.
+  bool accepts_plaintext = false;
   bool needs_client_certificate = false;
   std::uint64_t data_bytes = 0;
   std::uint64_t free_bytes = 0;  ///< of the quota or of the disk, whichever is less

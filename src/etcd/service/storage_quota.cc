@@ -21,9 +21,12 @@ Growth txn_cost(const wire::TxnRequest& txn, const store::Store& store, std::uin
     Growth sum;
     wire::RequestOp op;
     for (wire::TxnFields list = txn.branch(branch); list.next(op);) {
-      const Growth one = op.kind == wire::RequestOp::Kind::put   ? put_cost(op.put, store, min_record_bytes)
-                         : op.kind == wire::RequestOp::Kind::txn ? txn_cost(op.txn, store, min_record_bytes)
-                                                                 : Growth();
+      Growth one;
+      if (op.kind == wire::RequestOp::Kind::put) {
+        one = put_cost(op.put, store, min_record_bytes);
+      } else if (op.kind == wire::RequestOp::Kind::txn) {
+        one = txn_cost(op.txn, store, min_record_bytes);
+      }
       sum = {sum.sent_bytes + one.sent_bytes, sum.copied_bytes + one.copied_bytes};
     }
     max = {std::max(max.sent_bytes, sum.sent_bytes), std::max(max.copied_bytes, sum.copied_bytes)};

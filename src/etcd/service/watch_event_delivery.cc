@@ -171,7 +171,10 @@ bool Watchers::all_synced(std::span<const WatcherId> watchers, std::int64_t& rev
   revision = context_.store->revision();
   return std::ranges::all_of(watchers, [&](WatcherId id) {
     const Watcher* watcher = find(id);
-    return watcher != nullptr && watcher->is_synced && watcher->first_hit == kNone && watcher->next <= revision + 1;
+    if (watcher == nullptr || !watcher->is_synced) {
+      return false;
+    }
+    return watcher->first_hit == kNone && watcher->next <= revision + 1;
   });
 }
 

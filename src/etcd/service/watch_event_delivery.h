@@ -99,7 +99,7 @@ class Watchers final : public WatchHub {
     std::uint8_t unsynced_siblings = 1;
     std::uint32_t first_hit = kNone;  ///< index in hits_ of the watcher's first event in this loop iteration
     std::uint32_t last_hit = kNone;
-    std::uint32_t fetching_bytes = 0;  ///< its share of fetching_bytes_
+    std::uint32_t fetching_bytes = 0;  ///< this watcher's share of fetching_bytes_
     std::int64_t next = 0;
     std::int64_t created_at = 0;  ///< the store's revision when the watcher was created
     std::int64_t served_at = 0;   ///< the value of serving_order_ when the watcher was last served, or created

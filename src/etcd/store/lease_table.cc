@@ -13,7 +13,8 @@ void LeaseTable::attach(KeyEntry& entry, std::int64_t id) {
   }
   for (const std::weak_ptr<LeaseCursor>& each : cursors_) {
     const std::shared_ptr<LeaseCursor> cursor = each.lock();
-    if (cursor != nullptr && (cursor->lease == old || cursor->lease == id) && entry.key() >= cursor->next_key) {
+    const bool is_affected = cursor != nullptr && (cursor->lease == old || cursor->lease == id);
+    if (is_affected && entry.key() >= cursor->next_key) {
       cursor->changed.try_emplace(std::string(entry.key()), cursor->lease == old);
     }
   }

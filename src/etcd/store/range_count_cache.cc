@@ -20,8 +20,8 @@ void RangeCountCache::add(const KeyRange& range, std::int64_t revision, std::int
 const RangeCountCache::Known* RangeCountCache::find(const KeyRange& range, std::int64_t revision) const {
   const Known* best = nullptr;
   for (const Known& known : known_) {
-    if (known.revision == revision && known.to == range.to && known.from <= range.from &&
-        (best == nullptr || known.from > best->from)) {
+    const bool covers_range = known.revision == revision && known.to == range.to && known.from <= range.from;
+    if (covers_range && (best == nullptr || known.from > best->from)) {
       best = &known;
     }
   }

@@ -53,14 +53,19 @@ VersionInfo RangeScan::info_of(const KeyEntry& entry) const {
 // ---- choosing and sorting keys ----------------------------------------------------------------------------------
 
 group::WorkStatus RangeScan::prepare(group::Work& work, Callback<> ready) {
+  const auto finish_stage = [&] {
+    switch (stage_) {
+      case Stage::choose: return choose(work);
+      case Stage::measure: return measure(work);
+      default: return merge_runs(work);
+    }
+  };
   while (!is_lost_ && stage_ != Stage::prepared) {
     if (stage_ == Stage::sort_runs) {
       if (const group::WorkStatus progress = sort_runs(work, ready); progress != group::WorkStatus::done) {
         return progress;
       }
-    } else if (!(stage_ == Stage::choose    ? choose(work)
-                 : stage_ == Stage::measure ? measure(work)
-                                            : merge_runs(work))) {
+    } else if (!finish_stage()) {
       return group::WorkStatus::paused;
     }
     stage_ = static_cast<Stage>(static_cast<std::uint8_t>(stage_) + 1);
@@ -72,10 +77,12 @@ bool RangeScan::choose(group::Work& work) {
   const KeyRange range = key_range(request_.key, request_.range_end);
   // In key order, one key beyond the limit is enough to set `more`. In any other order, all keys are needed, because
   // any of them may sort first.
-  const std::size_t max = request_.count_only ? 0
-                          : is_in_key_order(request_) && !has_filters(request_) && request_.limit > 0
-                              ? static_cast<std::size_t>(request_.limit) + 1
-                              : items_.max_size();
+  std::size_t max = items_.max_size();
+  if (request_.count_only) {
+    max = 0;
+  } else if (is_in_key_order(request_) && !has_filters(request_) && request_.limit > 0) {
+    max = static_cast<std::size_t>(request_.limit) + 1;
+  }
   KeyIndex::Cursor at = source_.index.lower_bound(next_key_.empty() ? range.from : ByteView(next_key_));
   for (; at.valid() && range.contains(at.entry().key()); at.next()) {
     if (known_count_ && items_.size() == max) {
@@ -272,7 +279,8 @@ void RangeScan::on_records(std::uint64_t, Result<env::RecordValues> values) {
 
 group::WorkStatus RangeScan::read(Buffer& chunk, Callback<> ready) {
   const auto entry_of = [this](std::size_t i) -> const KeyEntry& { return shown(i); };
-  if (!request_.keys_only && !is_lost_ && batch_.begin == batch_.end && sent_ < shown_) {
+  const bool needs_batch = batch_.begin == batch_.end && sent_ < shown_;
+  if (!request_.keys_only && !is_lost_ && needs_batch) {
     begin_batch(sent_, shown_, entry_of);
   }
   if (batch_.is_fetching && !is_lost_) {

@@ -16,8 +16,11 @@ Failure check(const wire::RangeRequest& request) {
   if (request.key.empty()) {
     return Failure::empty_key;
   }
-  if (request.sort_order < wire::RangeRequest::none || request.sort_order > wire::RangeRequest::descend ||
-      request.sort_target < wire::RangeRequest::by_key || request.sort_target > wire::RangeRequest::by_value) {
+  const bool has_bad_order =
+      request.sort_order < wire::RangeRequest::none || request.sort_order > wire::RangeRequest::descend;
+  const bool has_bad_target =
+      request.sort_target < wire::RangeRequest::by_key || request.sort_target > wire::RangeRequest::by_value;
+  if (has_bad_order || has_bad_target) {
     return Failure::invalid_sort_option;
   }
   return Failure::none;
@@ -113,7 +116,10 @@ class Intervals {
       --at;
       from = at->first;
     }
-    while (at != to_.end() && (at->first < to.key || (to.inclusive && at->first == to.key) || at->first == from)) {
+    const auto touches_next = [&] {
+      return at->first < to.key || (to.inclusive && at->first == to.key) || at->first == from;
+    };
+    while (at != to_.end() && touches_next()) {
       to = std::max(to, at->second);
       at = to_.erase(at);
     }

@@ -48,9 +48,11 @@ void ConditionMonitor::tick(ProgressReport progress) {
   if (own_.has_slow_disk && !before.has_slow_disk) {
     node_.traces.trace({"group.disk_slow"});
   }
-  publish(progress.has_news || own_.disk.pressure != before.disk.pressure ||
-          own_.has_slow_disk != before.has_slow_disk || own_.is_slow != before.is_slow ||
-          (own_.write_stall > Duration()) != (before.write_stall > Duration()));
+  const bool has_disk_changed =
+      own_.disk.pressure != before.disk.pressure || own_.has_slow_disk != before.has_slow_disk;
+  const bool has_speed_changed =
+      own_.is_slow != before.is_slow || (own_.write_stall > Duration()) != (before.write_stall > Duration());
+  publish(progress.has_news || has_disk_changed || has_speed_changed);
   // Deleted records take space until the engine compacts them, and without new writes it may never do that.
   const bool is_critical = is_below_reserve() || inodes_.pressure != DiskPressure::none;
   if (++ticks_ % (is_critical ? 2 : 10) == 0) {
@@ -261,7 +263,13 @@ void ConditionMonitor::on_peer_down(NodeId peer) {
 
 const NodeCondition* ConditionMonitor::find(NodeId node) const {
   const auto found = peers_.find(node);
-  return node == config_.mesh.self ? &own_ : found == peers_.end() ? nullptr : &found->second;
+  if (node == config_.mesh.self) {
+    return &own_;
+  }
+  if (found == peers_.end()) {
+    return nullptr;
+  }
+  return &found->second;
 }
 
 std::int64_t ConditionMonitor::ticks_linked_to(NodeId node) const {
@@ -392,8 +400,11 @@ bool ConditionMonitor::admit_rewrite(GroupId group, const consensus::Membership&
   }
   const bool is_exhausted = !is_within(DiskPressure::full);
   std::uint64_t& rewritten = rewritten_bytes_[is_essential ? 1 : 0];
-  if (rewritten >= allowance_bytes_ || (is_exhausted && !is_essential) ||
-      own_.disk.free_bytes < own_.disk.reserve_bytes / 5) {
+  if (rewritten >= allowance_bytes_) {
+    return false;
+  }
+  const bool is_reserve_almost_gone = own_.disk.free_bytes < own_.disk.reserve_bytes / 5;
+  if ((is_exhausted && !is_essential) || is_reserve_almost_gone) {
     return false;
   }
   rewritten += is_essential && !is_exhausted ? bytes : 4 * bytes;
@@ -406,7 +417,8 @@ bool ConditionMonitor::admit_rewrite(GroupId group, const consensus::Membership&
 bool ConditionMonitor::admit_data(GroupId group, const consensus::Membership& members, std::size_t bytes) {
   // Entries would pile up before a hung engine. One that only waits for a long compaction still has room.
   const auto works = [this](NodeId voter) { return peers_.contains(voter) && is_engine_behind(peers_.at(voter)); };
-  if (has_hung_engine() && !node_.records.accepts_small_writes() && config_.mesh.quorum_sizes.are_majorities() &&
+  const bool is_engine_stuck = has_hung_engine() && !node_.records.accepts_small_writes();
+  if (is_engine_stuck && config_.mesh.quorum_sizes.are_majorities() &&
       quorum::has_quorum({members.voters, members.outgoing_voters, members.weights}, works)) {
     own_.drops_data = true;
     return false;

@@ -16,10 +16,16 @@ std::uint64_t default_reserve_of(std::uint64_t total_bytes) {
 }
 
 DiskPressure pressure_at(std::uint64_t free_bytes, std::uint64_t reserve_bytes) {
-  return free_bytes >= reserve_bytes           ? DiskPressure::none
-         : free_bytes >= reserve_bytes / 3 * 2 ? DiskPressure::almost_full
-         : free_bytes >= reserve_bytes / 3     ? DiskPressure::full
-                                               : DiskPressure::exhausted;
+  if (free_bytes >= reserve_bytes) {
+    return DiskPressure::none;
+  }
+  if (free_bytes >= reserve_bytes / 3 * 2) {
+    return DiskPressure::almost_full;
+  }
+  if (free_bytes >= reserve_bytes / 3) {
+    return DiskPressure::full;
+  }
+  return DiskPressure::exhausted;
 }
 
 DiskPressure next_pressure(std::uint64_t free, std::uint64_t reserve, DiskPressure before) {
@@ -47,9 +53,13 @@ Occupancy inode_state_of(const env::DiskSpace& space, std::optional<std::uint64_
 
 DiskPressure memory_pressure_of(std::uint64_t bytes, std::uint64_t limit_bytes, DiskPressure before) {
   const std::uint64_t margin = before == DiskPressure::none ? 0 : limit_bytes / 32;
-  return bytes > limit_bytes / 4 * 5    ? DiskPressure::exhausted
-         : bytes + margin > limit_bytes ? DiskPressure::full
-                                        : DiskPressure::none;
+  if (bytes > limit_bytes / 4 * 5) {
+    return DiskPressure::exhausted;
+  }
+  if (bytes + margin > limit_bytes) {
+    return DiskPressure::full;
+  }
+  return DiskPressure::none;
 }
 
 bool is_space_low(const DiskState& disk) {

@@ -24,11 +24,16 @@ std::optional<LeaderMove> choose_leader(const Candidate& leader, std::span<const
   if (best == others.end() || rank(*best) <= rank(leader)) {
     return std::nullopt;
   }
-  const MoveReason reason = best->disk_trouble != leader.disk_trouble         ? MoveReason::disk
-                            : best->reached_members != leader.reached_members ? MoveReason::links
-                            : best->is_slow != leader.is_slow                 ? MoveReason::slow
-                            : best->priority != leader.priority               ? MoveReason::priority
-                                                                              : MoveReason::latency;
+  MoveReason reason = MoveReason::latency;
+  if (best->disk_trouble != leader.disk_trouble) {
+    reason = MoveReason::disk;
+  } else if (best->reached_members != leader.reached_members) {
+    reason = MoveReason::links;
+  } else if (best->is_slow != leader.is_slow) {
+    reason = MoveReason::slow;
+  } else if (best->priority != leader.priority) {
+    reason = MoveReason::priority;
+  }
   if (reason == MoveReason::latency && !is_much_faster(best->cost, leader.cost)) {
     return std::nullopt;
   }

@@ -32,7 +32,8 @@ struct MovePause {
 /// How far the sender has got in one group, and whether it serves that group's clients.
 struct ReplicaProgress {
   enum class Clients : std::uint8_t {
-    none = 0,  ///< it is starting, or its state machine does not run; `applied` is not set
+    /// The replica is starting, or its state machine does not run. `applied` is not set.
+    none = 0,
     served = 1,
     sent_away = 2,
   };
@@ -61,7 +62,8 @@ struct NodeCondition {
   std::vector<ChosenLeader> chosen_leaders{};
   Duration engine_stall{};  ///< the longest time without progress of the storage engine, now or recently
   MovePenalties move_penalties{};
-  bool drops_data = false;  ///< it has dropped entries because of a full disk or a hung engine, and the cause remains
+  /// True if the node has dropped entries because of a full disk or a hung engine, and the cause remains.
+  bool drops_data = false;
   /// Some of its groups. A receiver keeps the earlier reports of the others.
   std::vector<ReplicaProgress> progress{};
 

@@ -32,8 +32,10 @@ void EarlyMessages::drop_from(NodeId node) {
 }
 
 void EarlyMessages::drop_old(Instant now) {
-  while (!messages_.empty() &&
-         (now - messages_.front().arrived > kKeepFor || messages_.size() > kMaxMessages || bytes_ > kMaxBytes)) {
+  const auto must_drop_oldest = [&] {
+    return now - messages_.front().arrived > kKeepFor || messages_.size() > kMaxMessages || bytes_ > kMaxBytes;
+  };
+  while (!messages_.empty() && must_drop_oldest()) {
     bytes_ -= messages_.front().bytes.size();
     messages_.pop_front();
   }

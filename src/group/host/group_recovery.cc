@@ -162,8 +162,8 @@ Result<ReplicaStart> GroupRecovery::recover(const GroupConfig& config, StateMach
   if (recovered != nullptr) {
     return recover_logged(config, state_machine, *recovered, records, origin);
   }
-  if (origin.has_bootstrap_records || config_.commits_forced_change ||
-      (config.may_be_uninitialized && config.core.initial_membership.voters.empty())) {
+  const bool starts_uninitialized = config.may_be_uninitialized && config.core.initial_membership.voters.empty();
+  if (origin.has_bootstrap_records || config_.commits_forced_change || starts_uninitialized) {
     wal::RecoveredGroup nothing{.group = config.group};
     return recover_logged(config, state_machine, nothing, records, origin);
   }
@@ -410,7 +410,8 @@ void GroupRecovery::start_all(bool is_alone) {
 void GroupRecovery::start_added(std::uint64_t number) {
   const GroupId group(number);
   const HostedGroups::Hosted* hosted = groups_.find(group);
-  if (hosted == nullptr || groups_.is_stopped() || hosted->runtime->is_started() || node_.history.is_quarantined) {
+  const bool is_gone = hosted == nullptr || groups_.is_stopped();
+  if (is_gone || hosted->runtime->is_started() || node_.history.is_quarantined) {
     return;  // the group was removed in the same loop iteration, or start_all() has already started it
   }
   members_.learn_logged();
@@ -498,7 +499,8 @@ void GroupRecovery::check_recovered(std::uint64_t) {
     any_loss |= replica.has_loss();
     return !is_uncertain && replica.has_recorded_loss() && !replica.has_loss();
   });
-  if (groups_.is_stopped() || (!is_tail_open_ && !is_damage_open_ && !any_loss)) {
+  const bool is_all_settled = !is_tail_open_ && !is_damage_open_ && !any_loss;
+  if (groups_.is_stopped() || is_all_settled) {
     return;
   }
   // An absent group has data in the log, but no running replica. It cannot ask other members where its log ends, or

@@ -83,7 +83,8 @@ struct GroupConfig {
 struct HistoryStatus {
   std::vector<NodeId> provers{};  ///< the peers that have proved a rollback of this disk, until it is repaired
   std::optional<peer::Divergence> quarantine{};
-  std::vector<std::pair<NodeId, peer::Refusal>> diverged_peers{};  ///< those that have forked or are quarantined
+  /// The peers that have forked or are quarantined.
+  std::vector<std::pair<NodeId, peer::Refusal>> diverged_peers{};
   bool is_rejoining = false;  ///< an operator has ended a quarantine, and the node does not have all data again
 };
 

@@ -55,12 +55,17 @@ bool LeaderMover::has_differences(const peer::Gossip& own) const {
     const auto is_unreached = [&](const peer::LinkSummary& link) {
       return link.node != config_.mesh.self && own.find(link.node) == nullptr;
     };
-    return peer.second.leader_priority > self.leader_priority || !peer.second.chosen_leaders.empty() ||
-           (gossip != nullptr && std::ranges::any_of(gossip->links, is_unreached)) ||
-           (config_.leader_priority && conditions_.round_trip(own, config_.mesh.self, peer.first) >= kMinLatencyGain);
+    if (peer.second.leader_priority > self.leader_priority || !peer.second.chosen_leaders.empty()) {
+      return true;
+    }
+    // The peer reaches a member that this node does not.
+    if (gossip != nullptr && std::ranges::any_of(gossip->links, is_unreached)) {
+      return true;
+    }
+    return config_.leader_priority && conditions_.round_trip(own, config_.mesh.self, peer.first) >= kMinLatencyGain;
   };
-  return self.has_disk_trouble() || self.is_slow || !chosen_.empty() ||
-         std::ranges::any_of(conditions_.peers(), differs);
+  const bool is_impaired = self.has_disk_trouble() || self.is_slow;
+  return is_impaired || !chosen_.empty() || std::ranges::any_of(conditions_.peers(), differs);
 }
 
 bool LeaderMover::is_chosen_here(GroupId group) const {
@@ -92,12 +97,16 @@ void LeaderMover::consider(GroupId group, ReplicaImpl& replica, const peer::Goss
   for (const consensus::MemberProgress& member : replica.progress()) {
     const bool is_caught_up = member.match.value() + kEntriesOfCaughtUp >= status.commit.value() ||
                               (led.reason_ticks > 0 && member.match >= led.commit);
-    if (is_caught_up && !member.is_in_repair && std::ranges::count(status.membership.voters, member.node) != 0 &&
+    const bool has_complete_log = is_caught_up && !member.is_in_repair;
+    if (has_complete_log && std::ranges::count(status.membership.voters, member.node) != 0 &&
         !avoided_until_.contains(member.node)) {
       const std::optional<Candidate> candidate = candidate_of(member.node, status.membership, own);
       const NodeCondition* const condition = conditions_.find(member.node);
-      if (candidate && !condition->cannot_lead() &&
-          (!conditions_.has_hung_engine() || conditions_.is_engine_behind(*condition))) {
+      const auto may_take_over = [&] {
+        return !condition->cannot_lead() &&
+               (!conditions_.has_hung_engine() || conditions_.is_engine_behind(*condition));
+      };
+      if (candidate && may_take_over()) {
         others.push_back(*candidate);
       }
     }
@@ -105,8 +114,11 @@ void LeaderMover::consider(GroupId group, ReplicaImpl& replica, const peer::Goss
   led.commit = status.commit;
   const std::optional<Candidate> self = candidate_of(config_.mesh.self, status.membership, own);
   const std::optional<LeaderMove> move = self ? choose_leader(*self, others) : std::nullopt;
-  if (move && (led.reason_ticks == 0 ||
-               (move->reason != led.reason && !(is_for_speed(move->reason) && is_for_speed(led.reason))))) {
+  // The reasons that are about speed count as one, so a change between them does not restart the wait.
+  const auto is_other_reason = [&led](MoveReason reason) {
+    return reason != led.reason && !(is_for_speed(reason) && is_for_speed(led.reason));
+  };
+  if (move && (led.reason_ticks == 0 || is_other_reason(move->reason))) {
     led.reason = move->reason;
     led.reason_ticks = 0;
     led.penalty = is_for_speed(led.reason) ? 0 : conditions_.move_penalty(led.reason);
@@ -140,10 +152,14 @@ std::optional<Candidate> LeaderMover::candidate_of(NodeId node, const consensus:
     return std::nullopt;
   }
   const auto is_reached = [&](NodeId other) { return nearness(other) > Duration(); };
+  int disk_trouble = 0;
+  if (condition->has_slow_disk || condition->cannot_lead()) {
+    disk_trouble = 2;
+  } else if (condition->has_disk_trouble()) {
+    disk_trouble = 1;
+  }
   return Candidate{.node = node,
-                   .disk_trouble = condition->has_slow_disk || condition->cannot_lead() ? 2
-                                   : condition->has_disk_trouble()                      ? 1
-                                                                                        : 0,
+                   .disk_trouble = disk_trouble,
                    .reached_members = static_cast<std::size_t>(std::ranges::count_if(members.all_nodes(), is_reached)),
                    .is_slow = condition->is_slow,
                    .priority = condition->leader_priority,

@@ -9,7 +9,13 @@ namespace quorate::group {
 LoggedGroups::LoggedGroups(wal::Recovery found) : found_(std::move(found)) {
   for (const wal::RecoveredGroup& one : found_.groups) {
     places_.emplace(one.group, places_.size());
-    (one.is_removed ? half_removed_ : is_tombstone(one) ? retired_ : absent_).insert(one.group);
+    if (one.is_removed) {
+      half_removed_.insert(one.group);
+    } else if (is_tombstone(one)) {
+      retired_.insert(one.group);
+    } else {
+      absent_.insert(one.group);
+    }
   }
 }
 

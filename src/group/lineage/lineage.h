@@ -26,7 +26,8 @@ struct Lineage {
     LogIndex first;
     LogIndex last;
     Term term;
-    std::optional<std::uint32_t> checksum{};  ///< of the payload at `first`; none: the run may have begun earlier
+    /// The checksum of the payload at `first`. Without it, the run may have begun earlier.
+    std::optional<std::uint32_t> checksum{};
 
     friend bool operator==(const Run&, const Run&) = default;
   };

@@ -50,7 +50,8 @@ std::string LineageExchange::encode_summary(Peer& peer, bool wants_summary) {
   LogSummary summary = summarize();
   summary.wants_summary = wants_summary;
   const bool may_lead = peer.has_reported ? peer.can_lead : std::ranges::count(summary.voters, peer.node) != 0;
-  summary.awaits_election = wants_summary && ((is_waiting_ && may_lead) || peer.node == awaited_learner_);
+  const bool awaits_peer = (is_waiting_ && may_lead) || peer.node == awaited_learner_;
+  summary.awaits_election = wants_summary && awaits_peer;
   summary.has_served_unaware =
       peer.acknowledged == 0 && node_.history.late_provers.contains(peer.node) && !core_->status().leader.is_none();
   summary.requires_fence = files_ != nullptr && files_->requires_fence(peer.node);

@@ -49,8 +49,9 @@ Loss take_note(RecoveredGroup& group) {
   const std::uint8_t kind = reader.u8();
   const LogIndex index(reader.varint());
   const Term term(reader.varint());
-  if ((version != kNoteVersion && version != kTombstoneVersion) ||
-      kind > static_cast<std::uint8_t>(Loss::Kind::promises) || !codec::skip_added_fields(reader)) {
+  const bool has_unknown_version = version != kNoteVersion && version != kTombstoneVersion;
+  if (has_unknown_version || kind > static_cast<std::uint8_t>(Loss::Kind::promises) ||
+      !codec::skip_added_fields(reader)) {
     return {.kind = Loss::Kind::promises, .end = {}};
   }
   return {.kind = static_cast<Loss::Kind>(kind), .end = {index, term}};

@@ -53,7 +53,10 @@ std::optional<PayloadRepairMessage> decode_repair_request(codec::Reader& reader,
 std::optional<PayloadRepairMessage> decode_response(codec::Reader& reader, const Buffer& message, bool has_added_fields,
                                                     codec::UnknownField* unknown) {
   const EntryId id = read_id(reader);
-  if (id == EntryId() || !reader.ok() || (has_added_fields && !codec::skip_sized_added_fields(reader, unknown))) {
+  if (id == EntryId() || !reader.ok()) {
+    return std::nullopt;
+  }
+  if (has_added_fields && !codec::skip_sized_added_fields(reader, unknown)) {
     return std::nullopt;
   }
   return PayloadResponse{id, message.slice_of(reader.rest())};

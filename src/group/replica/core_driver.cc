@@ -161,8 +161,8 @@ void CoreDriver::on_timer(std::uint64_t, TimerKind kind) {
 /// Returns how long to postpone the timer. A follower postpones its election while its leader is busy. A leader
 /// postpones its heartbeat timer if all other connected voters are busy, because it would otherwise step down.
 Duration CoreDriver::wait_for_busy_peers(TimerKind kind) const {
-  if (node_.mesh == nullptr || (kind != TimerKind::election && kind != TimerKind::heartbeat) ||
-      !node_.mesh->has_busy_peer()) {
+  const bool is_other_timer = kind != TimerKind::election && kind != TimerKind::heartbeat;
+  if (node_.mesh == nullptr || is_other_timer || !node_.mesh->has_busy_peer()) {
     return {};
   }
   const consensus::CoreStatus status = core_->status();

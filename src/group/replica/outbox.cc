@@ -48,9 +48,9 @@ Outbox::Attempt Outbox::attempt(const Send& message, LogIndex& missing) {
     const Attach& attach = *message.attach;
     // While a message waits for the disk, its entries may be truncated or discarded from the log. No fetch could load
     // them then, so drop the message.
-    if (node_.log.term_of(group_, attach.last) != attach.last_term ||
-        !node_.log.term_of(group_, attach.first).has_value() || node_.mesh == nullptr ||
-        !node_.mesh->is_up(message.to)) {
+    const bool are_entries_gone = node_.log.term_of(group_, attach.last) != attach.last_term ||
+                                  !node_.log.term_of(group_, attach.first).has_value();
+    if (are_entries_gone || node_.mesh == nullptr || !node_.mesh->is_up(message.to)) {
       drop(message.to, attach.first, attach.last);
       return Attempt::finished;
     }

@@ -94,8 +94,8 @@ bool ReplicaImpl::can_proceed_without(const EntryId& entry, NodeId requester) co
     return false;  // the requester is the only voter, so no other leader could ever restore its entries
   }
   const Term latest = std::max(term_at(entry.index), term_at(status.last));
-  return applier_.applied() >= entry.index || latest > entry.term ||
-         (!status.leader.is_none() && status.leader != requester);
+  const bool has_other_leader = !status.leader.is_none() && status.leader != requester;
+  return applier_.applied() >= entry.index || latest > entry.term || has_other_leader;
 }
 
 /// True if `requester` must get a snapshot in place of a damaged payload. Normally it starts without the payload, and a
@@ -103,14 +103,16 @@ bool ReplicaImpl::can_proceed_without(const EntryId& entry, NodeId requester) co
 /// there is no other leader now, or if it is one of at most two voters.
 bool ReplicaImpl::must_replace_payload(const EntryId& entry, NodeId requester) const {
   const Term here = term_at(entry.index);
-  if (!started_ || applier_.applied() < entry.index || (!here.is_none() && here != entry.term)) {
+  const bool has_other_entry = !here.is_none() && here != entry.term;
+  if (!started_ || applier_.applied() < entry.index || has_other_entry) {
     return false;
   }
   const CoreStatus status = core_->status();
   const auto needs_requester = [requester](const std::vector<NodeId>& voters) {
     return voters.size() <= 2 && std::ranges::binary_search(voters, requester);
   };
-  return status.leader.is_none() || status.leader == requester || needs_requester(status.membership.voters) ||
+  const bool lacks_other_leader = status.leader.is_none() || status.leader == requester;
+  return lacks_other_leader || needs_requester(status.membership.voters) ||
          needs_requester(status.membership.outgoing_voters);
 }
 
@@ -123,7 +125,8 @@ void ReplicaImpl::start() {
     trace("group.secured_commit_replayed", recovered_commit.value());
     resume_apply(0);
   }
-  if (reads_.size() > 0 || proposals_.has_batch() || !reconfigurations_.empty() || readers_timer_.is_armed()) {
+  const bool has_queued_requests = reads_.size() > 0 || proposals_.has_batch() || !reconfigurations_.empty();
+  if (has_queued_requests || readers_timer_.is_armed()) {
     schedule_iteration_end();
   }
 }

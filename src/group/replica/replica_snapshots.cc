@@ -102,9 +102,12 @@ bool ReplicaImpl::is_catch_up(LogIndex first) const {
 bool ReplicaImpl::is_urgent(NodeId node, LogIndex first) const {
   constexpr std::uint64_t kPacedPart = 4;
   const CoreStatus status = core_->status();
-  if (throttle_.bytes_after(first) > limits_.throttle.snapshot_bytes / kPacedPart ||
-      status.last.value() > first.value() + limits_.retention.share.entries / kPacedPart ||
-      node_.owner.log_usage().is_full || has_disk_pressure()) {
+  const bool keeps_many_bytes = throttle_.bytes_after(first) > limits_.throttle.snapshot_bytes / kPacedPart;
+  const bool keeps_many_entries = status.last.value() > first.value() + limits_.retention.share.entries / kPacedPart;
+  if (keeps_many_bytes || keeps_many_entries) {
+    return true;
+  }
+  if (node_.owner.log_usage().is_full || has_disk_pressure()) {
     return true;
   }
   return is_needed_for_quorum(node);
@@ -119,8 +122,13 @@ bool ReplicaImpl::is_needed_for_quorum(NodeId node) const {
     if (condition != nullptr && condition->cannot_lead()) {
       return false;  // its disk hangs or is full, so the commit index may have stopped at its match index
     }
-    return voter == self_ || (voter != node && follower != followers.end() && follower->match >= status.commit &&
-                              !follower->is_in_repair && linked_since(voter));
+    if (voter == self_) {
+      return true;
+    }
+    if (voter == node || follower == followers.end()) {
+      return false;
+    }
+    return follower->match >= status.commit && !follower->is_in_repair && linked_since(voter);
   };
   const Membership& members = status.membership;
   return !quorum::has_quorum({members.voters, members.outgoing_voters, members.weights}, is_up_to_date);
@@ -153,7 +161,11 @@ void ReplicaImpl::on_snapshot_slot(std::uint64_t number) {
 }
 
 void ReplicaImpl::offer_snapshot(NodeId to, LogIndex index, bool replaces_payloads) {
-  if (stopped_ || !adopting_.is_none() || sender_.index_for(to) || openings_.contains(to)) {
+  if (stopped_ || !adopting_.is_none()) {
+    return;
+  }
+  // A follower gets one snapshot at a time.
+  if (sender_.index_for(to) || openings_.contains(to)) {
     return;
   }
   if (files_ != nullptr) {
@@ -250,8 +262,11 @@ void ReplicaImpl::on_offer(NodeId from, const SnapshotOffer& offer) {
   if (stopped_) {
     return;
   }
-  if (started_ || (offer.replaces_payloads && !receiver_.receives_from_other_than(from) &&
-                   node_.owner.on_snapshot_offered(group_, offer.id))) {
+  const auto accepts_before_start = [&] {
+    return offer.replaces_payloads && !receiver_.receives_from_other_than(from) &&
+           node_.owner.on_snapshot_offered(group_, offer.id);
+  };
+  if (started_ || accepts_before_start()) {
     receiver_.on_offer(from, offer);
   }
 }

@@ -18,10 +18,11 @@
 namespace quorate::group {
 
 struct BackupProgress {
-  std::string backup{};          ///< its id
+  std::string backup{};          ///< the backup's id
   std::uint32_t repository = 0;  ///< equal for backups that succeed each other
   LogIndex archived{};
-  bool is_up_to_date = false;  ///< it has just stored all that was committed
+  /// True if the backup has just stored all committed entries.
+  bool is_up_to_date = false;
 };
 
 class BackupHolds {

@@ -40,7 +40,7 @@ struct RetentionLimits {
 
 /// The state of the log that all groups of a node share.
 struct LogUsage {
-  bool is_full = false;        ///< it has reached its limit of bytes or entries
+  bool is_full = false;        ///< the log has reached its limit of bytes or entries
   bool has_low_space = false;  ///< see is_space_low()
 };
 

@@ -103,7 +103,8 @@ std::optional<SnapshotMessage> decode_offer(codec::Reader& reader, SnapshotOffer
   offer.id.term = Term(reader.varint());
   const ByteView base = reader.sized_bytes();
   std::optional<consensus::Membership> membership = consensus::decode_membership(base, unknown);
-  if (!reader.ok() || !membership || offer.id.index.is_none() || offer.id.term.is_none()) {
+  const bool lacks_id = offer.id.index.is_none() || offer.id.term.is_none();
+  if (!reader.ok() || !membership || lacks_id) {
     return std::nullopt;
   }
   offer.membership = std::move(*membership);

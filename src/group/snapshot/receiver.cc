@@ -201,8 +201,8 @@ void SnapshotReceiver::on_end(NodeId from, const SnapshotEnd& end) {
   if (waiting_ && waiting_->from == from && waiting_->offer.session == end.session) {
     stop_waiting();
   }
-  if (incoming_ && incoming_->from == from && incoming_->offer.session == end.session &&
-      incoming_->stage == Stage::arriving) {
+  const bool is_current_session = incoming_ && incoming_->from == from && incoming_->offer.session == end.session;
+  if (is_current_session && incoming_->stage == Stage::arriving) {
     refuse("the sender stopped");
   }
 }

@@ -24,11 +24,12 @@ struct Item {
   std::optional<std::string> value{};  ///< a znode's data may be null
   std::string acl{};
   std::int64_t version = 0;  ///< the OfflineState::version() of the last write of its value
-  std::int64_t owner = 0;    ///< its lease, or its ephemeralOwner
+  std::int64_t owner = 0;    ///< the key's lease, or the znode's ephemeralOwner
   std::int64_t lease_ttl_s = 0;
   bool is_ephemeral = false;
-  std::uint32_t counter = 0;                 ///< the value of its own NameCounter
-  std::optional<NameCounter> numbered_by{};  ///< its parent's counter, if its name may have come from that
+  std::uint32_t counter = 0;  ///< the value of its own NameCounter
+                              /// The parent's counter, if the znode's name may have come from that counter.
+  std::optional<NameCounter> numbered_by{};
 };
 
 class OfflineState {

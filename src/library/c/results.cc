@@ -41,7 +41,10 @@ View view_of(const v1::Result<std::uint64_t>& number) {
   return number ? View{.result = {.data = kNoData, .number = *number}} : view_of(number.error());
 }
 View view_of(const v1::Result<v1::MoveProgress>& move) {
-  return move ? view_of(QUORATE_OK, move->description, move->is_moving ? 1 : 0) : view_of(move.error());
+  if (move) {
+    return view_of(QUORATE_OK, move->description, move->is_moving ? 1 : 0);
+  }
+  return view_of(move.error());
 }
 View view_of(const v1::Result<v1::RecoveryPlan>& plan) {
   return plan ? view_of(QUORATE_OK, plan->description, plan->id) : view_of(plan.error());

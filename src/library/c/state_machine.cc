@@ -43,7 +43,8 @@ v1::Result<void> StateMachine::validate(const quorate_state_machine& functions) 
   const auto& f = functions;
   const bool has_one_kind = is_on_disk(f) ? f.committed && f.copy_to && !f.save && !f.load && !f.freeze
                                           : f.save && f.load && !f.committed && !f.copy_to;
-  if (f.create && f.destroy && f.apply && has_one_kind) return {};
+  const bool has_required_functions = f.create && f.destroy && f.apply;
+  if (has_required_functions && has_one_kind) return {};
   return v1::Error{v1::ErrorCode::refused,
                    "a state machine needs create, destroy and apply, and either save and load, or commit, committed "
                    "and copy_to"};

@@ -96,11 +96,15 @@ std::string describe_recovery(const Member& member) {
       const GroupView group = member.groups().view_of(number_of(id));
       const LogIndex last = member.groups().core_status(number_of(id)).last;
       text += "\n";
-      text += group.is_deleted() && group.is_recovering() ? group.whereabouts()
-              : group.is_deleted() ? group_text(id) + " will be deleted, if it is not yet: this member has no copy"
-              : group.is_recovering()
-                  ? group_text(id) + " will finish its own recovery"
-                  : group_text(id) + " will continue after log entry " + std::to_string(last.value());
+      if (group.is_deleted() && group.is_recovering()) {
+        text += group.whereabouts();
+      } else if (group.is_deleted()) {
+        text += group_text(id) + " will be deleted, if it is not yet: this member has no copy";
+      } else if (group.is_recovering()) {
+        text += group_text(id) + " will finish its own recovery";
+      } else {
+        text += group_text(id) + " will continue after log entry " + std::to_string(last.value());
+      }
     }
   }
   return text;
@@ -143,9 +147,10 @@ Result<std::string> recover_directory(const v1::Options& options) {
   QUORATE_TRY(member.start());
   owner.run(loop);
   const std::optional<v1::Error> stopped = member.status().stopped;
-  return member.has_recovered()
-             ? Result<std::string>(describe_recovery(member))
-             : fail(ErrorCode::io, "the recovery has not finished: " + (stopped ? stopped->text : "it has timed out"));
+  if (member.has_recovered()) {
+    return describe_recovery(member);
+  }
+  return fail(ErrorCode::io, "the recovery has not finished: " + (stopped ? stopped->text : "it has timed out"));
 }
 
 Result<std::string> recover_copy(const v1::Options& options) {

@@ -31,8 +31,10 @@ Status check_first_members(const v1::Options& options, const node::Node& node) {
   const consensus::CoreStatus cluster = node.member_sync().members().status();
   const bool has_begun = !cluster.term.is_none() || !cluster.last.is_none() || cluster.uncertain_tail ||
                          cluster.loss.kind != consensus::Loss::Kind::none;
-  if (has_begun || !node.identity().bootstrapped ||
-      (!options.join && node.identity().member_urls() == initial_member_identity(options).member_urls())) {
+  if (has_begun || !node.identity().bootstrapped) {
+    return {};
+  }
+  if (!options.join && node.identity().member_urls() == initial_member_identity(options).member_urls()) {
     return {};
   }
   return fail(ErrorCode::foreign, "Options::directory '" + options.directory.string() +

@@ -254,7 +254,8 @@ void ApplyQueue::open_view(const std::shared_ptr<group::StateView>& view) {
 }
 
 void ApplyQueue::schedule(std::uint64_t) {
-  if (is_running() && (resume_ || policy_.is_due()) && !std::exchange(is_scheduled_, true)) {
+  const bool has_work = is_running() && (resume_ || policy_.is_due());
+  if (has_work && !std::exchange(is_scheduled_, true)) {
     loop_.defer(Callback<>::to<&ApplyQueue::advance>(this));
   }
 }
@@ -328,8 +329,9 @@ void ApplyQueue::on_state_durable(std::shared_ptr<const SavedState> state) {
   policy_.on_save_finished();
   ++status_.saves;
   status_.saved_bytes = state->size_bytes;
-  if (state->name.generation == generation_ && state->name.index > manifest_.index && state->name.index <= enqueued_ &&
-      owner_ != nullptr) {
+  const bool advances_manifest =
+      state->name.generation == generation_ && state->name.index > manifest_.index && state->name.index <= enqueued_;
+  if (advances_manifest && owner_ != nullptr) {
     manifest_ = {.index = state->name.index, .is_on_disk = state->is_on_disk};
     owner_->on_state_saved();
   }

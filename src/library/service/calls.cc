@@ -67,7 +67,10 @@ void Calls::query(std::unique_ptr<v1::detail::Query> query, ReadKind kind) {
 /// seeing a frozen state (service/serving/serving_state.h).
 bool Calls::needs_read_index(ReadKind kind) const {
   const bool may_go_back = !context_.serving().has_caught_up();
-  return kind == ReadKind::linearizable || (kind == ReadKind::local && (may_go_back || context_.is_far_behind()));
+  if (kind == ReadKind::linearizable) {
+    return true;
+  }
+  return kind == ReadKind::local && (may_go_back || context_.is_far_behind());
 }
 
 std::string Calls::timeout_reason(const Waiting& batch) const {
@@ -136,8 +139,9 @@ void Calls::schedule_closing() {
 void Calls::close_batches(std::uint64_t) {
   is_closing_scheduled_ = false;
   forget_finished();
-  if (Waiting* next = with_sessions_.empty() ? nullptr : &waiting_.at(*with_sessions_.begin());
-      next != nullptr && next->is_ordered && next->attempt == 0 && next->is_closed && !next->may_be_logged) {
+  Waiting* const next = with_sessions_.empty() ? nullptr : &waiting_.at(*with_sessions_.begin());
+  const bool is_unsent = next != nullptr && next->attempt == 0 && !next->may_be_logged;
+  if (is_unsent && next->is_ordered && next->is_closed) {
     send(*next);
   }
   for (Open& open : open_) {
@@ -251,7 +255,9 @@ void Calls::end_attempt(Waiting& batch, bool may_be_appended) {
 /// are still unapplied, because the attempt may be among them.
 bool Calls::must_send_again(const Waiting& batch, Instant now) const {
   if (batch.attempt == 0) {
-    return batch.is_closed && !batch.is_queued && (batch.kind == Kind::repeatable || !batch.may_be_logged);
+    // Any other batch could be applied twice.
+    const bool is_safe_to_send = batch.kind == Kind::repeatable || !batch.may_be_logged;
+    return batch.is_closed && !batch.is_queued && is_safe_to_send;
   }
   if (batch.kind != Kind::repeatable || now - batch.sent < context_.config.election_timeout) {
     return false;

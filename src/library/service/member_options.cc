@@ -33,7 +33,8 @@ bool fits_into_url(std::string_view text) {
 
 Status check_address(const std::string& address, const std::string& field, bool needs_host) {
   const Result<env::Address> parsed = env::Address::parse(address);
-  if (!fits_into_url(address) || !parsed || parsed->port == 0 || (needs_host && parsed->host.empty())) {
+  const bool is_malformed = !fits_into_url(address) || !parsed || parsed->port == 0;
+  if (is_malformed || (needs_host && parsed->host.empty())) {
     return wrong_option(field, "'" + address + "'", "host:port, with a port from 1 to 65535, and IPv6 in brackets");
   }
   return {};
@@ -178,10 +179,13 @@ const v1::Member& own_member(const v1::Options& options) {
 
 const consensus::CoreFactory& cores_of(const v1::Options& options) {
   const v1::Protocol wanted = options.protocol;
-  return protocols::find(wanted == v1::Protocol::raft  ? "raft"
-                         : wanted == v1::Protocol::zab ? "zab"
-                                                       : "multipaxos")
-      ->cores;
+  const char* protocol_name = "multipaxos";
+  if (wanted == v1::Protocol::raft) {
+    protocol_name = "raft";
+  } else if (wanted == v1::Protocol::zab) {
+    protocol_name = "zab";
+  }
+  return protocols::find(protocol_name)->cores;
 }
 
 node::ClusterIdentity initial_member_identity(const v1::Options& options) {

@@ -62,7 +62,8 @@ void Snapshots::open(LogIndex min_index, Callback<std::shared_ptr<group::Snapsho
   } else if (source_.is_last_saved_old()) {
     last = nullptr;
   }
-  if (last != nullptr && !is_last_unreadable_ && !last->name.index.is_none() && last->name.index >= min_index) {
+  const bool is_usable = last != nullptr && !is_last_unreadable_ && !last->name.index.is_none();
+  if (is_usable && last->name.index >= min_index) {
     open_state(std::move(last), opened);
   } else {
     source_.save_soon(

@@ -158,9 +158,12 @@ void StateMachineRunner::stop(const Error& reason, Generation damaged) {
     return;
   }
   state_machine_.reset();
-  const v1::ErrorCode code = reason.code == kStateMachineFailed  ? v1::ErrorCode::stopped
-                             : reason.code == ErrorCode::foreign ? v1::ErrorCode::refused
-                                                                 : v1::ErrorCode::io;
+  v1::ErrorCode code = v1::ErrorCode::io;
+  if (reason.code == kStateMachineFailed) {
+    code = v1::ErrorCode::stopped;
+  } else if (reason.code == ErrorCode::foreign) {
+    code = v1::ErrorCode::refused;
+  }
   v1::Error error{code, group_text(group_) + " has stopped on this member: " + reason.text};
   if (!damaged.is_none()) {
     error.text += "; open the node again, and it gets the state from its log or from the other members";

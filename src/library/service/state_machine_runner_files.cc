@@ -108,7 +108,9 @@ Status StateMachineRunner::open_on_disk(StateName from) {
     QUORATE_TRY(make_real_directory(directory, files_.config()));
   } else if (!std::filesystem::exists(directory, reason) && !reason) {
     const Result<Metadata> marked = read_state_metadata(files_, from);
-    QUORATE_TRY(marked ? check_metadata(*marked) : Status());
+    if (marked) {
+      QUORATE_TRY(check_metadata(*marked));
+    }
     return fail(ErrorCode::corrupt, "the saved state is damaged: '" + directory.string() + "' is missing");
   }
   QUORATE_TRY(call_state_machine("the state machine's constructor", [&] { state_machine_ = type_.make(directory); }));

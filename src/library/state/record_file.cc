@@ -25,7 +25,10 @@ Result<std::optional<RecordFileContent>> decode_record_file(ByteView bytes, std:
   const ByteView magic = file.bytes(kRecordFileMagic.size());
   const std::uint32_t checksum = file.u32();
   const ByteView body = file.sized_bytes();
-  if (!file.ok() || magic != kRecordFileMagic || body.empty() || checksum != codec::crc32c(body)) {
+  if (!file.ok() || magic != kRecordFileMagic || body.empty()) {
+    return std::nullopt;
+  }
+  if (checksum != codec::crc32c(body)) {
     return std::nullopt;
   }
   codec::Reader in(body);

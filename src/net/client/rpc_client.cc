@@ -65,9 +65,13 @@ ErrorCode code_of_refusal(std::string_view status, std::string_view message) {
       return code;
     }
   }
-  return status == kStatusPermissionDenied  ? ErrorCode::permission_denied
-         : status == kStatusUnauthenticated ? ErrorCode::login_expired
-                                            : ErrorCode::refused;
+  if (status == kStatusPermissionDenied) {
+    return ErrorCode::permission_denied;
+  }
+  if (status == kStatusUnauthenticated) {
+    return ErrorCode::login_expired;
+  }
+  return ErrorCode::refused;
 }
 
 RpcClient::RpcClient(Socket socket, const Endpoint& endpoint)

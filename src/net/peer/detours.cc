@@ -174,8 +174,8 @@ std::vector<Detours::Route> Detours::routes_to(NodeId peer, Instant time) const 
   for (const std::unique_ptr<Link>& link : links_) {
     const EstablishedLink& first = link->established();
     const LinkSummary* const onward = first.can_relay() ? first.gossip()->find(peer) : nullptr;
-    if (onward != nullptr && onward->can_relay && first.up_since() <= time &&
-        first.gossip_received_at() - onward->age <= time) {
+    const bool is_route = onward != nullptr && onward->can_relay;
+    if (is_route && first.up_since() <= time && first.gossip_received_at() - onward->age <= time) {
       found.push_back({first.round_trip() + onward->round_trip, {first.peer(), peer, onward->incarnation}});
     }
   }
@@ -250,7 +250,8 @@ void Detours::relay(const EstablishedLink& from, const Frame& frame, const Packe
 
 void Detours::receive(const Key& key, const Packet& packet, Buffer data) {
   const bool closes = (packet.flags & kClose) != 0;
-  if (!closes && key.is_accepted && packet.offset == 0 && !streams_.contains(key)) {
+  const bool opens_stream = !closes && key.is_accepted && packet.offset == 0;
+  if (opens_stream && !streams_.contains(key)) {
     accept(key);
   }
   const auto found = streams_.find(key);

@@ -231,8 +231,8 @@ void EstablishedLink::send_heartbeat(FrameType type, Instant now) {
 bool EstablishedLink::has_room(Channel channel, std::size_t bytes) const {
   const std::size_t limit = context_.config.max_queue_bytes;
   const std::size_t queued = batch_.bytes() + connection_->unsent_bytes();
-  if (channel != Channel::service && bytes > kSmallMessage && queued > 0 &&
-      queued + bytes + kFrameHeaderBytes > limit / kBulkPart) {
+  const bool is_bulk = channel != Channel::service && bytes > kSmallMessage;
+  if (is_bulk && queued > 0 && queued + bytes + kFrameHeaderBytes > limit / kBulkPart) {
     return false;
   }
   return queued + bytes + kFrameHeaderBytes <= limit;

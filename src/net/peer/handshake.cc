@@ -99,8 +99,8 @@ Result<Hello> decode_hello(ByteView body) {
   if (!reader.ok() || magic != kHelloMagic) {
     return fail(ErrorCode::invalid, "the first message is not a Quorate hello");
   }
-  if (hello.from.is_none() || hello.instance.incarnation.is_none() || declared_size > kMaxConsensusName ||
-      hello.oldest_version > hello.version) {
+  const bool lacks_sender = hello.from.is_none() || hello.instance.incarnation.is_none();
+  if (lacks_sender || declared_size > kMaxConsensusName || hello.oldest_version > hello.version) {
     return fail(ErrorCode::invalid, "a hello without node, instance or version");
   }
   return hello;

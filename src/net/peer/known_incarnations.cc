@@ -282,7 +282,8 @@ Result<KnownIncarnations::Contents> KnownIncarnations::decode(ByteView copy) {
   }
   codec::Reader fields(reader.sized_bytes());
   const std::size_t summed = reader.offset();
-  if (!is_ours || version != kVersion || reader.u32() != codec::crc32c(copy.substr(0, summed)) || !reader.ok()) {
+  const bool has_other_format = !is_ours || version != kVersion;
+  if (has_other_format || reader.u32() != codec::crc32c(copy.substr(0, summed)) || !reader.ok()) {
     return fail(ErrorCode::corrupt, "a copy is damaged");
   }
   codec::AddedFields added;

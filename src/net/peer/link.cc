@@ -138,7 +138,8 @@ void Link::note_unreachable() {
 bool Link::may_abandon_attempt() const {
   const ProcessInstance* const known = context_.known_incarnations.find(peer_.node);
   const bool may_be_copy = !has_tried_address_ && known != nullptr && known->incarnation != probe_.incarnation();
-  return !may_be_copy && (state_ == State::waiting || (state_ == State::connecting && relay_.is_none()));
+  const bool is_connecting_directly = state_ == State::connecting && relay_.is_none();
+  return !may_be_copy && (state_ == State::waiting || is_connecting_directly);
 }
 
 /// If this handshake fails, the probe rests until the next ordinary attempt. So it cannot keep the link from a detour.
@@ -284,8 +285,14 @@ bool Link::is_contested_by(const Hello& hello) const {
 /// id: it then connects to that address immediately, and its own connection takes precedence (validate_direction()).
 bool Link::tries_address_before(const Hello& hello) {
   const ProcessInstance* known = context_.known_incarnations.find(peer_.node);
-  if (has_tried_address_ || connects_first() || known == nullptr || *known == hello.instance ||
-      (state_ != State::waiting && state_ != State::connecting && state_ != State::handshaking)) {
+  if (has_tried_address_ || connects_first()) {
+    return false;
+  }
+  // Only a process other than the known one can be a duplicate.
+  if (known == nullptr || *known == hello.instance) {
+    return false;
+  }
+  if (state_ != State::waiting && state_ != State::connecting && state_ != State::handshaking) {
     return false;
   }
   challenged_at_ = context_.clock.now();

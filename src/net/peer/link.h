@@ -128,10 +128,11 @@ class Link final : public ConnectionOwner, private EstablishedLinkOwner {
   LinkError last_error_;
   std::uint64_t damaged_frames_ = 0;
 
-  ProcessInstance peer_instance_;     ///< the newest instance of the peer that did a handshake
-  Version peer_version_ = 0;          ///< the version that the peer's process runs as
-  std::uint64_t peer_attempt_ = 0;    ///< the highest Hello::attempt accepted from `peer_instance_`
-  ClusterTimeline sent_timeline_;     ///< in the hello of the last connection that this node made
+  ProcessInstance peer_instance_;   ///< the newest instance of the peer that did a handshake
+  Version peer_version_ = 0;        ///< the version that the peer's process runs as
+  std::uint64_t peer_attempt_ = 0;  ///< the highest Hello::attempt accepted from `peer_instance_`
+                                    /// The timeline that this node sent in the hello of its last outgoing connection.
+  ClusterTimeline sent_timeline_;
   bool accepted_ = false;             ///< the peer made this connection
   std::uint64_t attempt_ = 0;         ///< counts connection attempts, both outgoing and accepted
   bool refused_crossing_ = false;     ///< the peer's last connection was refused because both sides connected at once

@@ -60,9 +60,15 @@ void MembersQuery::on_frame(Connection& connection, Frame& frame) {
 
 void MembersQuery::on_lost(Connection& connection, const Loss& loss) {
   const bool refused = loss.reason == env::CloseReason::refused && !loss.by_damage;
-  end(connection, fail(ErrorCode::io, refused               ? std::string("refused")
-                                      : loss.detail.empty() ? std::string("closed the connection")
-                                                            : std::string(loss.detail)));
+  std::string cause;
+  if (refused) {
+    cause = "refused";
+  } else if (loss.detail.empty()) {
+    cause = "closed the connection";
+  } else {
+    cause = loss.detail;
+  }
+  end(connection, fail(ErrorCode::io, std::move(cause)));
 }
 
 void MembersQuery::end(const Connection& connection, Result<Buffer> response) {

@@ -252,9 +252,10 @@ void NodeMesh::on_frame(Connection& connection, Frame& frame) {
 void NodeMesh::echo_probe(Arrival& arrival, const Frame& frame) {
   const Hello hello = decode_hello(frame.body.view()).value_or(Hello());
   const Link* const link = find(hello.from);
-  if (link != nullptr && (!link->is_up() || link->incarnation() == frame.sender) && !arrival.held &&
-      hello.cluster == context_.config.cluster && hello.to == context_.config.self &&
-      arrival.connection->unsent_bytes() <= kMaxUnsentEchoBytes) {
+  const bool is_from_peer = link != nullptr && (!link->is_up() || link->incarnation() == frame.sender);
+  const bool is_for_this_node = hello.cluster == context_.config.cluster && hello.to == context_.config.self;
+  const bool may_echo = is_from_peer && !arrival.held && is_for_this_node;
+  if (may_echo && arrival.connection->unsent_bytes() <= kMaxUnsentEchoBytes) {
     arrival.connection->send(FrameType::probe, context_.config.instance.incarnation, std::string(frame.body.view()));
     arrival.deadline = context_.clock.now() + std::max(kArrivalLimit, context_.config.silence_limit);
   }
@@ -388,8 +389,8 @@ void NodeMesh::refuse(Arrival& arrival, const Hello& hello, const Refusal& refus
   if (link != nullptr && refusal.code == RefusalCode::wrong_node) {
     context_.events.on_link_event(hello.from, LinkEvent::id_mismatch);
   }
-  if (link != nullptr && link->is_up() &&
-      (refusal.code == RefusalCode::wrong_cluster || refusal.code == RefusalCode::duplicate)) {
+  const bool is_other_process = refusal.code == RefusalCode::wrong_cluster || refusal.code == RefusalCode::duplicate;
+  if (link != nullptr && link->is_up() && is_other_process) {
     link = nullptr;  // the sender only shares this member's id, so do not report the refusal on the working link
   }
   if (link != nullptr) {

@@ -22,8 +22,10 @@ constexpr std::size_t kStepOutputBytes = 16U << 10;
 bool accepts_gzip(const HttpRequest& request) {
   return std::ranges::any_of(split_items(request.header("accept-encoding"), ','), [](std::string_view coding) {
     const std::vector<std::string_view> parts = split_items(coding, ';');
-    return !parts.empty() && equals_ignore_case(parts[0], "gzip") &&
-           (parts.size() == 1 || parts[1].find_first_of("123456789") != std::string_view::npos);
+    if (parts.empty() || !equals_ignore_case(parts[0], "gzip")) {
+      return false;
+    }
+    return parts.size() == 1 || parts[1].find_first_of("123456789") != std::string_view::npos;
   });
 }
 

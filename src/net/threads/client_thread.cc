@@ -150,7 +150,13 @@ void ClientThread::run() {
   ThreadSide& side = sockets_->side;
   Instant seen_taken;  // the loop has taken what was posted up to this time
   while (runs_) {
-    own_loop_->run_once(side.has_events() ? kMaxDelay : seen_taken < posted_at_ ? kMaxQueueTime : Duration::max());
+    Duration max_wait = Duration::max();
+    if (side.has_events()) {
+      max_wait = kMaxDelay;
+    } else if (seen_taken < posted_at_) {
+      max_wait = kMaxQueueTime;
+    }
+    own_loop_->run_once(max_wait);
     if (const std::uint64_t stall = std::exchange(seen_stall_, 0); stall != 0) {
       own_loop_->run_once(Duration());  // the last iteration may have polled the sockets before the stall
       post_events(0);

@@ -51,7 +51,7 @@ struct Report {
   Id connection;
   // Since the last report:
   std::size_t taken_bytes = 0;     ///< the payloads of commands that have arrived
-  std::size_t granted_bytes = 0;   ///< of the command::Grant that have arrived
+  std::size_t granted_bytes = 0;   ///< the sum of all command::Grant that have arrived
   std::size_t received_bytes = 0;  ///< HTTP/2 only
   std::size_t sent_bytes = 0;      ///< HTTP/2 only
   // Now:

@@ -104,9 +104,14 @@ void RemoteSession::remove(RemoteCall& call) {
 
 bool RemoteSession::may_deliver(const RemoteCall& call) {
   // Each message may cause a response, so a client must read those before it can send more.
-  return !call.state_.is_paused && (!call.method_->client_streams || call.state_.unacknowledged_bytes == 0 ||
-                                    (call.state_.unacknowledged_bytes <= rpc::kMaxUnreadBytes && has_room()) ||
-                                    unsent_bytes_of(call) <= rpc::kResumeBelowBytes);
+  if (call.state_.is_paused) {
+    return false;
+  }
+  if (!call.method_->client_streams || call.state_.unacknowledged_bytes == 0) {
+    return true;
+  }
+  return (call.state_.unacknowledged_bytes <= rpc::kMaxUnreadBytes && has_room()) ||
+         unsent_bytes_of(call) <= rpc::kResumeBelowBytes;
 }
 
 void RemoteSession::handle(event::Message& message, RemoteCall& call) {
@@ -234,7 +239,8 @@ void RemoteSession::continue_call(RemoteCall& call) {
     }
     grpc_.handler.on_message(call, std::move(message));
   }
-  if (is_open() && call.held_.empty() && !call.state_.is_paused && std::exchange(call.state_.holds_half_close, false)) {
+  const bool has_delivered_all = is_open() && call.held_.empty() && !call.state_.is_paused;
+  if (has_delivered_all && std::exchange(call.state_.holds_half_close, false)) {
     grpc_.handler.on_half_close(call);
   }
 }

@@ -153,7 +153,10 @@ void ThreadConnection::request_later_flush() {
 bool ThreadConnection::flush() {
   awaits_flush_ = false;
   request_report();
-  return !closed_ && session_->flush() && (!is_closing_ || stream_->unsent_bytes() > 0);
+  if (closed_ || !session_->flush()) {
+    return false;
+  }
+  return !is_closing_ || stream_->unsent_bytes() > 0;
 }
 
 // ---- reports

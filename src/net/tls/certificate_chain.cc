@@ -155,9 +155,8 @@ class ChainSearch {
     }
     // A certificate without the extended key usage extension is valid for all purposes.
     const std::uint32_t purposes = X509_get_extended_key_usage(&certificate);
-    return (purposes & (XKU_ANYEKU | (is_of_client_ ? XKU_SSL_CLIENT : XKU_SSL_SERVER))) != 0
-               ? X509_V_OK
-               : X509_V_ERR_INVALID_PURPOSE;
+    const std::uint32_t needed_purpose = is_of_client_ ? XKU_SSL_CLIENT : XKU_SSL_SERVER;
+    return (purposes & (XKU_ANYEKU | needed_purpose)) != 0 ? X509_V_OK : X509_V_ERR_INVALID_PURPOSE;
   }
 
   X509_STORE_CTX& context_;

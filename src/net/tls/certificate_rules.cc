@@ -59,8 +59,12 @@ bool matches_host(std::string_view name, const std::string& host) {
   };
   const std::string plain = without_last_dot(host);
   const std::size_t dot = plain.find('.');
-  return equal(name, host) || equal(name, plain) ||
-         (name.starts_with("*.") && dot != 0 && dot != std::string::npos && equal(name.substr(1), plain.substr(dot)));
+  if (equal(name, host) || equal(name, plain)) {
+    return true;
+  }
+  // A wildcard stands for exactly one label.
+  const bool has_first_label = dot != 0 && dot != std::string::npos;
+  return name.starts_with("*.") && has_first_label && equal(name.substr(1), plain.substr(dot));
 }
 
 /// True if the IP address `remote_host` belongs to one of `names`. First tries a reverse DNS lookup of the address,
@@ -133,10 +137,14 @@ bool is_valid_for(X509& certificate, const std::string& host, bool common_name_i
   if (::inet_pton(AF_INET6, host.c_str(), &address) == 1 ||
       (host.contains('.') && ::inet_pton(AF_INET6, ("::ffff:" + host).c_str(), &address) == 1)) {
     constexpr std::size_t kIpv4At = 12;
-    return X509_check_ip(&certificate, address.s6_addr, sizeof address, 0) == 1 ||
-           (IN6_IS_ADDR_V4MAPPED(&address) &&
-            X509_check_ip(&certificate, address.s6_addr + kIpv4At, sizeof address - kIpv4At, 0) == 1) ||
-           (names.is_common_name && names.hosts.front() == host);
+    if (X509_check_ip(&certificate, address.s6_addr, sizeof address, 0) == 1) {
+      return true;
+    }
+    if (IN6_IS_ADDR_V4MAPPED(&address) &&
+        X509_check_ip(&certificate, address.s6_addr + kIpv4At, sizeof address - kIpv4At, 0) == 1) {
+      return true;
+    }
+    return names.is_common_name && names.hosts.front() == host;
   }
   return std::ranges::any_of(names.hosts, [&host](const std::string& name) { return matches_host(name, host); });
 }
@@ -157,8 +165,11 @@ Status check_allowed(X509& certificate, const Settings& settings) {
 
 Status check_address(X509& certificate, const std::string& remote_host, const Settings& settings) {
   const SubjectNames names = subject_names_of(certificate, settings.common_name_is_host);
-  if ((names.hosts.empty() && !names.has_addresses) ||
-      is_valid_for(certificate, remote_host, settings.common_name_is_host) ||
+  // A certificate without host names and addresses is not bound to a machine.
+  if (names.hosts.empty() && !names.has_addresses) {
+    return {};
+  }
+  if (is_valid_for(certificate, remote_host, settings.common_name_is_host) ||
       (!names.hosts.empty() && is_host_named(remote_host, names.hosts))) {
     return {};
   }

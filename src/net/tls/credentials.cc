@@ -131,8 +131,9 @@ Result<SslContext> make_client_context(const Settings& settings) {
   QUORATE_TRY(made);
   const bool has_own = !settings.client_cert_file.empty();
   if (has_own || settings.has_certificate()) {
-    QUORATE_TRY(use_certificate(**made, has_own ? settings.client_cert_file : settings.cert_file,
-                                has_own ? settings.client_key_file : settings.key_file, settings.key_password));
+    const auto& certificate_path = has_own ? settings.client_cert_file : settings.cert_file;
+    const auto& key_path = has_own ? settings.client_key_file : settings.key_file;
+    QUORATE_TRY(use_certificate(**made, certificate_path, key_path, settings.key_password));
   }
   if (settings.verify_server) {
     QUORATE_TRY(use_authorities(**made, settings.trusted_ca_file, settings.trusted_ca_password));

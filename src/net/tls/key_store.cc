@@ -23,8 +23,10 @@ void free_certificates(STACK_OF(X509) * certificates) { sk_X509_pop_free(certifi
 bool is_key_store(const std::string& path) {
   const BioOwner file(BIO_new_file(path.c_str(), "rb"));
   unsigned char first = 0;
-  return file != nullptr && BIO_read(file.get(), &first, 1) == 1 &&
-         (first == kFirstByteOfDer || first == kFirstByteOfJks);
+  if (file == nullptr || BIO_read(file.get(), &first, 1) != 1) {
+    return false;
+  }
+  return first == kFirstByteOfDer || first == kFirstByteOfJks;
 }
 
 Result<KeyStore> read_key_store(const std::string& path, const std::string& password) {

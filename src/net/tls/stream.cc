@@ -127,9 +127,8 @@ void TlsStream::on_timer(std::uint64_t /*token*/) {
     return;
   }
   const bool was_quiet = handshake_ == nullptr && accepting_ != nullptr;
-  end(env::CloseReason::unreachable, state_ == State::open ? session_->failure()
-                                     : was_quiet           ? ""
-                                                           : "TLS handshake timed out");
+  const char* const timeout_detail = was_quiet ? "" : "TLS handshake timed out";
+  end(env::CloseReason::unreachable, state_ == State::open ? session_->failure() : timeout_detail);
 }
 
 // ---- application data
@@ -280,9 +279,8 @@ void TlsStream::on_drained() {
 
 void TlsStream::on_closed(env::CloseReason reason, std::string_view detail) {
   const bool was_quiet = handshake_ == nullptr && received_.empty();
-  end(reason, accepting_ == nullptr ? std::string(detail)
-              : was_quiet           ? ""
-                                    : "closed by the client during the handshake");
+  const char* const handshake_detail = was_quiet ? "" : "closed by the client during the handshake";
+  end(reason, accepting_ == nullptr ? std::string(detail) : handshake_detail);
 }
 
 void TlsStream::end(env::CloseReason reason, std::string description) {

@@ -55,11 +55,13 @@ Result<Response> Archiver::head() {
     }
   }
   Result<Response> response;
-  QUORATE_TRY(with_any_member([&]() -> Status {
+  const auto read_head = [&]() -> Status {
     response = call({.kind = part_.lacks_quorum ? Request::Kind::local_head : Request::Kind::head,
                      .backup = part_.is_continuous ? part_.backup : ""});
-    return response ? Status() : std::unexpected(response.error());
-  }));
+    QUORATE_TRY(response);
+    return {};
+  };
+  QUORATE_TRY(with_any_member(read_head));
   for (std::size_t member = 0; is_first && part_.timeline.ends_with("-0") && member < members_.size(); ++member) {
     const Result<Response> own = members_.call(member, part_.service, {.kind = Request::Kind::local_head});
     part_.timeline = own && may_be(part_.timeline, own->timeline) ? own->timeline : part_.timeline;
@@ -75,7 +77,9 @@ Result<Part> Archiver::save_snapshot(VersionIn version_in) {
 }
 
 Status Archiver::copy_snapshot(PartWriter& out, VersionIn version_in) {
-  QUORATE_TRY(part_.lacks_quorum ? Result<Response>() : call({.kind = Request::Kind::head}));
+  if (!part_.lacks_quorum) {
+    QUORATE_TRY(call({.kind = Request::Kind::head}));
+  }
   Result<Response> page = call({.kind = Request::Kind::open, .backup = part_.backup});
   QUORATE_TRY(page);
   out = PartWriter(store_, part_);
@@ -88,7 +92,10 @@ Status Archiver::copy_snapshot(PartWriter& out, VersionIn version_in) {
       const ByteView key = in.sized_bytes();
       const ByteView value = in.sized_bytes();
       out.part.version = version_in(key, value).value_or(out.part.version);
-      QUORATE_TRY(in.ok() ? out.add(key, value) : fail(ErrorCode::corrupt, "a member sent a malformed page"));
+      if (!in.ok()) {
+        return fail(ErrorCode::corrupt, "a member sent a malformed page");
+      }
+      QUORATE_TRY(out.add(key, value));
     }
   }
   return out.flush();

@@ -49,8 +49,10 @@ Status list_segments(ObjectStore& store, Window& window) {
   std::vector<Segment> segments;
   for (const std::string& name : *names) {
     const std::vector<std::string_view> words = split(name, '-');
-    if (words.size() == 4 && words[0] == window.part.service && parse_number(words[1]) && parse_number(words[2]) &&
-        parse_number<std::int64_t>(words[3])) {
+    if (words.size() != 4 || words[0] != window.part.service) {
+      continue;
+    }
+    if (parse_number(words[1]) && parse_number(words[2]) && parse_number<std::int64_t>(words[3])) {
       segments.push_back({LogIndex(*parse_number(words[1])), LogIndex(*parse_number(words[2])),
                           *parse_number<std::int64_t>(words[3])});
     }

@@ -35,7 +35,8 @@ struct Window {
   Part part;
   std::vector<Segment> segments{};  ///< without holes; they may overlap
   std::int64_t end_ms = part.time_ms;
-  std::int64_t lost_until_ms = 0;  ///< if a segment is missing: the time of the last one after it
+  /// If a segment is missing, this is the time of the last segment after the gap.
+  std::int64_t lost_until_ms = 0;
 
   // Set by audit.h.
   std::optional<Error> damage{};

@@ -59,7 +59,8 @@ struct Request {
   };
 
   Kind kind = Kind::head;
-  std::string backup{};  ///< its id. With `head`, `log` and `report`, the member retains the log for it
+  /// The backup's id. After `head`, `log` and `report`, the member retains the log for this backup.
+  std::string backup{};
   LogPoint position{};
   std::uint64_t number = 0;
   std::string service{};
@@ -82,7 +83,7 @@ struct Response {
   std::string timeline{};
   LogPoint position{};
   std::int64_t time_ms = 0;
-  bool is_last = false;  ///< of the pages
+  bool is_last = false;  ///< no page follows
   std::string bytes{};   ///< entries, or sized keys and values
 };
 inline constexpr auto kResponseFields = [](auto& field, auto& one) {

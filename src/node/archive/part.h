@@ -23,19 +23,26 @@ struct Part {
   std::string backup{};  ///< the backup's id
   std::string service{};
   std::string timeline{};
-  std::int64_t time_ms = 0;  ///< it has no later write
+  /// The part has no write that is later than this time.
+  std::int64_t time_ms = 0;
   LogPoint position{};       ///< none if the service has no single log
   std::int64_t version = 0;  ///< the revision, zxid or timestamp
   std::uint64_t chunks = 0;
   std::uint64_t bytes = 0;  ///< before compression
   std::uint32_t digest = 0;
-  bool is_continuous = false;  ///< an archiver took it
-  bool lacks_quorum = false;   ///< it may lack writes from long before `time_ms`
-  std::string parent{};        ///< if set, it has only the changes since this backup's part, which is full
+  /// True if an archiver took the part.
+  bool is_continuous = false;
+  /// True if the part was read without a quorum. It may then lack writes from long before `time_ms`.
+  bool lacks_quorum = false;
+  /// The id of a full backup. If it is set, this part has only the changes since that backup.
+  std::string parent{};
   std::vector<Split> splits{};
-  std::int64_t promised_from_ms = 0;  ///< its series should have reached back this far when it was taken; 0: unknown
+  /// When the part was taken, its series should have reached back to this time. 0 if that is unknown.
+  std::int64_t promised_from_ms = 0;
 
   [[nodiscard]] bool has_log() const { return !position.index.is_none(); }
+  /// True for a key space that was read at one timestamp. A raw key space has neither a log nor a timestamp.
+  [[nodiscard]] bool has_timestamp() const { return !has_log() && version != 0; }
   [[nodiscard]] bool has_archived_log() const { return has_log() && is_continuous; }
   /// See retention.h.
   [[nodiscard]] bool is_in_series_of(const Part& other) const {

@@ -26,7 +26,7 @@ class Replay {
   [[nodiscard]] Status run(const Window& window, LogIndex last, std::optional<std::int64_t> version = {});
 
   [[nodiscard]] const LogPoint& position() const { return position_; }
-  // Of the current or last command.
+  // These describe the current or last command.
   [[nodiscard]] std::int64_t time_ms() const { return time_ms_; }
   [[nodiscard]] const std::string& author() const { return author_; }
   /// Equal to that of a replica at the same position. Not stable between versions.

@@ -203,9 +203,12 @@ std::string nearest_point(const Catalog& catalog, std::int64_t time_ms) {
     if (std::abs(near_ms - time_ms) <= distance_ms) {
       distance_ms = std::abs(near_ms - time_ms);
       const std::string time = precise_utc_text(near_ms);
-      text = ". The nearest restorable point is " +
-             (catalog.advises_since ? (has_log ? time : backup)
-                                    : "--backup " + backup + (has_log ? " --to-time " + time : ""));
+      text = ". The nearest restorable point is ";
+      if (catalog.advises_since) {
+        text += has_log ? time : backup;
+      } else {
+        text += "--backup " + backup + (has_log ? " --to-time " + time : "");
+      }
     }
   }
   return text;

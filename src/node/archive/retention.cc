@@ -17,10 +17,7 @@ constexpr std::int64_t kMaxParentAgeMs = 24 * kHourMs;
 bool displaces_others(const Window& window) { return window.is_restorable() && !window.part.lacks_quorum; }
 
 /// Only a key space that is read at one timestamp has incremental parts.
-bool can_be_parent(const Part& part) {
-  const bool has_timestamp = !part.has_log() && part.version != 0;
-  return has_timestamp && part.parent.empty();
-}
+bool can_be_parent(const Part& part) { return part.has_timestamp() && part.parent.empty(); }
 
 /// Judges the windows of one series, the newest first.
 class Series {

@@ -55,7 +55,7 @@ Result<UndoAction> Undo::undo(const Change& change) {
   QUORATE_TRY(current);
   const UndoAction action = choose_undo(change, *current, rules_);
   const bool comes_back = change.before && (needs_write(action) || action == UndoAction::none);
-  // Also if the znode is back already, because version 0.5 recreated queues without their counters.
+  // This is needed even if the znode is back, because version 0.5 recreated queues without their counters.
   if (comes_back && change.before->numbered_by) {
     QUORATE_TRY(restore(*change.before->numbered_by));
   }

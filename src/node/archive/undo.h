@@ -41,7 +41,7 @@ enum class UndoAction : std::uint8_t {
   erase,
   keep_ephemeral,
   keep_changed,
-  keep_parent,  ///< it has children that are kept
+  keep_parent,  ///< the znode has children that are kept
 };
 
 /// The keys or znodes of a running cluster. ErrorCode::io means that other keys would fail too.

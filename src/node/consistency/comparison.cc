@@ -92,8 +92,9 @@ void Comparison::request(Kind kind) {
 }
 
 void Comparison::on_response(NodeId from, const ComparisonMessage& response) {
-  if (stage_ != Stage::awaits_responses || response.attempt != request_.attempt || response.step != request_.step ||
-      awaited_.erase(from) == 0) {
+  const bool is_stale =
+      stage_ != Stage::awaits_responses || response.attempt != request_.attempt || response.step != request_.step;
+  if (is_stale || awaited_.erase(from) == 0) {
     return;
   }
   report_.index = report_.index.is_none() ? response.index : report_.index;

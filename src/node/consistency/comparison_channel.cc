@@ -69,8 +69,12 @@ bool ComparisonChannel::is_responsive(NodeId member) const {
   }
   const std::optional<Instant> linked = node_.host().replica(carrier_).linked_since(member);
   const auto late = timed_out_at_.find(member);
-  return linked && (late == timed_out_at_.end() || late->second < *linked ||
-                    late->second + 2 * timeout() < node_.context().clock.now());
+  if (!linked) {
+    return false;
+  }
+  // A member that has timed out is asked again after it reconnects, or after two more timeouts.
+  return late == timed_out_at_.end() || late->second < *linked ||
+         late->second + 2 * timeout() < node_.context().clock.now();
 }
 
 void ComparisonChannel::on_timeout(NodeId member) { timed_out_at_[member] = node_.context().clock.now(); }

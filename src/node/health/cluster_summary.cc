@@ -195,7 +195,10 @@ bool ClusterSummary::is_up(NodeId member) const {
   return !is_quarantined(member) && !refusals_.contains(member) &&
          std::ranges::any_of(reports_, [&](const NodeReport& node) {
            const PeerReport* peer = node.find_peer(member);
-           return node.self == member || (peer != nullptr && (peer->is_linked || refusal_on(*peer) != nullptr));
+           if (node.self == member) {
+             return true;
+           }
+           return peer != nullptr && (peer->is_linked || refusal_on(*peer) != nullptr);
          });
 }
 

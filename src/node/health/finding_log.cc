@@ -16,7 +16,10 @@ bool can_decide(const NodeReport& report, const Finding& finding) {
   }
   const PeerReport* peer = report.find_peer(finding.member);
   const auto service = std::ranges::find(report.services, finding.service, &ServiceReport::name);
-  return peer != nullptr && peer->is_linked && (service == report.services.end() || service->leader == report.self);
+  if (peer == nullptr || !peer->is_linked) {
+    return false;
+  }
+  return service == report.services.end() || service->leader == report.self;
 }
 
 /// How long a problem has already lasted when its finding first appears. Not always zero, because Trends reports some

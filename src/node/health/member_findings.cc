@@ -34,11 +34,17 @@ Finding explain_absence(const ClusterSummary& summary, NodeId member) {
   const ServiceSummary* service = weakest_service(summary, member);
   const ServiceSummary& first = summary.services().front();
   const PeerReport* peer = summary.peer_of(member);
+  std::string impact;
+  if (service == nullptr) {
+    impact = "it does not count toward the quorum";
+  } else if (service == &first) {
+    impact = describe_fault_tolerance(first);
+  } else {
+    impact = service->report->name + ": " + describe_fault_tolerance(*service);
+  }
   Finding finding{.kind = "member_silent",
                   .headline = unreachable_headline(name) + cause_of(peer),
-                  .impact = service == nullptr  ? "it does not count toward the quorum"
-                            : service == &first ? describe_fault_tolerance(first)
-                                                : service->report->name + ": " + describe_fault_tolerance(*service),
+                  .impact = std::move(impact),
                   .advice =
                       "start it, or restore its network connectivity; if its disk is lost, replace it: "
                       "docs/operating/membership.md#lost-disk",
@@ -85,7 +91,8 @@ std::set<std::pair<NodeId, NodeId>> find_cut_links(const ClusterSummary& summary
 std::string cause_of_cut(const ClusterSummary& summary, NodeId member) {
   for (const NodeReport& node : summary.reports()) {
     for (const PeerReport& peer : node.peers) {
-      if ((node.self == member || peer.node == member) && summary.is_up(peer.node) && !cause_of(&peer).empty()) {
+      const bool involves_member = node.self == member || peer.node == member;
+      if (involves_member && summary.is_up(peer.node) && !cause_of(&peer).empty()) {
         return cause_of(&peer);
       }
     }

@@ -86,7 +86,8 @@ struct ServiceReport {
   EntryId last_entry{};  ///< committed or not. Only set while a service with one log has no leader
   consensus::Membership membership{};
   std::vector<Progress> progress{};
-  std::optional<Duration> backup_age{};  ///< of the last restorable point that this process was told of
+  /// The age of the last restorable point that was reported to this process.
+  std::optional<Duration> backup_age{};
 
   friend bool operator==(const ServiceReport&, const ServiceReport&) = default;
 };

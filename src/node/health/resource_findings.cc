@@ -15,10 +15,16 @@ std::string size_text(std::uint64_t bytes) {
 
 std::string time_text(Duration span) {
   const auto minutes = span / std::chrono::minutes(1);
-  return minutes < 2         ? std::to_string(span / std::chrono::seconds(1)) + " s"
-         : minutes < 120     ? std::to_string(minutes) + " min"
-         : minutes < 48 * 60 ? std::to_string(minutes / 60) + " h"
-                             : std::to_string(minutes / (24 * 60)) + " days";
+  if (minutes < 2) {
+    return std::to_string(span / std::chrono::seconds(1)) + " s";
+  }
+  if (minutes < 120) {
+    return std::to_string(minutes) + " min";
+  }
+  if (minutes < 48 * 60) {
+    return std::to_string(minutes / 60) + " h";
+  }
+  return std::to_string(minutes / (24 * 60)) + " days";
 }
 
 /// A headline is "<users> fill <space>" or "<users> nearly fill <space>".

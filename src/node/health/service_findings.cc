@@ -199,8 +199,10 @@ void evaluate_followers(const ClusterSummary& summary, const ServiceSummary& ser
   for (const NodeReport& node : summary.reports()) {
     const ServiceReport* its = node.find_service(*service.report);
     const PeerReport* leader = node.find_peer(service.report->leader);
-    if (its != nullptr && its->is_hosted && its->leader.is_none() && !its->is_in_repair && node.not_ready.empty() &&
-        leader != nullptr && leader->is_linked) {
+    const bool lacks_leader = its != nullptr && its->is_hosted && its->leader.is_none();
+    const bool is_unexplained = lacks_leader && !its->is_in_repair && node.not_ready.empty();
+    const bool reaches_leader = leader != nullptr && leader->is_linked;
+    if (is_unexplained && reaches_leader) {
       findings.push_back({.kind = "member_without_leader",
                           .headline = "member " + node.name + " has no known leader for " + its->name + ", although " +
                                       leader->name + " leads",
@@ -251,9 +253,13 @@ void evaluate_replica(const NodeReport& node, const ServiceReport& service, std:
 }  // namespace
 
 std::string describe_fault_tolerance(const ServiceSummary& service) {
-  return service.count_text() + (!service.has_quorum        ? ": nothing can be written"
-                                 : service.survives_failure ? ": the cluster continues to work"
-                                                            : ": if one more fails, nothing can be written");
+  const char* consequence = ": if one more fails, nothing can be written";
+  if (!service.has_quorum) {
+    consequence = ": nothing can be written";
+  } else if (service.survives_failure) {
+    consequence = ": the cluster continues to work";
+  }
+  return service.count_text() + consequence;
 }
 
 Finding explain_outage(const ClusterSummary& summary, const ServiceSummary& service) {

@@ -29,7 +29,7 @@ struct GroupPlacement {
   consensus::Membership before{};  ///< the members before the move, until it has settled; empty before version 4
   /// The deleted group from whose copy this one begins, until it has settled. Such copies are kept meanwhile.
   GroupId origin{};
-  LogIndex origin_end{};  ///< that copy must reach this index
+  LogIndex origin_end{};  ///< the origin's copy must reach this index
 
   [[nodiscard]] bool is_deleted() const { return wanted.voters.empty(); }
   /// True if the group waits for an operator to choose a copy of `origin`.

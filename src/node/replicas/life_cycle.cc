@@ -8,7 +8,8 @@ ReplicaAction reconcile(ReplicaStage stage, const ReplicaFacts& facts) {
   using enum ReplicaFacts::Placement;
   using enum ReplicaFacts::Source;
   const auto erase = [&facts](ReplicaAction how) { return facts.is_needed ? wait : how; };
-  if (stage == creating || stage == retiring || stage == removing || facts.placement == unknown) {
+  const bool is_in_transition = stage == creating || stage == retiring || stage == removing;
+  if (is_in_transition || facts.placement == unknown) {
     return none;
   }
   if (facts.placement == gone) {
@@ -20,7 +21,13 @@ ReplicaAction reconcile(ReplicaStage stage, const ReplicaFacts& facts) {
   if (stage == running) {
     return facts.source == parent ? erase(retire) : none;  // an empty replica makes way for the parent's copy
   }
-  return facts.source == parent ? wait : facts.source == local ? create : start;
+  if (facts.source == parent) {
+    return wait;
+  }
+  if (facts.source == local) {
+    return create;
+  }
+  return start;
 }
 
 std::optional<ReplicaStage> erasing_stage(ReplicaStage stage, const ReplicaFacts& facts) {

@@ -86,7 +86,11 @@ class ReplicaSet {
     QUORATE_ASSERT(!facts.is_needed, "a copy is erased only when enough others have its data", group);
     QUORATE_ASSERT(next.has_value(), "the replica is due", group);
     const bool leaves_tombstone = next == ReplicaStage::retiring;
-    QUORATE_TRY(leaves_tombstone ? node_.retire_group(group, erased) : node_.remove_group(group, erased));
+    if (leaves_tombstone) {
+      QUORATE_TRY(node_.retire_group(group, erased));
+    } else {
+      QUORATE_TRY(node_.remove_group(group, erased));
+    }
     Running* const state = std::get_if<Running>(&states_[group]);
     std::unique_ptr<Replica> replica = state == nullptr ? nullptr : std::move(state->data);
     leaves_tombstone ? advance(group, Retiring{std::move(replica)}) : advance(group, Removing{std::move(replica)});

@@ -20,9 +20,10 @@ std::string ranges_have(const std::vector<RangeId>& ranges) {
   constexpr std::size_t kNamed = 3;
   const std::string ids = join(std::span(ranges).first(std::min(ranges.size(), kNamed)), ", ",
                                [](RangeId range) { return std::to_string(range.value()); });
-  return ranges.size() == 1
-             ? "range " + ids + " has"
-             : std::to_string(ranges.size()) + " ranges (" + ids + (ranges.size() > kNamed ? ", ...)" : ")") + " have";
+  if (ranges.size() == 1) {
+    return "range " + ids + " has";
+  }
+  return std::to_string(ranges.size()) + " ranges (" + ids + (ranges.size() > kNamed ? ", ...)" : ")") + " have";
 }
 
 std::string show_first(const std::vector<RangeId>& ranges) {
@@ -110,9 +111,13 @@ void diagnose_node(const NodeTotals& totals, bool has_room, std::vector<Finding>
   const std::string& name = totals.node.name;
   const std::string remove = "`quorate range drain " + name + " --remove`";
   const bool is_stuck = totals.replicas > 0 && !has_room;
-  const std::string replicas = totals.replicas == 0 ? "it no longer has any replicas"
-                                                    : "its replicas (" + std::to_string(totals.replicas) + ") " +
-                                                          (is_stuck ? "cannot be moved" : "move to other nodes");
+  std::string replicas;
+  if (totals.replicas == 0) {
+    replicas = "it no longer has any replicas";
+  } else {
+    replicas = "its replicas (" + std::to_string(totals.replicas) + ") " +
+               (is_stuck ? "cannot be moved" : "move to other nodes");
+  }
   if (totals.node.health == NodeView::Health::dead && !totals.node.is_up_for_others) {
     findings.push_back({.kind = "node_dead",
                         .headline = "node " + name + " has been unreachable for so long that it is considered dead",
@@ -121,16 +126,15 @@ void diagnose_node(const NodeTotals& totals, bool has_room, std::vector<Finding>
                                   std::string(is_stuck ? "add a node with `quorate serve --join`, then " : "") + remove,
                         .resolved_message = "node " + name + " is no longer considered dead"});
   } else if (totals.node.is_draining) {
-    findings.push_back(
-        {.urgency = Urgency::later,
-         .kind = "node_draining",
-         .headline = "node " + name + (totals.replicas == 0 ? " is drained" : " is being drained"),
-         .impact = replicas,
-         .advice = totals.node.is_unlisted
-                       ? "keep it running; it is not in the members file, and is removed automatically"
-                       : (is_stuck ? "add a node with `quorate serve --join`" : "finish with " + remove) +
-                             ", or use it again: `quorate range undrain " + name + "`",
-         .resolved_message = "node " + name + " is no longer being drained"});
+    const std::string next_step = is_stuck ? "add a node with `quorate serve --join`" : "finish with " + remove;
+    findings.push_back({.urgency = Urgency::later,
+                        .kind = "node_draining",
+                        .headline = "node " + name + (totals.replicas == 0 ? " is drained" : " is being drained"),
+                        .impact = replicas,
+                        .advice = totals.node.is_unlisted
+                                      ? "keep it running; it is not in the members file, and is removed automatically"
+                                      : next_step + ", or use it again: `quorate range undrain " + name + "`",
+                        .resolved_message = "node " + name + " is no longer being drained"});
   }
 }
 

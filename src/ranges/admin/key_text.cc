@@ -20,9 +20,12 @@ std::optional<std::string> parse_key_text(std::string_view text) {
   std::string key;
   while (!text.empty()) {
     const bool is_escape = text.front() == '\\';
-    const std::string byte = !is_escape                ? std::string(1, text.front())
-                             : text.starts_with("\\x") ? bytes_from_hex(text.substr(2, 2))
-                                                       : "";
+    std::string byte;
+    if (!is_escape) {
+      byte = std::string(1, text.front());
+    } else if (text.starts_with("\\x")) {
+      byte = bytes_from_hex(text.substr(2, 2));
+    }
     if (byte.empty()) {
       return std::nullopt;
     }
@@ -34,9 +37,13 @@ std::optional<std::string> parse_key_text(std::string_view text) {
 
 std::string age_text(std::uint64_t time_ms) {
   const std::uint64_t seconds = time_ms / 1000;
-  return seconds < 120    ? std::to_string(seconds) + " s"
-         : seconds < 7200 ? std::to_string(seconds / 60) + " min"
-                          : std::to_string(seconds / 3600) + " h";
+  if (seconds < 120) {
+    return std::to_string(seconds) + " s";
+  }
+  if (seconds < 7200) {
+    return std::to_string(seconds / 60) + " min";
+  }
+  return std::to_string(seconds / 3600) + " h";
 }
 
 /// Returns the keys that split the keys with `prefix` into `parts` equal intervals. Key i is `prefix` followed by the

@@ -25,7 +25,10 @@ std::string encode_operator_step(const Step& step) { return codec::encode_messag
 std::optional<Step> decode_operator_step(ByteView bytes) {
   std::optional<Step> step = codec::decode_message<Step>(bytes, kOperatorStepFields);
   std::uint64_t kind = 0;  // read at full width, so that the check sees no truncated value
-  if (!step || !codec::read_fields<1>(bytes, kind) || kind == 0 || kind > std::to_underlying(Step::Kind::merge)) {
+  if (!step || !codec::read_fields<1>(bytes, kind)) {
+    return std::nullopt;
+  }
+  if (kind == 0 || kind > std::to_underlying(Step::Kind::merge)) {
     return std::nullopt;
   }
   sort_unique(step->voters);

@@ -60,10 +60,10 @@ void AdminRpcHandlers::add_to(service::OperatorCalls& calls) {
 std::unexpected<Error> AdminRpcHandlers::malformed() { return fail(ErrorCode::invalid, "the request is malformed"); }
 
 std::unexpected<Error> AdminRpcHandlers::refusal_of(const Reply& reply) {
+  const char* const default_reason =
+      reply.code == ReplyCode::busy ? "the range is busy" : "the range or its leader has changed";
   return fail(reply.code == ReplyCode::invalid ? ErrorCode::invalid : ErrorCode::busy,
-              !reply.reason.empty()           ? reply.reason
-              : reply.code == ReplyCode::busy ? "the range is busy"
-                                              : "the range or its leader has changed");
+              !reply.reason.empty() ? reply.reason : default_reason);
 }
 
 // ---- this node's view -----------------------------------------------------------------------------------

@@ -33,7 +33,13 @@ std::string_view name_of(Condition condition) {
 }
 
 std::string_view name_of(NodeView::Health health) {
-  return health == NodeView::Health::up ? "up" : health == NodeView::Health::down ? "down" : "dead";
+  if (health == NodeView::Health::up) {
+    return "up";
+  }
+  if (health == NodeView::Health::down) {
+    return "down";
+  }
+  return "dead";
 }
 
 const NodeView* find_node(std::span<const NodeView> nodes, NodeId node) {
@@ -52,28 +58,43 @@ Condition condition_of(const RangeView& range, std::span<const NodeView> nodes, 
     const NodeView* node = find_node(nodes, voter);
     // A voter that only this node cannot reach may well lead the range. The nodes that reach it judge that.
     const bool is_hidden = node != nullptr && node->is_up_for_others;
-    const NodeView::Health health = node == nullptr ? NodeView::Health::dead
-                                    : is_hidden     ? NodeView::Health::up
-                                                    : node->health;
+    NodeView::Health health{};
+    if (node == nullptr) {
+      health = NodeView::Health::dead;
+    } else if (is_hidden) {
+      health = NodeView::Health::up;
+    } else {
+      health = node->health;
+    }
     up += health == NodeView::Health::up ? 1U : 0U;
     living += health != NodeView::Health::dead ? 1U : 0U;
     pending += health == NodeView::Health::up && range.is_pending(voter) ? 1U : 0U;
     lacks_copy = lacks_copy || node == nullptr || pending > 0;
-    has_leader = has_leader || is_hidden || (voter == range.leader && health == NodeView::Health::up);
+    const bool is_live_leader = voter == range.leader && health == NodeView::Health::up;
+    has_leader = has_leader || is_hidden || is_live_leader;
   }
   // Do not count voters that wait for a snapshot: their heartbeat responses keep the leader in office, but they cannot
   // help to commit entries.
   up -= has_leader ? pending : 0;
   // During a joint change, `voters` is the union of the old and the new voters. Half of that union can still be a
   // majority of each set, so trust a range that has a leader.
-  if (2 * up <= descriptor.voters.size() && !(descriptor.is_joint && has_leader && up > 1)) {
+  const bool is_led_joint = descriptor.is_joint && has_leader && up > 1;
+  if (2 * up <= descriptor.voters.size() && !is_led_joint) {
     return Condition::no_majority;
   }
-  return !has_leader                                               ? Condition::no_leader
-         : lacks_copy || living < std::min(replicas, nodes.size()) ? Condition::under_replicated
-         : !descriptor.is_steady()                                 ? Condition::moving
-         : range.is_merging                                        ? Condition::merging
-                                                                   : Condition::ok;
+  if (!has_leader) {
+    return Condition::no_leader;
+  }
+  if (lacks_copy || living < std::min(replicas, nodes.size())) {
+    return Condition::under_replicated;
+  }
+  if (!descriptor.is_steady()) {
+    return Condition::moving;
+  }
+  if (range.is_merging) {
+    return Condition::merging;
+  }
+  return Condition::ok;
 }
 
 RangeStatistics compute_statistics(std::span<const NodeView> nodes, std::span<const RangeView> ranges,

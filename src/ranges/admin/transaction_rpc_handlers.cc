@@ -154,9 +154,13 @@ void AdminRpcHandlers::resolve_and_finish(std::uint64_t number) {
 
 void AdminRpcHandlers::on_resolved(std::uint64_t number, const Result<bool>& are_gone) {
   const std::string& locked = waiting_.at(number).response.error().text;
-  waiting_.pass(number, fail(ErrorCode::busy, locked + (!are_gone   ? "; " + are_gone.error().text
-                                                        : *are_gone ? "; the lock is resolved now"
-                                                                    : ", and it or another one still runs")));
+  std::string progress = ", and it or another one still runs";
+  if (!are_gone) {
+    progress = "; " + are_gone.error().text;
+  } else if (*are_gone) {
+    progress = "; the lock is resolved now";
+  }
+  waiting_.pass(number, fail(ErrorCode::busy, locked + progress));
 }
 
 }  // namespace quorate::ranges

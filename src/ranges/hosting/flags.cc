@@ -78,10 +78,13 @@ bool admits_more_than(const tls::Settings& tikv, const tls::Settings& etcd) {
     return false;
   }
   const auto is_allowed = [&etcd](const std::string& name) { return std::ranges::count(etcd.allowed_cns, name) > 0; };
-  return !tikv.needs_client_certificate() || !etcd.allowed_hostnames.empty() ||
-         authorities_in(tikv.trusted_ca_file) != authorities_in(etcd.trusted_ca_file) ||
-         (!etcd.allowed_cns.empty() &&
-          (tikv.allowed_cns.empty() || !std::ranges::all_of(tikv.allowed_cns, is_allowed)));
+  if (!tikv.needs_client_certificate() || !etcd.allowed_hostnames.empty()) {
+    return true;
+  }
+  if (authorities_in(tikv.trusted_ca_file) != authorities_in(etcd.trusted_ca_file)) {
+    return true;
+  }
+  return !etcd.allowed_cns.empty() && (tikv.allowed_cns.empty() || !std::ranges::all_of(tikv.allowed_cns, is_allowed));
 }
 
 /// Derives the missing URLs from the peer URL, because etcd's fixed default ports do not work if several nodes share a
@@ -102,8 +105,8 @@ void complete_ports(server::ServerOptions& server) {
     server.peers.listen_urls = advertised;
   }
   server::ClientOptions& clients = server.clients;
-  if (clients.listen_urls.empty() && clients.advertise_urls.empty() && !advertised.empty() &&
-      advertised.front().port > 1) {
+  const bool lacks_client_urls = clients.listen_urls.empty() && clients.advertise_urls.empty();
+  if (lacks_client_urls && !advertised.empty() && advertised.front().port > 1) {
     const server::Url& peer = advertised.front();
     clients.listen_urls = {
         server::Url{"http", peer.is_loopback() ? peer.host : "localhost", static_cast<std::uint16_t>(peer.port - 1)}};

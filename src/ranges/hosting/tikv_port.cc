@@ -41,8 +41,8 @@ Status TikvPort::listen() {
                                     server::logged_tls_reports(log_, "rejected connection of a TiKV client",
                                                                [this] { clients_.count_rejected_handshake(); })));
   }
-  QUORATE_TRY(transport_.listen(url.address(), url.is_secure() ? threads::Security::tls : threads::Security::plaintext,
-                                clients_));
+  const auto security = url.is_secure() ? threads::Security::tls : threads::Security::plaintext;
+  QUORATE_TRY(transport_.listen(url.address(), security, clients_));
   const std::string service(service_name(settings_.key_space.kind));
   log_.info("listening", {{"service", service}, {url.is_secure() ? "clients with TLS" : "clients", url.address()}});
   if (!url.is_loopback() && !settings_.tls.needs_client_certificate()) {

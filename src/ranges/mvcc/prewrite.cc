@@ -123,12 +123,20 @@ Timestamp min_commit_ts_of(const Prewrite& prewrite, Workspace& workspace) {
   return locks_nothing ? std::max(prewrite.min_commit_ts, prewrite.start_ts + 1) : highest;
 }
 
+Lock::Kind lock_kind_of(const Mutation& mutation) {
+  if (mutation.kind == Mutation::Kind::erase) {
+    return Lock::Kind::erase;
+  }
+  if (mutation.kind == Mutation::Kind::lock) {
+    return Lock::Kind::lock;
+  }
+  return Lock::Kind::put;
+}
+
 /// Builds the prewrite lock for `mutation`. It replaces the transaction's pessimistic lock on the key, if any.
 Lock lock_for(const Prewrite& prewrite, const Mutation& mutation, const Head& head) {
   const Lock former = head.is_locked_by(prewrite.start_ts) ? *head.lock : Lock();
-  return {.kind = mutation.kind == Mutation::Kind::erase  ? Lock::Kind::erase
-                  : mutation.kind == Mutation::Kind::lock ? Lock::Kind::lock
-                                                          : Lock::Kind::put,
+  return {.kind = lock_kind_of(mutation),
           .start_ts = prewrite.start_ts,
           .ttl_ms = std::max(prewrite.ttl_ms, former.ttl_ms),
           .txn_size = prewrite.txn_size,

@@ -83,7 +83,12 @@ std::optional<RecordKey> decode_record_key(ByteView bytes) {
       key.ts = key.ts << 8 | static_cast<unsigned char>(byte);
     }
   }
-  const std::size_t size = key.kind == RecordKind::head ? 0 : key.kind == RecordKind::lock ? 1 : 1 + sizeof key.ts;
+  std::size_t size = 1 + sizeof key.ts;
+  if (key.kind == RecordKind::head) {
+    size = 0;
+  } else if (key.kind == RecordKind::lock) {
+    size = 1;
+  }
   const bool is_valid = !key.encoded.empty() && key.kind <= RecordKind::value && suffix.size() == size;
   return is_valid ? std::optional(key) : std::nullopt;
 }

@@ -10,8 +10,12 @@ namespace {
 /// True if the lock's transaction may change the key at or before the read's timestamp.
 bool may_commit_before(ByteView encoded, const Head& head, const Snapshot& snapshot) {
   const Lock& lock = *head.lock;
-  if (snapshot.ignores_locks || lock.kind > Lock::Kind::erase || lock.start_ts > snapshot.ts ||
-      lock.min_commit_ts > snapshot.ts || std::ranges::binary_search(snapshot.resolved, lock.start_ts)) {
+  // Only the lock of a put or an erase can change the value.
+  if (snapshot.ignores_locks || lock.kind > Lock::Kind::erase) {
+    return false;
+  }
+  const bool commits_later = lock.start_ts > snapshot.ts || lock.min_commit_ts > snapshot.ts;
+  if (commits_later || std::ranges::binary_search(snapshot.resolved, lock.start_ts)) {
     return false;
   }
   // A read at kLatest may ignore a lock on the transaction's primary key: while that key is locked, the transaction has

@@ -181,13 +181,15 @@ void drain_leaders(ProjectedCluster& layout) {
     const Node& next = *std::ranges::max(
         range.voters, {}, [&](const Node* node) { return std::tuple(can_lead(node), fitness(node), -node->leaders); });
     const NodeView& leader = *range.leader->view;
-    if (can_lead(&next) && fitness(range.leader) < fitness(&next) &&
-        (next.stays() || leader.leader_rank < NodeView::kHealthyRank)) {
-      layout.lead(range, next,
-                  leader.is_draining ? range.leader->name() + " is draining"
-                  : leader.leader_rank < NodeView::kHealthyRank
-                      ? range.leader->name() + " is slow, or has trouble with its disk"
-                      : next.name() + " has a higher leader priority");
+    const bool is_fitter = can_lead(&next) && fitness(range.leader) < fitness(&next);
+    if (is_fitter && (next.stays() || leader.leader_rank < NodeView::kHealthyRank)) {
+      std::string cause = next.name() + " has a higher leader priority";
+      if (leader.is_draining) {
+        cause = range.leader->name() + " is draining";
+      } else if (leader.leader_rank < NodeView::kHealthyRank) {
+        cause = range.leader->name() + " is slow, or has trouble with its disk";
+      }
+      layout.lead(range, next, cause);
     }
   }
 }

@@ -7,6 +7,20 @@
 #include "ranges/placement/projected_cluster.h"
 
 namespace quorate::ranges {
+namespace {
+
+/// The count is odd: two voters are less available than one.
+std::size_t voter_count_for(std::size_t usable) {
+  if (usable >= 5) {
+    return 5U;
+  }
+  if (usable >= 3) {
+    return 3U;
+  }
+  return 1U;
+}
+
+}  // namespace
 
 std::optional<VoteChange> plan_vote(std::span<const NodeView> nodes, std::span<const NodeId> voters) {
   using placement::locality_overlap;
@@ -39,7 +53,7 @@ std::optional<VoteChange> plan_vote(std::span<const NodeView> nodes, std::span<c
     return std::nullopt;  // the remaining changes are not urgent, so wait until all voters are up
   }
   const std::size_t usable = layout.usable().size();
-  if (voters.size() < (usable >= 5 ? 5U : usable >= 3 ? 3U : 1U)) {  // two voters are less available than one
+  if (voters.size() < voter_count_for(usable)) {
     return VoteChange{farthest_learner(nullptr)->view->id, NodeId(),
                       "the cluster has " + std::to_string(usable) + " nodes"};
   }

@@ -10,10 +10,18 @@ namespace {
 /// True if `right` is small and cold enough to be merged into its neighbour `left`. The result must stay well below the
 /// split size. `left` must not be hot, because a merge pauses it.
 bool should_merge(const Range& left, const Range& right, const PlacementOptions& options) {
-  return right.view->is_cold && right.view->size_bytes <= options.merge_max_bytes && left.is_idle() &&
-         right.is_idle() && left.view->size_bytes + right.view->size_bytes <= options.range_max_bytes / 2 &&
-         left.view->load < options.hot_load && !right.descriptor().is_manual_split &&
-         left.descriptor().end == right.descriptor().start;
+  if (!right.view->is_cold || right.view->size_bytes > options.merge_max_bytes) {
+    return false;
+  }
+  if (!left.is_idle() || !right.is_idle()) {
+    return false;
+  }
+  if (left.view->size_bytes + right.view->size_bytes > options.range_max_bytes / 2 ||
+      left.view->load >= options.hot_load) {
+    return false;
+  }
+  // A boundary that an operator has chosen stays.
+  return !right.descriptor().is_manual_split && left.descriptor().end == right.descriptor().start;
 }
 
 }  // namespace

@@ -31,8 +31,8 @@ std::optional<std::string> doubt_about(const Range& range, const Node& node) {
            "; try again, or see `quorate doctor`";
   }
   for (const Node* const other : range.voters) {
-    if (other != &node && other->is_up() && other->view->has_uninitialized_replicas && range.has_voter(node) &&
-        !node.is_dead()) {
+    const bool awaits_copy = other != &node && other->is_up() && other->view->has_uninitialized_replicas;
+    if (awaits_copy && range.has_voter(node) && !node.is_dead()) {
       return other->name() + " waits for the copy of a range, which only " + node.name() +
              " may have; try again, or move its replicas first: quorate range drain " + node.name();
     }

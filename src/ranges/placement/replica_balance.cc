@@ -38,8 +38,9 @@ int change_of_crowding(const Range& range, const Node& from, const Node& to) {
 Node* find_relief(ProjectedCluster& layout, const Range& range, const Node& from) {
   Node* best = nullptr;
   for (Node* const to : layout.usable()) {
-    if (!range.has_voter(*to) && layout.may_receive(*to) && layout.has_room(*to, range) &&
-        change_of_crowding(range, from, *to) <= 0 && (best == nullptr || to->size_bytes < best->size_bytes)) {
+    const bool can_take_replica = !range.has_voter(*to) && layout.may_receive(*to) && layout.has_room(*to, range);
+    const bool is_emptiest = best == nullptr || to->size_bytes < best->size_bytes;
+    if (can_take_replica && change_of_crowding(range, from, *to) <= 0 && is_emptiest) {
       best = to;
     }
   }
@@ -235,8 +236,8 @@ void relieve_full_disks(ProjectedCluster& layout) {
       return node->is_up() && node->view->excess_bytes > node->outgoing_bytes;
     };
     const auto from = std::ranges::find_if(range.voters, has_excess);
-    if (from != range.voters.end() && range.is_idle() && layout.may_move() &&
-        range.descriptor().voters.size() == range.voters.size()) {
+    const bool needs_relief = from != range.voters.end() && range.is_idle();
+    if (needs_relief && layout.may_move() && range.descriptor().voters.size() == range.voters.size()) {
       if (Node* const to = find_relief(layout, range, **from)) {
         layout.move(range, **from, *to, "the disk of " + (*from)->name() + " is nearly full");
       }

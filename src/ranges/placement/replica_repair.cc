@@ -126,7 +126,8 @@ class VoterChoice {
       }
     }
     for (Node* const voter : range_.voters) {
-      if (voters_.size() < wanted_ && voters_.size() % 2 == 0 && voter->is_dead() && !voter->view->is_draining) {
+      const bool needs_odd_count = voters_.size() < wanted_ && voters_.size() % 2 == 0;
+      if (needs_odd_count && voter->is_dead() && !voter->view->is_draining) {
         voters_.push_back(voter);
       }
     }

@@ -135,9 +135,10 @@ void RangeTableStateMachine::report(Descriptor range) {
   if (!range_table.lacks(range)) {
     return;
   }
-  if (const RangeEntry* owner = range_table.find(range.start); owner != nullptr && owner->descriptor.id != range.id &&
-                                                               owner->descriptor.contains(range.start) &&
-                                                               owner->descriptor.version >= range.version) {
+  const RangeEntry* const owner = range_table.find(range.start);
+  const bool is_in_other_range =
+      owner != nullptr && owner->descriptor.id != range.id && owner->descriptor.contains(range.start);
+  if (is_in_other_range && owner->descriptor.version >= range.version) {
     set_gone(range.id, /*is_replaced=*/false);
     return;
   }

@@ -144,7 +144,9 @@ Status AdminCommandExecutor::check(const Step& step) const {
       return fail(ErrorCode::invalid, "a range needs at least one voter, and no node twice");
     }
     for (const NodeId node : step.voters) {
-      QUORATE_TRY(range.has_voter(node) ? Status() : check_is_up(node));
+      if (!range.has_voter(node)) {
+        QUORATE_TRY(check_is_up(node));
+      }
     }
     return {};
   }

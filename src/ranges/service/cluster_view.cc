@@ -87,7 +87,8 @@ void ClusterView::send_to(NodeId node, Peer& peer) {
                           .is_resync = !peer.has_all,
                           .is_serving = is_serving_,
                           .has_uninitialized_replicas = !uninitialized_.empty()};
-  if (range_table_.is_leader() && (are_steps_unsent_ || heartbeat.is_resync || steps_.empty())) {
+  const bool are_steps_due = are_steps_unsent_ || heartbeat.is_resync || steps_.empty();
+  if (range_table_.is_leader() && are_steps_due) {
     heartbeat.steps = steps_;
   }
   std::vector<RangeHeartbeat> all;
@@ -218,10 +219,15 @@ void ClusterView::add_condition(NodeView& view) const {
   const group::NodeCondition condition = found != nullptr ? *found : group::NodeCondition();
   view.is_up_for_others = conditions.is_reachable_only_for_others(view.id);
   view.takes_replicas = !condition.has_disk_trouble();
-  view.leader_rank = condition.has_slow_disk || condition.cannot_lead() ? 0
-                     : condition.has_disk_trouble()                     ? 1
-                     : condition.is_slow                                ? 2
-                                         : NodeView::kHealthyRank + condition.leader_priority;
+  if (condition.has_slow_disk || condition.cannot_lead()) {
+    view.leader_rank = 0;
+  } else if (condition.has_disk_trouble()) {
+    view.leader_rank = 1;
+  } else if (condition.is_slow) {
+    view.leader_rank = 2;
+  } else {
+    view.leader_rank = NodeView::kHealthyRank + condition.leader_priority;
+  }
   // A disk that hangs for good is as bad as a lost one. Its leaders move first, because a dead node gets no steps.
   const auto is_led_there = [&view](const auto& range) { return range.second.leader == view.id; };
   if (condition.has_slow_disk && condition.write_stall >= context_.options.dead_after &&
@@ -230,7 +236,8 @@ void ClusterView::add_condition(NodeView& view) const {
   }
   // A preferred node that keeps failing gets its ranges back no sooner than its other groups.
   const std::uint32_t penalty = conditions.move_penalty(group::MoveReason::priority);
-  if (penalty > 0 && condition.leader_priority > conditions.own().leader_priority &&
+  const bool is_penalized_favorite = penalty > 0 && condition.leader_priority > conditions.own().leader_priority;
+  if (is_penalized_favorite &&
       conditions.ticks_linked_to(view.id) < std::int64_t{group::kTicksOfAReason} * group::back_off_of(penalty) &&
       std::ranges::none_of(reported_, is_led_there)) {
     view.leader_rank = std::min<std::uint64_t>(view.leader_rank, 2);
@@ -321,8 +328,10 @@ std::optional<RangeView> ClusterView::locate(ByteView key) const {
   }
   const RangeView listed = view_of(entry->descriptor);
   const LocalRange* local = ranges_.find(key);
-  if (local != nullptr && local->descriptor().contains(key) && local->id != listed.descriptor->id &&
-      local->descriptor().version >= listed.descriptor->version && !range_table_.table().gone.contains(local->id)) {
+  const bool is_in_other_range =
+      local != nullptr && local->descriptor().contains(key) && local->id != listed.descriptor->id;
+  if (is_in_other_range && local->descriptor().version >= listed.descriptor->version &&
+      !range_table_.table().gone.contains(local->id)) {
     return view_of(local->descriptor());  // a split child that is not in the range table yet
   }
   return listed.descriptor->contains(key) ? std::optional(listed) : std::nullopt;

@@ -167,7 +167,8 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
     // be stuck: the other members get the new flag only after this node is ready.
     const bool waits_for_others =
         !has_ranges && (is_registered || range_table.leader().is_none()) && context.now() >= waits_for_ranges_until;
-    if (ready && ((is_registered && has_ranges) || waits_for_others)) {
+    const bool can_serve = is_registered && has_ranges;
+    if (ready && (can_serve || waits_for_others)) {
       std::exchange(ready, nullptr)();
     }
     timer.arm_no_later_than(context.now() + context.election_timeout);

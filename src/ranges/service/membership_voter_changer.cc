@@ -22,8 +22,11 @@ void MembershipVoterChanger::tick(std::span<const NodeView> nodes) {
   service::ClusterMembers& members = node_.member_sync().members();
   const consensus::CoreStatus status = members.status();
   const bool has_listed_roles = node_.options().auto_join.has_value();
-  if (changing_ != 0 || status.role != consensus::Role::leader || status.is_changing_members || node_.is_stopping() ||
-      has_listed_roles) {
+  // Only the leader changes the voters, and only one at a time.
+  if (changing_ != 0 || status.role != consensus::Role::leader || status.is_changing_members) {
+    return;
+  }
+  if (node_.is_stopping() || has_listed_roles) {
     return;
   }
   const auto serves_ranges = [nodes](const auto& started) {

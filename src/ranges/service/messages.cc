@@ -49,8 +49,10 @@ std::string encode_step(const Step& step) { return codec::encode_message(step, k
 std::optional<Step> decode_step(ByteView bytes) {
   std::optional<Step> step = codec::decode_message<Step>(bytes, kStepFields);
   std::uint64_t kind = 0;  // read again as 64 bits, because `step->kind` may have been truncated to a valid value
-  if (!step || !codec::read_fields<1>(bytes, kind) || kind == 0 || kind > std::to_underlying(Step::Kind::merge) ||
-      !std::ranges::is_sorted(step->voters)) {
+  if (!step || !codec::read_fields<1>(bytes, kind)) {
+    return std::nullopt;
+  }
+  if (kind == 0 || kind > std::to_underlying(Step::Kind::merge) || !std::ranges::is_sorted(step->voters)) {
     return std::nullopt;
   }
   return step;

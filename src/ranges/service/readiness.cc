@@ -36,8 +36,10 @@ std::size_t Readiness::count_unrepaired() const {
   const auto is_member = [&nodes](NodeId voter) { return std::ranges::count(nodes, voter, &NodeView::id) != 0; };
   const auto is_unrepaired = [&](const auto& entry) {
     const Descriptor& range = entry.second.descriptor;
-    return range_table_.has_gap_after(range) || !std::ranges::all_of(range.voters, is_member) ||
-           std::ranges::count_if(range.voters, is_up) < wanted ||
+    if (range_table_.has_gap_after(range) || !std::ranges::all_of(range.voters, is_member)) {
+      return true;
+    }
+    return std::ranges::count_if(range.voters, is_up) < wanted ||
            (range.is_joint && !std::ranges::all_of(range.voters, is_up));
   };
   return static_cast<std::size_t>(std::ranges::count_if(range_table_.ranges, is_unrepaired));

@@ -24,8 +24,13 @@ Reply disks_full(RangeId range) {
 
 bool may_serve_as_follower(const Request& request, const LocalRange& range) {
   const ReadFrom from = request.read.from;
-  return from != ReadFrom::leader && request.is_read() && !range.state().is_uninitialized() && !range.is_outdated &&
-         (from == ReadFrom::applied_state || !range.leader.is_none());
+  if (from == ReadFrom::leader || !request.is_read()) {
+    return false;
+  }
+  if (range.state().is_uninitialized() || range.is_outdated) {
+    return false;
+  }
+  return from == ReadFrom::applied_state || !range.leader.is_none();
 }
 
 }  // namespace

@@ -49,7 +49,8 @@ class RequestHandler {
   };
   struct Reservation {
     std::uint64_t bytes = 0;
-    Instant expires;  ///< in case the replica is removed before it reports the outcome
+    /// This deadline is needed because the replica may be removed before it reports the outcome.
+    Instant expires;
   };
   using Table = service::PendingCalls<State, Reply>;
   using Waiting = Table::Call;

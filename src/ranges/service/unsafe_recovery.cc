@@ -91,7 +91,8 @@ UnsafeRecovery::End UnsafeRecovery::advance(Table::Call& running) {
     return fail(ErrorCode::not_found, "there is no range " + std::to_string(command.range.value()));
   }
   const bool has_leader = !cluster_.leader_of(command.range).is_none();
-  if (entry != nullptr && has_leader && entry->descriptor.is_steady() &&
+  const bool is_led = entry != nullptr && has_leader;
+  if (is_led && entry->descriptor.is_steady() &&
       lacks_majority(entry->descriptor, [&](NodeId node) { return is_lost(command, node); })) {
     running.waits_for = subject_text(entry->descriptor) + " still has a leader; are the lost nodes stopped?";
     return std::nullopt;
@@ -136,10 +137,13 @@ UnsafeRecovery::End UnsafeRecovery::advance(Table::Call& running) {
     return std::nullopt;
   }
   const NodeId first = plan.copies.front().node;
-  write(running, has_leader ? RangeTableCommand(FillGap{listed, first, further_replacements(plan.copies)})
-                 : merged != subject
-                     ? RangeTableCommand(ReportDescriptors{{merged}})
-                     : RangeTableCommand(ReplaceRange{listed, first, further_replacements(plan.copies)}));
+  if (has_leader) {
+    write(running, FillGap{listed, first, further_replacements(plan.copies)});
+  } else if (merged != subject) {
+    write(running, ReportDescriptors{{merged}});
+  } else {
+    write(running, ReplaceRange{listed, first, further_replacements(plan.copies)});
+  }
   return std::nullopt;
 }
 
@@ -179,7 +183,9 @@ Status UnsafeRecovery::check_silent_nodes(const RecoverCommand& command, const D
   for (const NodeView& node : cluster_.nodes()) {
     const bool is_linked = node.id == context_.self || range_table_.is_linked(node.id);
     if (is_lost(command, node.id)) {
-      QUORATE_TRY(is_linked ? fail(ErrorCode::invalid, node.name + " is not lost: it is running") : Status());
+      if (is_linked) {
+        return fail(ErrorCode::invalid, node.name + " is not lost: it is running");
+      }
     } else if (node.health != NodeView::Health::up && (voters_of == nullptr || voters_of->has_voter(node.id))) {
       return fail(is_linked ? ErrorCode::busy : ErrorCode::invalid,
                   "range " + std::to_string(command.range.value()) +

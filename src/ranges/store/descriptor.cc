@@ -38,8 +38,11 @@ std::optional<Descriptor> decode_descriptor(ByteView bytes) {
   }
   read.id = RangeId(id);
   read.members_index = LogIndex(members_index);
-  if (!is_valid || id == 0 || (!read.end.empty() && read.end <= read.start) || !std::ranges::is_sorted(read.voters) ||
-      !std::ranges::is_sorted(read.learners)) {
+  const bool has_no_keys = !read.end.empty() && read.end <= read.start;
+  if (!is_valid || id == 0 || has_no_keys) {
+    return std::nullopt;
+  }
+  if (!std::ranges::is_sorted(read.voters) || !std::ranges::is_sorted(read.learners)) {
     return std::nullopt;
   }
   return read;

@@ -44,8 +44,16 @@ void PairCursor::peek_next_key() const {
     at_.uses_change = order == 0 || (order > 0) == filter_.is_backward;
     at_.uses_stored = order == 0 || !at_.uses_change;
   }
-  at_.key = at_.uses_change ? changes_[at_.change].key.view() : at_.uses_stored ? stored_->key() : ByteView();
-  at_.value = at_.uses_change ? changes_[at_.change].value.view() : at_.uses_stored ? stored_->value() : ByteView();
+  if (at_.uses_change) {
+    at_.key = changes_[at_.change].key.view();
+    at_.value = changes_[at_.change].value.view();
+  } else if (at_.uses_stored) {
+    at_.key = stored_->key();
+    at_.value = stored_->value();
+  } else {
+    at_.key = ByteView();
+    at_.value = ByteView();
+  }
 }
 
 void PairCursor::pass_key() const {

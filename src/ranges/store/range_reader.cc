@@ -272,9 +272,13 @@ void RangeReader::read_next_page(std::uint64_t number, Read& read) {
   // Short reads use small pages. So does Checksum, because hashing a large page would block the loop.
   const bool is_small = is_short_read(read.request) || std::holds_alternative<Checksum>(operation);
   const bool is_pass = read.request.transactional<mvcc::FindGarbage>() != nullptr;
-  const std::size_t page_bytes = std::min(page_bytes_, is_small  ? kClientPageBytes
-                                                       : is_pass ? kGarbagePageBytes
-                                                                 : kPageBytes);
+  std::size_t wanted_bytes = kPageBytes;
+  if (is_small) {
+    wanted_bytes = kClientPageBytes;
+  } else if (is_pass) {
+    wanted_bytes = kGarbagePageBytes;
+  }
+  const std::size_t page_bytes = std::min(page_bytes_, wanted_bytes);
   // Reserve less memory for a get: most return one small value, and many may be waiting at once.
   const bool is_get = std::holds_alternative<Get>(operation) || read.request.transactional<mvcc::Get>() != nullptr;
   read.held_bytes = (is_get ? page_bytes / 8 : page_bytes) + read.request.size_bytes() +

@@ -371,7 +371,12 @@ void RangeStateMachine::open_view(const std::shared_ptr<group::StateView>& view)
     if (space == KeySpaceKind::raw) {
       return "key " + std::string(key);
     }
-    const char* const part = kind == records::Kind::pair ? "" : kind == records::Kind::lock ? " (lock)" : " (history)";
+    const char* part = " (history)";
+    if (kind == records::Kind::pair) {
+      part = "";
+    } else if (kind == records::Kind::lock) {
+      part = " (lock)";
+    }
     return "transactional key " + mvcc::decode_bound(key.substr(0, mvcc::encoded_key_size(key))) + part;
   };
 }

@@ -31,7 +31,13 @@ enum class Kind : std::uint8_t { descriptor = 1, applied = 2, pair = 3, history 
 /// The kinds of records that belong to user keys.
 [[nodiscard]] std::span<const Kind> kinds_of_pairs(KeySpaceKind key_space);
 [[nodiscard]] constexpr Kind kind_of(mvcc::RecordKind kind) {
-  return kind == mvcc::RecordKind::head ? Kind::pair : kind == mvcc::RecordKind::lock ? Kind::lock : Kind::history;
+  if (kind == mvcc::RecordKind::head) {
+    return Kind::pair;
+  }
+  if (kind == mvcc::RecordKind::lock) {
+    return Kind::lock;
+  }
+  return Kind::history;
 }
 
 /// Size of the prefix that precedes the user key.

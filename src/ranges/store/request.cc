@@ -56,8 +56,10 @@ Status validate_split(const Split& split) {
 }
 
 Status validate_merge(const Merge& merge) {
-  if (merge.target.is_none() || merge.source.is_none() || merge.source == merge.target || merge.source_start.empty() ||
-      (!merge.source_end.empty() && merge.source_end <= merge.source_start)) {
+  const bool lacks_two_ranges = merge.target.is_none() || merge.source.is_none() || merge.source == merge.target;
+  const bool lacks_interval =
+      merge.source_start.empty() || (!merge.source_end.empty() && merge.source_end <= merge.source_start);
+  if (lacks_two_ranges || lacks_interval) {
     return fail(ErrorCode::invalid, "a merge needs two different ranges, and the interval of the right one");
   }
   return {};

@@ -126,7 +126,13 @@ class VersionCursor final : public RowCursor {
       return show(*std::exchange(large_value_ts_, std::nullopt), record);
     }
     const std::optional<mvcc::Version> version = mvcc::decode_version(record);
-    return !version ? damaged() : version->commit_ts <= snapshot_.ts ? show_version(*version) : Step::pass;
+    if (!version) {
+      return damaged();
+    }
+    if (version->commit_ts <= snapshot_.ts) {
+      return show_version(*version);
+    }
+    return Step::pass;
   }
 
   Step show_version(const mvcc::Version& version) {

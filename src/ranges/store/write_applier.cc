@@ -21,8 +21,11 @@ bool is_valid_page(const Absorb& absorb, const records::Exported& page) {
   ByteView previous;
   return std::ranges::all_of(page.pairs, [&](const Pair& pair) {
     const ByteView key = pair.key.view();
-    return std::exchange(previous, key) < key && rest.contains(key) &&
-           (absorb.next.empty() || key < absorb.next.view()) && records::decode_value(pair.value.view()).has_value();
+    const bool is_ascending = std::exchange(previous, key) < key;
+    if (!is_ascending || !rest.contains(key)) {
+      return false;
+    }
+    return (absorb.next.empty() || key < absorb.next.view()) && records::decode_value(pair.value.view()).has_value();
   });
 }
 
@@ -225,8 +228,9 @@ Reply WriteApplier::apply(const Seal& seal) {
     // The range may still reach the expected version. So do not reply `mismatch`, which is a permanent failure.
     return state_.reply_with(ReplyCode::version_mismatch);
   }
-  if (range.version > merge.source_version || merge.source != range.id || merge.source_start != range.start ||
-      merge.source_end != range.end) {
+  const bool is_other_source =
+      merge.source != range.id || merge.source_start != range.start || merge.source_end != range.end;
+  if (range.version > merge.source_version || is_other_source) {
     return state_.reply_with(ReplyCode::mismatch);
   }
   has_changed_descriptor_ = true;

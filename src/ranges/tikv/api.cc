@@ -138,7 +138,13 @@ const rpc::Method* Api::find(std::string_view path) const {
   if (const auto found = methods_.find(path); found != methods_.end()) {
     return &found->second;
   }
-  return !is_etcd_path(path) ? nullptr : etcd_ != nullptr ? etcd_->find(path) : find(kAnyEtcdPath);
+  if (!is_etcd_path(path)) {
+    return nullptr;
+  }
+  if (etcd_ != nullptr) {
+    return etcd_->find(path);
+  }
+  return find(kAnyEtcdPath);
 }
 
 bool Api::serves(std::string_view service) const {
@@ -153,9 +159,13 @@ bool Api::is_etcd_method(const rpc::Call& call) const {
 
 std::optional<SafePointCall> Api::safe_point_call_of(const rpc::Call& call) const {
   const std::string_view path = context_.kind == KeySpaceKind::raw ? "" : std::string_view(call.method().path);
-  return path == kRangePath ? std::optional(SafePointCall::get_key)
-         : path == kPutPath ? std::optional(SafePointCall::put_key)
-                            : std::nullopt;
+  if (path == kRangePath) {
+    return SafePointCall::get_key;
+  }
+  if (path == kPutPath) {
+    return SafePointCall::put_key;
+  }
+  return std::nullopt;
 }
 
 void Api::on_call(rpc::Call& call) {

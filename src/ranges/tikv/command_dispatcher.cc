@@ -82,9 +82,13 @@ void CommandDispatcher::start(const Command& command, Buffer message, rpc::Call&
   slot.needed_bytes = 0;
   slot.pauses = 0;
   slot.next_pause = kFirstPause;
-  slot.timed_for = pending_ <= kFewCommands               ? 1
-                   : ++since_sample_ == kCommandsOfSample ? std::exchange(since_sample_, 0U)
-                                                          : 0;
+  if (pending_ <= kFewCommands) {
+    slot.timed_for = 1;
+  } else if (++since_sample_ == kCommandsOfSample) {
+    slot.timed_for = std::exchange(since_sample_, 0U);
+  } else {
+    slot.timed_for = 0;
+  }
   if (slot.timed_for != 0) {
     slot.began = context_.clock.now();
   }
@@ -150,10 +154,9 @@ bool CommandDispatcher::admit(Slot& slot, const DecodedCommand& decoded) {
   }
   if (!slot.permit) {
     const bool scans = is_scan(decoded.request);
-    service::FairQueue& queue = scans ? context_.scheduler->scans
-                                : decoded.request.transactional<mvcc::TxnHeartbeat>() != nullptr
-                                    ? context_.scheduler->renewals
-                                    : context_.scheduler->requests;
+    const bool is_renewal = decoded.request.transactional<mvcc::TxnHeartbeat>() != nullptr;
+    service::FairQueue& short_queue = is_renewal ? context_.scheduler->renewals : context_.scheduler->requests;
+    service::FairQueue& queue = scans ? context_.scheduler->scans : short_queue;
     service::FairQueue::Flow& flow = *queue.flow_of(slot.call->peer_common_name(), slot.call->remote());
     const Duration estimate =
         (scans ? service::kCostOfScan : service::kCostOfRead) +

@@ -43,9 +43,12 @@ std::optional<std::string> key_in_path(std::string_view text, bool is_hex) {
   }
   std::string key;
   for (; !text.empty(); text.remove_prefix(text.front() == '%' ? 3 : 1)) {
-    const std::optional<std::string> byte = text.front() == '%'
-                                                ? hex_to_bytes(text.substr(1, 2))
-                                                : std::string(1, text.front() == '+' ? ' ' : text.front());
+    std::optional<std::string> byte;
+    if (text.front() == '%') {
+      byte = hex_to_bytes(text.substr(1, 2));
+    } else {
+      byte = std::string(1, text.front() == '+' ? ' ' : text.front());
+    }
     if (!byte || byte->empty()) {
       return std::nullopt;
     }
@@ -104,6 +107,19 @@ struct StoreTotals {
   std::uint64_t region_bytes = 0;
 };
 
+std::string_view store_state_name(const NodeView& node) {
+  if (node.is_draining) {
+    return "Offline";
+  }
+  if (node.health == NodeView::Health::up) {
+    return "Up";
+  }
+  if (node.health == NodeView::Health::down) {
+    return "Disconnected";
+  }
+  return "Down";
+}
+
 std::string store_json(const NodeView& node, const NodeEntry& entry, const StoreTotals& totals) {
   std::vector<std::string> labels;
   for (const auto& [key, value] : {std::pair("zone", node.zone), std::pair("host", node.host)}) {
@@ -111,10 +127,7 @@ std::string store_json(const NodeView& node, const NodeEntry& entry, const Store
       labels.push_back(json::Object().text("key", key).text("value", value).done());
     }
   }
-  const std::string_view state = node.is_draining                        ? "Offline"
-                                 : node.health == NodeView::Health::up   ? "Up"
-                                 : node.health == NodeView::Health::down ? "Disconnected"
-                                                                         : "Down";
+  const std::string_view state = store_state_name(node);
   json::Object store;
   store.number("id", node.id.value()).text("address", entry.address).add("labels", json::list(labels));
   store.text("version", kTikvVersion).text("status_address", entry.address).text("state_name", state);
@@ -214,9 +227,13 @@ std::optional<rpc::HttpResponse> HttpApi::get(std::string_view path, bool is_hex
   if (const bool is_store = consume(path, "store/"); is_store || consume(path, "region/id/")) {
     const std::optional<std::uint64_t> id = parse_number<std::uint64_t>(path);
     const RangeEntry* entry = id ? ranges.range_table().find(RangeId(*id)) : nullptr;
-    return !id        ? malformed
-           : is_store ? stores(NodeId(*id))
-                      : region(entry == nullptr ? std::nullopt : std::optional(ranges.view_of(*entry)));
+    if (!id) {
+      return malformed;
+    }
+    if (is_store) {
+      return stores(NodeId(*id));
+    }
+    return region(entry == nullptr ? std::nullopt : std::optional(ranges.view_of(*entry)));
   }
   if (path == "min-resolved-ts" && context_.kind == KeySpaceKind::transactional) {
     return json_response(safe_timestamps());
@@ -224,15 +241,22 @@ std::optional<rpc::HttpResponse> HttpApi::get(std::string_view path, bool is_hex
   if (path == "stores" || path == "leader") {
     return path == "stores" ? stores(std::nullopt) : leader();
   }
-  const std::string body = path == "health"    ? health()
-                           : path == "members" ? members()
-                           : path == "regions/count"
-                               ? json::Object().number("count", ranges.range_table().ranges.size()).done()
-                           : path == "config"                 ? config()
-                           : path == "config/replicate"       ? replication()
-                           : path == "config/cluster-version" ? json::text(kTikvVersion)
-                           : path == "version" ? json::Object().text("version", "v" + std::string(kTikvVersion)).done()
-                                               : "";
+  std::string body;
+  if (path == "health") {
+    body = health();
+  } else if (path == "members") {
+    body = members();
+  } else if (path == "regions/count") {
+    body = json::Object().number("count", ranges.range_table().ranges.size()).done();
+  } else if (path == "config") {
+    body = config();
+  } else if (path == "config/replicate") {
+    body = replication();
+  } else if (path == "config/cluster-version") {
+    body = json::text(kTikvVersion);
+  } else if (path == "version") {
+    body = json::Object().text("version", "v" + std::string(kTikvVersion)).done();
+  }
   return body.empty() ? std::nullopt : std::optional(json_response(body));
 }
 

@@ -83,7 +83,13 @@ NodeId reported_leader_of(const RangeView& view, const std::vector<NodeView>& no
     return view.leader;
   }
   const auto up = std::ranges::find_if(voters, [&](NodeId voter) { return is_up(nodes, voter); });
-  return up != voters.end() ? *up : voters.empty() ? NodeId() : voters.front();
+  if (up != voters.end()) {
+    return *up;
+  }
+  if (voters.empty()) {
+    return NodeId();
+  }
+  return voters.front();
 }
 
 void finish_with(rpc::Call& call, const Error& error) {
@@ -137,7 +143,8 @@ std::vector<std::string> split_keys_of(PdCall kind, ByteView message, KeySpaceKi
   const bool encodes = is_of_store && key_space == KeySpaceKind::transactional;
   std::vector<std::string> keys;
   for (codec::FieldReader field(message); field.next();) {
-    if ((field.is_bytes(2) || (is_of_store && field.is_bytes(3))) && !field.bytes().empty()) {
+    const bool is_key_field = field.is_bytes(2) || (is_of_store && field.is_bytes(3));
+    if (is_key_field && !field.bytes().empty()) {
       keys.push_back(encodes ? mvcc::encode_key(field.bytes()) : std::string(field.bytes()));
     }
   }
@@ -249,7 +256,10 @@ std::optional<RangeView> PdResponses::range_before(const RangeView& range) const
 /// The region before the one that contains `key`.
 std::optional<std::string> PdResponses::previous_region(ByteView key, bool is_last) const {
   const std::optional<RangeView> view = context_.ranges.locate(key);
-  return view && view->descriptor->start.empty() ? header() : region(view ? range_before(*view) : view, is_last);
+  if (view && view->descriptor->start.empty()) {
+    return header();
+  }
+  return region(view ? range_before(*view) : view, is_last);
 }
 
 /// Responds to a batch of lookups. A region that is not known has the id 0, which makes the client retry. So has one
@@ -272,7 +282,11 @@ std::string PdResponses::query_regions(ByteView message) const {
     if (field.is_bytes(4) || field.is_bytes(5)) {
       ++lookups;
       const std::optional<RangeView> view = context_.ranges.locate(field.bytes());
-      field.is_bytes(4) ? ids.number(2, list(view)) : ids.number(3, list(view ? range_before(*view) : view));
+      if (field.is_bytes(4)) {
+        ids.number(2, list(view));
+      } else {
+        ids.number(3, list(view ? range_before(*view) : view));
+      }
     }
   }
   const bool is_valid = for_each_number(message, 3, [&](std::uint64_t id) {

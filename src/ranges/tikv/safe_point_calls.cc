@@ -66,7 +66,10 @@ std::string encode_gc_state(const TransactionState& state, bool has_barriers) {
 
 bool is_for_safe_point_key(SafePointCall kind, ByteView message) {
   ByteView key, end;
-  return codec::read_fields<1, 2>(message, key, end) && key == kSafePointKey && (kind == put_key || end.empty());
+  if (!codec::read_fields<1, 2>(message, key, end)) {
+    return false;
+  }
+  return key == kSafePointKey && (kind == put_key || end.empty());
 }
 
 SafePointCalls::~SafePointCalls() {

@@ -21,7 +21,13 @@ std::optional<mvcc::Timestamp> time_of(const Request& request) {
 /// The lock in the reply to a CheckTxnStatus or a Cleanup; null if there is none.
 const mvcc::Lock* lock_in(const mvcc::Reply& reply) {
   const auto* locked = reply.errors.empty() ? nullptr : std::get_if<mvcc::Locked>(&reply.errors.front());
-  return locked != nullptr ? &locked->lock : reply.locks.empty() ? nullptr : &reply.locks.front();
+  if (locked != nullptr) {
+    return &locked->lock;
+  }
+  if (reply.locks.empty()) {
+    return nullptr;
+  }
+  return &reply.locks.front();
 }
 
 }  // namespace
@@ -47,7 +53,8 @@ void AsyncCommitRecovery::ask(Calls::Call& call) {
 void AsyncCommitRecovery::on_reply(std::uint64_t ticket, const Reply& reply) {
   const Calls::Call* call = calls_.find(ticket);
   const mvcc::Lock* lock = lock_in(reply.transactional());
-  if (call == nullptr || lock == nullptr || !lock->is_async_commit || !mvcc::is_expired(*lock, call->now)) {
+  const bool is_other_lock = lock == nullptr || !lock->is_async_commit;
+  if (call == nullptr || is_other_lock || !mvcc::is_expired(*lock, call->now)) {
     calls_.pass(ticket, reply);
     return;
   }

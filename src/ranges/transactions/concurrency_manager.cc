@@ -14,8 +14,10 @@ const mvcc::Operation& operation_of(const Request& request) { return std::get<mv
 /// True for a prewrite that requests a one-phase or async commit, unless it has no mutations.
 bool needs_commit_ts(const Request& request) {
   const auto* prewrite = request.transactional<mvcc::Prewrite>();
-  return prewrite != nullptr && (prewrite->commit_ts != 0 || prewrite->async_commit_ts != 0) &&
-         !prewrite->mutations.empty();
+  if (prewrite == nullptr) {
+    return false;
+  }
+  return (prewrite->commit_ts != 0 || prewrite->async_commit_ts != 0) && !prewrite->mutations.empty();
 }
 
 }  // namespace
@@ -169,8 +171,10 @@ void ConcurrencyManager::on_probed(std::uint64_t ticket, const Reply& reply) {
 void ConcurrencyManager::on_timestamp(std::uint64_t latch, const Result<mvcc::Timestamp>& ts) {
   const Committing commit = committing_.at(latch);
   Calls::Call* call = calls_.find(commit.ticket);
-  if (const auto led = led_.find(commit.range);
-      ts && led != led_.end() && led->second.term == commit.term && led->second.version == commit.version) {
+  const auto led = led_.find(commit.range);
+  const bool is_still_led =
+      led != led_.end() && led->second.term == commit.term && led->second.version == commit.version;
+  if (ts && is_still_led) {
     led->second.knows_all_reads = true;
   }
   if (ts && call != nullptr) {

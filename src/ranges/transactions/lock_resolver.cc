@@ -65,7 +65,8 @@ void LockResolver::proceed(Calls::Call& call) {
   const mvcc::Lock& lock = call.locks.back();
   const bool needs_status = !is_pessimistic(lock) || call.now != mvcc::kLatest;
   const bool asks = !call.commit_ts && needs_status;
-  const Buffer& key = call.secondaries ? call.secondaries->unchecked.back() : asks ? lock.primary : lock.key;
+  const Buffer& key_of_lock = asks ? lock.primary : lock.key;
+  const Buffer& key = call.secondaries ? call.secondaries->unchecked.back() : key_of_lock;
   const std::optional<RangeView> view = shared_.key_space.locate(mvcc::encode_key(key.view()));
   call.is_paused = !view;
   if (!view) {

@@ -41,8 +41,9 @@ void LockWaitManager::on_reply(std::uint64_t ticket, const Reply& reply) {
   if (call == nullptr) {
     return;
   }
-  if (const mvcc::Lock* lock = lock_in_the_way(reply);
-      lock != nullptr && call->until && context_.now() < *call->until && !shared_.is_ending()) {
+  const mvcc::Lock* lock = lock_in_the_way(reply);
+  const auto may_wait = [&] { return call->until && context_.now() < *call->until && !shared_.is_ending(); };
+  if (lock != nullptr && may_wait()) {
     enqueue(*call, *lock);
     return;
   }
@@ -208,8 +209,11 @@ void LockWaitManager::on_begin(NodeId from, BeginWait begin) {
 
 void LockWaitManager::on_deadlock(DeadlockDetected deadlock) {
   Calls::Call* call = calls_.find(deadlock.call.ticket);
-  if (deadlock.call.incarnation != context_.incarnation || call == nullptr || call->stage != Stage::waiting ||
-      deadlock.cycle.size() < 2 || deadlock.cycle.back().holder_ts != call->lock.start_ts) {
+  if (deadlock.call.incarnation != context_.incarnation || call == nullptr || call->stage != Stage::waiting) {
+    return;
+  }
+  // The call may wait for another transaction by now.
+  if (deadlock.cycle.size() < 2 || deadlock.cycle.back().holder_ts != call->lock.start_ts) {
     return;
   }
   ++shared_.counts.deadlocks;

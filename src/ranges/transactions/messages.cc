@@ -100,7 +100,10 @@ std::optional<TransactionMessage> decode_transaction_message(const Buffer& bytes
   mvcc::Timestamp ts = 0;
   std::vector<mvcc::Wait> waits;
   if (!codec::read_fields<1, 2, 3, 4, 5>(bytes.view(), kind, incarnation, call.ticket, number, ts) ||
-      !read_waits(bytes.view(), waits) || (waits.empty() && (kind == kBeginWait || kind == kDeadlockDetected))) {
+      !read_waits(bytes.view(), waits)) {
+    return std::nullopt;
+  }
+  if (waits.empty() && (kind == kBeginWait || kind == kDeadlockDetected)) {
     return std::nullopt;
   }
   call.incarnation = Incarnation(incarnation);

@@ -38,7 +38,13 @@ ReadSet read_set_of(const mvcc::Operation& operation) {
 mvcc::Timestamp snapshot_of(const Request& request) {
   const auto* get = request.transactional<mvcc::Get>();
   const auto* scan = request.transactional<mvcc::Scan>();
-  return get != nullptr ? get->snapshot.ts : scan != nullptr ? scan->snapshot.ts : 0;
+  if (get != nullptr) {
+    return get->snapshot.ts;
+  }
+  if (scan != nullptr) {
+    return scan->snapshot.ts;
+  }
+  return 0;
 }
 
 mvcc::Timestamp highest_timestamp_of(const mvcc::Operation& operation) {

@@ -72,12 +72,14 @@ void SafePointManager::on_timestamp(std::uint64_t ticket, const Result<mvcc::Tim
     return;
   }
   const std::uint64_t wanted_ms = update->is_operator ? shared_.state().wanted_ms : time_ms;
-  const TransactionCommand command =
-      update->service_safe_point
-          ? TransactionCommand(SetServiceSafePoint{
-                {*update->service_safe_point, update->at, time_ms + whole_ms(update->ttl)}, time_ms})
-      : update->is_txn_safe_point ? TransactionCommand(RaiseTxnSafePoint{update->at, time_ms})
-                                  : TransactionCommand(RequestSafePoint{update->at, wanted_ms});
+  TransactionCommand command{};
+  if (update->service_safe_point) {
+    command = SetServiceSafePoint{{*update->service_safe_point, update->at, time_ms + whole_ms(update->ttl)}, time_ms};
+  } else if (update->is_txn_safe_point) {
+    command = RaiseTxnSafePoint{update->at, time_ms};
+  } else {
+    command = RequestSafePoint{update->at, wanted_ms};
+  }
   shared_.range_table.propose(command,
                               service::ResponseCallback::to<&SafePointManager::on_update_written>(this, ticket));
 }

@@ -15,7 +15,13 @@ std::vector<Buffer>* keys_to_resolve(Request& request) {
   auto* operation = std::get_if<mvcc::Operation>(&request.operation);
   auto* resolve = std::get_if<mvcc::ResolveLock>(operation);
   auto* unlock = std::get_if<mvcc::PessimisticRollback>(operation);
-  return resolve != nullptr ? &resolve->keys : unlock != nullptr ? &unlock->keys : nullptr;
+  if (resolve != nullptr) {
+    return &resolve->keys;
+  }
+  if (unlock != nullptr) {
+    return &unlock->keys;
+  }
+  return nullptr;
 }
 
 bool is_for_whole_range(Request& request) {
@@ -27,7 +33,13 @@ bool is_for_whole_range(Request& request) {
 mvcc::Timestamp locker_of(const Request& request) {
   const auto* prewrite = request.transactional<mvcc::Prewrite>();
   const auto* lock = request.transactional<mvcc::PessimisticLock>();
-  return prewrite != nullptr ? prewrite->start_ts : lock != nullptr ? lock->start_ts : 0;
+  if (prewrite != nullptr) {
+    return prewrite->start_ts;
+  }
+  if (lock != nullptr) {
+    return lock->start_ts;
+  }
+  return 0;
 }
 
 }  // namespace
@@ -103,9 +115,12 @@ void TimestampCheck::admit(Calls::Call& call) {
   } else if (is_for_whole_range(call.request)) {
     const RangeEntry* listed = shared_.range_table.table().find(call.request.range);
     const LocalRange* local = shared_.ranges.find(call.request.range);
-    const ByteView start = listed != nullptr  ? ByteView(listed->descriptor.start)
-                           : local != nullptr ? ByteView(local->descriptor().start)
-                                              : ByteView();
+    ByteView start;
+    if (listed != nullptr) {
+      start = ByteView(listed->descriptor.start);
+    } else if (local != nullptr) {
+      start = ByteView(local->descriptor().start);
+    }
     call.from = Buffer::adopt(mvcc::decode_bound(start));
     scan_page(call);
   } else {

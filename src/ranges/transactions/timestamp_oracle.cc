@@ -178,8 +178,11 @@ void TimestampOracle::on_timer(std::uint64_t) {
 }
 
 void TimestampOracle::keep_window() {
-  if (is_reserving_window_ || context_.pending_calls.is_stopped() || !shared_.range_table.is_leader() ||
-      context_.now() >= needed_until_ || (confirmed_.empty() && !holds_window()) || !knows_other_clocks()) {
+  if (is_reserving_window_ || context_.pending_calls.is_stopped() || !shared_.range_table.is_leader()) {
+    return;
+  }
+  const bool is_unneeded = context_.now() >= needed_until_ || (confirmed_.empty() && !holds_window());
+  if (is_unneeded || !knows_other_clocks()) {
     return;
   }
   const Duration now = time();

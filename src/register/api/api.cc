@@ -97,11 +97,16 @@ const rpc::Method* Api::find(std::string_view path) const {
   if (description_ && path == describe_.path) {
     return &describe_;
   }
-  return path == propose_.path ? &propose_
-         : path == learn_.path ? &learn_
-         : path.starts_with("/etcdserverpb.") || path.starts_with("/v3lockpb.") || path.starts_with("/v3electionpb.")
-             ? &foreign_
-             : nullptr;
+  if (path == propose_.path) {
+    return &propose_;
+  }
+  if (path == learn_.path) {
+    return &learn_;
+  }
+  if (path.starts_with("/etcdserverpb.") || path.starts_with("/v3lockpb.") || path.starts_with("/v3electionpb.")) {
+    return &foreign_;
+  }
+  return nullptr;
 }
 
 bool Api::serves(std::string_view service) const { return service == "quorate.v1.Register"; }

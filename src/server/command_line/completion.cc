@@ -67,9 +67,10 @@ const Parameter* flag_called(const Usage& usage, std::string_view word) {
 
 /// Returns a completion line for `word` if it starts with `typed`.
 std::string offer_word(std::string_view typed, const std::string& word, const std::string& description = "") {
-  return word.starts_with(typed)
-             ? word + (description.empty() ? "" : "\t" + description.substr(0, description.find(';'))) + "\n"
-             : "";
+  if (!word.starts_with(typed)) {
+    return "";
+  }
+  return word + (description.empty() ? "" : "\t" + description.substr(0, description.find(';'))) + "\n";
 }
 
 /// Returns completion lines for the values of `parameter`. `before` is the part of the typed argument that precedes the
@@ -136,7 +137,13 @@ std::string complete_args(const Usage& usage, std::span<const std::string> args)
 }
 
 std::string_view completion_script(std::string_view shell) {
-  return shell == "bash" ? kBashScript : shell == "zsh" ? kZshScript : kFishScript;
+  if (shell == "bash") {
+    return kBashScript;
+  }
+  if (shell == "zsh") {
+    return kZshScript;
+  }
+  return kFishScript;
 }
 
 }  // namespace quorate

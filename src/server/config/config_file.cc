@@ -53,7 +53,8 @@ void add_discovery(std::vector<FileSetting>& settings, std::span<const Flag> fla
   for (const auto& item : value) {
     const auto key = item.first.as<std::string>();
     const bool is_map = item.second.IsMap();
-    if (is_map && (key == "client" || key == "auth" || key == "secure")) {
+    const bool is_section = key == "client" || key == "auth" || key == "secure";
+    if (is_map && is_section) {
       add_discovery(settings, flags, item.second);
     } else {
       const std::string flag = "discovery-" + (key == "username" ? "user" : key);

@@ -16,11 +16,15 @@ Flag Flag::require(std::function<bool()> holds, std::string expected) && {
 
 Flag Flag::one_of(std::vector<std::string> values, std::string expected) && {
   choices = values;
-  set = [read = std::move(set), values = std::move(values), expected = std::move(expected)](std::string_view own,
-                                                                                            std::string_view value) {
-    return std::ranges::count(values, value) == 0 ? bad_value(own, value, expected)
-           : read                                 ? read(own, value)
-                                                  : Status();
+  set = [read = std::move(set), values = std::move(values), expected = std::move(expected)](
+            std::string_view own, std::string_view value) -> Status {
+    if (std::ranges::count(values, value) == 0) {
+      return bad_value(own, value, expected);
+    }
+    if (read) {
+      return read(own, value);
+    }
+    return Status();
   };
   return std::move(*this);
 }
@@ -66,7 +70,12 @@ std::unexpected<Error> bad_number(std::string_view flag, std::string_view value,
     return bad_value(flag, value, "must be at most " + std::to_string(max));
   }
   const bool is_time = flag == "heartbeat-interval" || flag == "election-timeout";
-  const std::string unit = is_time ? " of milliseconds" : flag.ends_with("-bytes") ? " of bytes" : "";
+  std::string unit;
+  if (is_time) {
+    unit = " of milliseconds";
+  } else if (flag.ends_with("-bytes")) {
+    unit = " of bytes";
+  }
   return bad_value(flag, value, "must be a whole number" + unit);
 }
 
@@ -113,7 +122,8 @@ std::size_t edit_distance(std::string_view a, std::string_view b) {
     row[0] = i;
     for (std::size_t j = 1; j <= b.size(); ++j) {
       row[j] = std::min({last[j - 1] + (a[i - 1] == b[j - 1] ? 0 : 1), last[j] + 1, row[j - 1] + 1});
-      if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1]) {
+      const bool is_transposition = i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1];
+      if (is_transposition) {
         row[j] = std::min(row[j], before[j - 2] + 1);
       }
     }

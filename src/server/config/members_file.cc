@@ -78,8 +78,8 @@ Status apply_members_file(MemberOptions& member) {
   if (member.server_file && member.server_file->is_authoritative) {
     return {};  // the options are completed again while a host name does not resolve
   }
-  if (!member.initial_cluster.empty() || member.server_file || !member.join.empty() ||
-      member.initial_cluster_state != "new" || member.force_new_cluster) {
+  const bool has_other_members = !member.initial_cluster.empty() || member.server_file || !member.join.empty();
+  if (has_other_members || member.initial_cluster_state != "new" || member.force_new_cluster) {
     return fail(ErrorCode::invalid,
                 "--members-file decides who the members are; omit --initial-cluster, --initial-cluster-state, --join, "
                 "--force-new-cluster and --zookeeper-config");

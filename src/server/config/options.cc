@@ -102,12 +102,13 @@ Status complete_join(MemberOptions& member) {
     return {};
   }
   member.initial_cluster_state = "existing";
-  return is_bootstrapped(member.data_dir) ||
-                 (member.initial_cluster.size() == 1 && !member.server_file && !member.force_new_cluster)
-             ? Status()
-             : fail(ErrorCode::invalid,
-                    "--join learns the membership from the cluster; omit --initial-cluster, --zookeeper-config and "
-                    "--force-new-cluster");
+  const bool names_only_itself = member.initial_cluster.size() == 1 && !member.server_file && !member.force_new_cluster;
+  if (is_bootstrapped(member.data_dir) || names_only_itself) {
+    return {};
+  }
+  return fail(ErrorCode::invalid,
+              "--join learns the membership from the cluster; omit --initial-cluster, --zookeeper-config and "
+              "--force-new-cluster");
 }
 
 }  // namespace

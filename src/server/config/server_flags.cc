@@ -18,7 +18,8 @@ Status read_entry_skip(std::string_view value, std::optional<EntrySkip>& skip) {
     const std::size_t dash = parts[2].find('-');  // without it, both indexes are the whole part
     skip = {ClusterId(number(parts[0], 16)), GroupId(number(parts[1])), LogIndex(number(parts[2].substr(0, dash))),
             LogIndex(number(parts[2].substr(dash + 1)))};
-    if (!skip->cluster.is_none() && !skip->group.is_none() && !skip->first.is_none() && skip->first <= skip->last) {
+    const bool is_complete = !skip->cluster.is_none() && !skip->group.is_none() && !skip->first.is_none();
+    if (is_complete && skip->first <= skip->last) {
       return {};
     }
   }
@@ -39,8 +40,9 @@ Flag::Setter set_cors(std::vector<std::string>& origins) {
     for (std::string& origin : origins) {
       const bool is_http = origin.starts_with("http://");
       const std::string_view address = env::without_scheme(origin);
-      if (origin != "*" &&
-          ((!is_http && !origin.starts_with("https://")) || address.empty() || address.contains('/'))) {
+      const bool has_other_scheme = !is_http && !origin.starts_with("https://");
+      const bool is_malformed = has_other_scheme || address.empty() || address.contains('/');
+      if (origin != "*" && is_malformed) {
         return bad_value(flag, value, "must be * or origins such as https://ui.example.com, separated by commas");
       }
       if (const std::string_view port = is_http ? ":80" : ":443"; origin.ends_with(port)) {

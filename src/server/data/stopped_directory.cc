@@ -66,8 +66,8 @@ void inspect_files(StoppedDirectory& found) {
     if (name.starts_with("engine.damaged-")) {
       found.old_records.push_back(name);
     }
-    if (::stat(at->path().c_str(), &file) == 0 && file.st_uid != directory.st_uid &&
-        (name == "lock" || posix::is_node_data_name(name))) {
+    const bool has_other_owner = ::stat(at->path().c_str(), &file) == 0 && file.st_uid != directory.st_uid;
+    if (has_other_owner && (name == "lock" || posix::is_node_data_name(name))) {
       found.foreign_files.push_back(name);
     }
   }
@@ -88,7 +88,10 @@ Status check_is_free(const std::string& path) {
 
 std::optional<std::vector<GroupId>> groups_in_log(const std::string& path) {
   const Result<wal::Recovery> recovery = recover_dry_run(path);
-  if (!recovery || recovery->groups.empty() || (recovery->lost_frames && recovery->groups.size() == 1)) {
+  if (!recovery || recovery->groups.empty()) {
+    return std::nullopt;
+  }
+  if (recovery->lost_frames && recovery->groups.size() == 1) {
     return std::nullopt;
   }
   std::vector<GroupId> groups;
@@ -123,12 +126,14 @@ Result<StoppedDirectory> inspect_stopped_directory(const std::string& path) {
   }
   if (!fs::exists(path + "/log", error)) {
     found.is_empty = !has_run(path) && !fs::is_symlink(path + "/log", error);
-    found.log = found.is_empty
-                    ? Status()
-                    : fail(ErrorCode::not_found, "'" + path + "/log' is missing" +
-                                                     (fs::is_symlink(path + "/log", error)
-                                                          ? ": it is a symbolic link to the --wal-dir directory"
-                                                          : ""));
+    if (found.is_empty) {
+      found.log = Status();
+    } else {
+      found.log =
+          fail(ErrorCode::not_found,
+               "'" + path + "/log' is missing" +
+                   (fs::is_symlink(path + "/log", error) ? ": it is a symbolic link to the --wal-dir directory" : ""));
+    }
     return found;
   }
   found.log = read_log(found);

@@ -26,7 +26,16 @@ struct DevFaults {
   [[nodiscard]] static DevFaults read(const std::string& path);
   /// The content of the file: "link", "disk", "link and disk" or "none".
   [[nodiscard]] std::string text() const {
-    return link && disk ? "link and disk" : link ? "link" : disk ? "disk" : "none";
+    if (link && disk) {
+      return "link and disk";
+    }
+    if (link) {
+      return "link";
+    }
+    if (disk) {
+      return "disk";
+    }
+    return "none";
   }
   friend bool operator==(const DevFaults&, const DevFaults&) = default;
 };

@@ -87,7 +87,13 @@ EventLog::EventLog(LogFormat format, std::string_view level, LogSinks outputs) :
   lines_->logger->set_level(is_highest ? spdlog::level::critical : spdlog::level::from_str(std::string(level)));
   lines_->logger->flush_on(spdlog::level::debug);
   const bool is_for_people = format == LogFormat::automatic && isatty(STDERR_FILENO) != 0;
-  lines_->format = is_for_people ? LogFormat::automatic : format == LogFormat::console ? format : LogFormat::json;
+  if (is_for_people) {
+    lines_->format = LogFormat::automatic;
+  } else if (format == LogFormat::console) {
+    lines_->format = format;
+  } else {
+    lines_->format = LogFormat::json;
+  }
 }
 
 EventLog::~EventLog() = default;

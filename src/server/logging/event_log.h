@@ -60,10 +60,13 @@ class EventLog {
   void log_notice(const node::Notice& notice) {
     using node::Severity;
     const Severity severity = notice.severity;
-    write_line(severity == Severity::error     ? Level::error
-               : severity == Severity::warning ? Level::warn
-                                               : Level::info,
-               notice.message, notice.fields, notice.where);
+    Level line_level = Level::info;
+    if (severity == Severity::error) {
+      line_level = Level::error;
+    } else if (severity == Severity::warning) {
+      line_level = Level::warn;
+    }
+    write_line(line_level, notice.message, notice.fields, notice.where);
   }
 
  private:

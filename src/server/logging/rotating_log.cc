@@ -57,8 +57,9 @@ std::vector<Backup> find_backups(const fs::path& path) {
     const bool is_zipped = name.ends_with(kZipped);
     name.resize(name.size() - (is_zipped ? kZipped.size() : 0));
     const std::size_t size = prefix.size() + kTimeSize + path.extension().string().size();
-    if (name.size() == size && name.starts_with(prefix) && name.ends_with(path.extension().string()) &&
-        name[prefix.size() + 10] == 'T') {
+    const bool has_same_name =
+        name.size() == size && name.starts_with(prefix) && name.ends_with(path.extension().string());
+    if (has_same_name && name[prefix.size() + 10] == 'T') {
       found.push_back({entry.path(), name.substr(prefix.size(), kTimeSize), is_zipped});
     }
   }

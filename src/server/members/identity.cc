@@ -74,9 +74,11 @@ std::string weights_text(const ClusterIdentity& identity) {
   for (const quorum::VoterWeight& one : identity.weights) {
     const MemberIdentity* const member = identity.find(one.node);
     const bool has_name = member != nullptr && !member->name.empty();
-    text += before != nullptr && before->group == one.group
-                ? ", "
-                : (text.empty() ? "group " : "; group ") + std::to_string(one.group) + ": ";
+    if (before != nullptr && before->group == one.group) {
+      text += ", ";
+    } else {
+      text += (text.empty() ? "group " : "; group ") + std::to_string(one.group) + ": ";
+    }
     text += (has_name ? member->name : hex(one.node.value())) + " has " + std::to_string(one.weight);
     before = &one;
   }

@@ -153,9 +153,13 @@ Result<ClusterIdentity> find_identity(const ServerOptions& server, const consens
     return self_join(server, has_joined ? (*stored)->who.member : NodeId(), log);
   }
   if (!stored->has_value()) {
-    return queries_peers_before_bootstrap(options) ? join_or_bootstrap(server, protocol, std::nullopt, log)
-           : is_new                                ? bootstrap_cluster(options, protocol)
-                                                   : request_join(options, server.peers, protocol, log);
+    if (queries_peers_before_bootstrap(options)) {
+      return join_or_bootstrap(server, protocol, std::nullopt, log);
+    }
+    if (is_new) {
+      return bootstrap_cluster(options, protocol);
+    }
+    return request_join(options, server.peers, protocol, log);
   }
   const bool is_used = !is_unused(options.data_dir);
   if (!is_used) {

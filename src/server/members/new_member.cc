@@ -104,7 +104,9 @@ class NewDirectory final : wal::LogEvents {
     QUORATE_TRY(records);
     EngineSink sink(**records);
     for (const NewGroup& group : groups) {
-      QUORATE_TRY(group.write_records ? group.write_records(sink) : Status());
+      if (group.write_records) {
+        QUORATE_TRY(group.write_records(sink));
+      }
     }
     QUORATE_TRY(sink.write());
     (*records)->flush(Callback<Status>::to<&NewDirectory::on_flushed>(this));

@@ -201,7 +201,9 @@ Status wait_until_added_again(const ServerOptions& server, NodeId removed, std::
   }
   const std::string suffix = std::string(kRemovedSuffix) + hex(removed.value());
   QUORATE_TRY(set_aside(options.data_dir, suffix));
-  QUORATE_TRY(options.wal_dir.empty() ? Status() : set_aside(options.wal_dir, suffix));
+  if (!options.wal_dir.empty()) {
+    QUORATE_TRY(set_aside(options.wal_dir, suffix));
+  }
   log.info(
       options.server_file->is_authoritative ? "this server continues without data"
                                             : "this server was added again, and joins as a new member",

@@ -19,7 +19,8 @@ const MemberIdentity* find_member(const ClusterIdentity& identity, std::string_v
 Status check_owner(const MemberOptions& options, const ClusterIdentity& stored) {
   const MemberIdentity* const owner = stored.find(stored.self);
   const MemberIdentity* const wanted = find_member(stored, options.name);
-  if (owner == nullptr || owner->name.empty() || wanted == nullptr || wanted == owner) {
+  const bool is_owner_unknown = owner == nullptr || owner->name.empty();
+  if (is_owner_unknown || wanted == nullptr || wanted == owner) {
     return {};
   }
   return fail(ErrorCode::foreign, "data directory '" + options.data_dir + "' belongs to member " + owner->name +

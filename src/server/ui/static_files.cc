@@ -7,10 +7,16 @@ namespace quorate::ui {
 namespace {
 
 std::string_view type_of(std::string_view file) {
-  return file == "index"                                         ? "text/html; charset=utf-8"
-         : file == "look" || file == "style" || file == "layout" ? "text/css; charset=utf-8"
-         : file == "icon"                                        ? "image/svg+xml"
-                                                                 : "text/javascript; charset=utf-8";
+  if (file == "index") {
+    return "text/html; charset=utf-8";
+  }
+  if (file == "look" || file == "style" || file == "layout") {
+    return "text/css; charset=utf-8";
+  }
+  if (file == "icon") {
+    return "image/svg+xml";
+  }
+  return "text/javascript; charset=utf-8";
 }
 
 }  // namespace

@@ -78,7 +78,8 @@ bool WebUi::is_known_host(const rpc::HttpRequest& request) const {
 std::string_view WebUi::refuse_data(const rpc::HttpRequest& request) const {
   const std::string_view site = request.header("sec-fetch-site");
   const std::string_view shown = request.header("x-quorate-page");
-  if (shown.empty() || (!site.empty() && site != "same-origin" && site != "none")) {
+  const bool is_cross_site = !site.empty() && site != "same-origin" && site != "none";
+  if (shown.empty() || is_cross_site) {
     return "Only this node's web UI may call this API.";
   }
   return config_.key.empty() || shown == config_.key ? "" : "Open the URL printed by `quorate ui serve`.";

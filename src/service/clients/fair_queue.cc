@@ -27,9 +27,9 @@ struct FairQueue::Flow {
   };
 
   FairQueue& queue;
-  std::shared_ptr<std::int64_t> active_flows;  ///< of its user
+  std::shared_ptr<std::int64_t> active_flows;  ///< the count for this flow's user
   Duration surplus{};                          ///< a moving average; see Permit::settle()
-  bool is_active = false;                      ///< it is ready, or has requests in the window
+  bool is_active = false;                      ///< the flow is ready, or has requests in the window
 
   std::array<Generation, 2> recent{};  ///< indexed by the lowest bit of the generation
   std::uint32_t generation = 0;
@@ -41,7 +41,7 @@ struct FairQueue::Flow {
   Waiter* first = nullptr;
   Waiter* last = nullptr;
   bool is_ready = false;
-  Ready::iterator entry{};        ///< while it is ready
+  Ready::iterator entry{};        ///< valid while the flow is ready
   Ready::node_type spare_node{};  ///< otherwise, so that it need not be allocated again
 
   [[nodiscard]] Duration charged() const { return recent[0].charged + recent[1].charged; }

@@ -70,7 +70,7 @@ class FairQueue {
       Duration charge{};
       std::uint32_t generation = 0;
       std::uint16_t number = 0;  ///< counts admissions
-      bool is_probe = false;     ///< its latency is measured
+      bool is_probe = false;     ///< this request's latency is measured
     };
     void leave_window(Duration cost);
     void release();

@@ -64,8 +64,11 @@ Duration LeaseCheckpoints::interval() const {
 /// A pass begins whenever the term has become a quarter longer, so a long term has few of them.
 void LeaseCheckpoints::tick(Duration passed) {
   led_.time += passed;
-  if (led_.silent.empty() || !is_enabled() || led_.is_confirming || led_.next_id ||
-      led_.time < led_.pass_time + led_.pass_time / 4) {
+  if (led_.silent.empty() || !is_enabled()) {
+    return;
+  }
+  const bool is_in_pass = led_.is_confirming || led_.next_id;
+  if (is_in_pass || led_.time < led_.pass_time + led_.pass_time / 4) {
     return;
   }
   if (Request* const round = context_.requests.add(RequestKind::barrier, Buffer(), context_.clock.now(), Instant::max(),

@@ -50,7 +50,8 @@ class LeaseCheckpoints {
     bool is_loaded = false;
     bool is_confirming = false;
     bool is_writing = false;
-    Duration time{};       ///< its length so far, without pauses of the process
+    /// How long this node has led so far, without pauses of the process.
+    Duration time{};
     Duration pass_time{};  ///< the value of `time` that the latest pass over `silent` logs
     /// The next id of that pass; nullopt unless the pass is confirmed and incomplete.
     std::optional<std::int64_t> next_id{};

@@ -130,8 +130,11 @@ void Lessor::on_confirmed(Request& request) {
   const bool renews = request.kind == RequestKind::renew;
   checkpoints_.load();
   const LeaseExpiryTimes::View times = renews ? times_.renew(*id, now) : times_.time_to_live(*id, now);
-  if (renews && (times.state == LeaseExpiryTimes::State::expiring ||
-                 (times.state == LeaseExpiryTimes::State::live && !checkpoints_.admit_renewal(*id)))) {
+  const auto must_wait = [&] {
+    return times.state == LeaseExpiryTimes::State::expiring ||
+           (times.state == LeaseExpiryTimes::State::live && !checkpoints_.admit_renewal(*id));
+  };
+  if (renews && must_wait()) {
     context_.trace(TracePoint::renewal_waits, static_cast<std::uint64_t>(*id));
     leave_outside(request, Stage::waiting);
     return;

@@ -268,7 +268,8 @@ void MemberChanger::promote_joining() {
   const MemberView view = current_view();
   for (const NodeId node : joining_) {
     MemberPlan next = plan_member_change({.kind = MemberChange::Kind::promote, .node = node}, view);
-    if (!view.membership.is_joint() && next.refusal == Outcome::ok && view.is_linked(node) && view.has_started(node)) {
+    const bool may_promote = !view.membership.is_joint() && next.refusal == Outcome::ok;
+    if (may_promote && view.is_linked(node) && view.has_started(node)) {
       propose(std::move(next), 0);
       return;
     }
@@ -298,8 +299,9 @@ void MemberChanger::on_configuration_changed(const consensus::ConfigurationChang
   if (!change.committed && active_.appended.is_none()) {
     active_.appended = change.id.index;
   }
-  if (change.committed && !active_.appended.is_none() && !change.membership.is_joint() &&
-      change.id.index >= active_.appended) {
+  const bool is_final = change.committed && !change.membership.is_joint();
+  const bool includes_own_change = !active_.appended.is_none() && change.id.index >= active_.appended;
+  if (is_final && includes_own_change) {
     if (Request* request = end_active(); request != nullptr) {
       succeed(*request);
     }
@@ -341,8 +343,8 @@ bool MemberChanger::on_dropped(RequestId request_id, consensus::Dropped::Outcome
 /// After losing leadership, this node keeps waiting for a requested change that it has already appended, because the
 /// next leader may still commit it. Any other requested change is queued for a retry.
 void MemberChanger::on_role_changed() {
-  if (!context_.leadership.is_leader() && !active_.request_id.is_none() &&
-      (active_.appended.is_none() || active_.ticket == 0)) {
+  const bool has_nothing_to_await = active_.appended.is_none() || active_.ticket == 0;
+  if (!context_.leadership.is_leader() && !active_.request_id.is_none() && has_nothing_to_await) {
     if (Request* request = end_active(); request != nullptr) {
       wait(*request);
     }
@@ -407,7 +409,10 @@ bool MemberChanger::have_groups_followed(Instant since) const {
   };
   return std::ranges::all_of(following(), [&](const FollowingGroup& group) {
     const bool lacks_voter = !std::ranges::includes(group.status.membership.voters, members.voters);
-    return is_in_step(group.status, members) || (is_late && lacks_voter && has_quorum(group, counts));
+    if (is_in_step(group.status, members)) {
+      return true;
+    }
+    return is_late && lacks_voter && has_quorum(group, counts);
   });
 }
 
@@ -466,7 +471,11 @@ void MemberChanger::on_response(Request& request, const Item& item) {
     return;
   }
   const Outcome outcome = decode_outcome(item.bytes);
-  outcome == Outcome::ok ? succeed(request) : fail(request, outcome, item.bytes.substr(item.bytes.empty() ? 0 : 1));
+  if (outcome == Outcome::ok) {
+    succeed(request);
+  } else {
+    fail(request, outcome, item.bytes.substr(item.bytes.empty() ? 0 : 1));
+  }
 }
 
 void MemberChanger::on_refused(Request& request, const Item& item) {

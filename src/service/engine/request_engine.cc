@@ -268,8 +268,10 @@ bool RequestEngine::abandon(Ticket ticket) {
 
 bool RequestEngine::may_be_lost(Ticket ticket) const {
   const Request* request = context_.requests.find(ticket);
-  return request != nullptr && request->may_be_appended() &&
-         !(request->stage == Stage::proposed && context_.leadership.is_leader());
+  if (request == nullptr || !request->may_be_appended()) {
+    return false;
+  }
+  return !(request->stage == Stage::proposed && context_.leadership.is_leader());
 }
 
 void RequestEngine::shut_down() {
@@ -450,8 +452,8 @@ void RequestEngine::on_reachable(NodeId node) {
 
 void RequestEngine::on_not_sent(NodeId to, const Item& item) {
   Request* request = context_.requests.find_waiting(item.number);
-  if (request == nullptr || request->sent_to != to ||
-      (item.kind == ItemKind::refuse || item.kind == ItemKind::response)) {
+  const bool is_reply = item.kind == ItemKind::refuse || item.kind == ItemKind::response;
+  if (request == nullptr || request->sent_to != to || is_reply) {
     return;
   }
   if (request->kind == RequestKind::member_change) {
@@ -473,8 +475,11 @@ void RequestEngine::arm_timers() {
   if (context_.is_stopped) {
     return;
   }
-  if (!retry_timer_.is_armed() && (writes_.has_waiting() || reads_.has_waiting() || expiry_.has_waiting() ||
-                                   member_changer_.has_waiting() || transport_.has_waiting())) {
+  const auto has_waiting_work = [&] {
+    return writes_.has_waiting() || reads_.has_waiting() || expiry_.has_waiting() || member_changer_.has_waiting() ||
+           transport_.has_waiting();
+  };
+  if (!retry_timer_.is_armed() && has_waiting_work()) {
     retry_timer_.arm(context_.clock.now() + retry_interval(context_.config));
   }
   if (const std::optional<Instant> due = context_.requests.next_due()) {

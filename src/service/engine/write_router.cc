@@ -129,8 +129,10 @@ bool WriteRouter::try_propose(RequestId request_id, const group::CommandHeader& 
     return false;
   }
   const std::optional<Growth> growth = is_internal ? Growth() : context_.state.admit(header.kind, request, in_flight_);
-  if (!growth || (growth->copied_bytes > 0 && replica.must_delay(growth->bytes())) ||
-      !replica.propose(request_id, group::encode_command(header, request), from)) {
+  if (!growth || (growth->copied_bytes > 0 && replica.must_delay(growth->bytes()))) {
+    return false;
+  }
+  if (!replica.propose(request_id, group::encode_command(header, request), from)) {
     return false;
   }
   in_flight_.add(*growth);
@@ -209,8 +211,8 @@ void WriteRouter::on_term_applied(Term term) {
   bool is_any_free = false;
   for (const Ticket number : context_.requests.all()) {
     Request* request = context_.requests.find(number);
-    if (request->kind == RequestKind::write && request->stage == Stage::forwarded && !request->forwarded_in.is_none() &&
-        request->forwarded_in < term) {
+    const bool is_forwarded_write = request->kind == RequestKind::write && request->stage == Stage::forwarded;
+    if (is_forwarded_write && !request->forwarded_in.is_none() && request->forwarded_in < term) {
       context_.trace(TracePoint::forwarded_write_void, number, request->forwarded_in.value());
       wait(*request);
       is_any_free = true;

@@ -106,7 +106,8 @@ Connection::Connection(FrontEnd& front_end, rpc::Output& output)
 
 Connection::~Connection() {
   const std::optional<std::int32_t> length = input_.incomplete_length();
-  if (length && state_ != State::closing && state_ != State::listing && !is_draining_) {
+  const bool expects_requests = state_ != State::closing && state_ != State::listing && !is_draining_;
+  if (length && expects_requests) {
     report_broken("only part of a request arrived", *length, front_end_.config_.max_frame_bytes);
   }
   if (service_ != nullptr) {
@@ -142,9 +143,10 @@ bool Connection::receive(Buffer bytes, Instant now) {
 
 /// ClickHouse reads a whole table with one multiRead. handle_request() applies the usual limit to its other requests.
 std::size_t Connection::max_frame_bytes() const {
-  return state_ == State::fresh
-             ? kMaxConnectBytes
-             : std::max(front_end_.config_.max_frame_bytes, is_clickhouse_ ? tree::kMaxReadBytes : 0);
+  if (state_ == State::fresh) {
+    return kMaxConnectBytes;
+  }
+  return std::max(front_end_.config_.max_frame_bytes, is_clickhouse_ ? tree::kMaxReadBytes : 0);
 }
 
 void Connection::read_frames() {
@@ -186,8 +188,13 @@ bool Connection::may_read() const {
   if (!takes_requests || has_waiting_request) {
     return false;
   }
-  return state_ == State::fresh || (!service_->is_full() && in_flight_bytes_ < kMaxInFlightBytes &&
-                                    accepts_responses() && !must_wait_for_responses());
+  if (state_ == State::fresh) {
+    return true;
+  }
+  if (service_->is_full() || in_flight_bytes_ >= kMaxInFlightBytes) {
+    return false;
+  }
+  return accepts_responses() && !must_wait_for_responses();
 }
 
 bool Connection::must_wait_for_responses() const {
@@ -425,8 +432,10 @@ void Connection::drop_throttled() {
 /// (throttled_for_) is not enough to decide that, because this request may have arrived partway through the wait.
 bool Connection::has_waited_too_long(const Request& request) const {
   const Duration limit = front_end_.config_.request_throttle.wait_time;
-  return limit != Duration() && throttled_for_ > limit && front_end_.clock_.now() - request.since > limit &&
-         may_be_refused(request.operation);
+  if (limit == Duration() || throttled_for_ <= limit) {
+    return false;
+  }
+  return front_end_.clock_.now() - request.since > limit && may_be_refused(request.operation);
 }
 
 void Connection::submit(Request&& request) {
@@ -743,7 +752,8 @@ bool Connection::flush() {
     read_frames();  // the responses just produced may have made room for buffered requests
     is_calling_ = false;
   }
-  if (is_draining_ && state_ != State::closing && in_flight_.empty() && !waiter_.is_waiting()) {
+  const bool is_drained = in_flight_.empty() && !waiter_.is_waiting();
+  if (is_draining_ && state_ != State::closing && is_drained) {
     close_after_output("NO_ERROR", false);
   }
   if (drops_output_) {

@@ -37,7 +37,8 @@ void Connection::authenticate(std::int32_t xid, tree::JuteReader packet) {
   if (scheme == "x509" && !output_.peer_common_name().empty()) {
     identity = {.scheme = "x509", .id = std::string(output_.peer_common_name())};  // verified by the TLS handshake
   }
-  if (!packet.ok() || !identity || credentials.size() > kMaxCredentialBytes || !has_room_for(*identity)) {
+  const bool is_invalid = !packet.ok() || !identity || credentials.size() > kMaxCredentialBytes;
+  if (is_invalid || !has_room_for(*identity)) {
     ++front_end_.traffic_.failed_authentications;
     write_response(xid, 0, tree::ErrorCode::auth_failed, {});
     close_after_output("authentication_failed", true);

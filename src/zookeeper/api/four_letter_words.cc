@@ -239,11 +239,19 @@ const Word& find_word(std::string_view name) { return *std::ranges::find(kWords,
 }  // namespace
 
 std::string_view mode_of(const ServerReport& server, const EnsembleStatus& ensemble) {
-  return server.tree.is_read_only ? "read-only"
-         : ensemble.is_alone()    ? "standalone"
-         : !ensemble.votes        ? "observer"
-         : server.tree.is_leader  ? "leader"
-                                  : "follower";
+  if (server.tree.is_read_only) {
+    return "read-only";
+  }
+  if (ensemble.is_alone()) {
+    return "standalone";
+  }
+  if (!ensemble.votes) {
+    return "observer";
+  }
+  if (server.tree.is_leader) {
+    return "leader";
+  }
+  return "follower";
 }
 
 std::string_view short_name_of(std::int32_t operation) {

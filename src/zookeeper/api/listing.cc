@@ -9,11 +9,16 @@
 namespace quorate::zookeeper {
 
 std::optional<Listing> Listing::for_word(std::string_view word) {
-  const std::optional<Form> form = word == "dump"   ? Form::ephemerals_by_session
-                                   : word == "wchc" ? Form::watches_by_session
-                                   : word == "wchp" ? Form::watches_by_path
-                                   : word == "wchs" ? Form::watch_counts
-                                                    : std::optional<Form>();
+  std::optional<Form> form;
+  if (word == "dump") {
+    form = Form::ephemerals_by_session;
+  } else if (word == "wchc") {
+    form = Form::watches_by_session;
+  } else if (word == "wchp") {
+    form = Form::watches_by_path;
+  } else if (word == "wchs") {
+    form = Form::watch_counts;
+  }
   return form.transform([](Form one) { return Listing{.form = one}; });
 }
 

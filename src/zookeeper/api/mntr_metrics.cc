@@ -140,9 +140,8 @@ std::vector<ServerMetric> metrics_of(const ServerReport& server) {
   list.text("version", server.version);
   list.text("server_state", mode_of(server, ensemble));
   if (!ensemble.is_alone()) {
-    list.text("peer_state", !ensemble.votes         ? "observing - broadcast"
-                            : server.tree.is_leader ? "leading - broadcast"
-                                                    : "following - broadcast");
+    const char* const voter_state = server.tree.is_leader ? "leading - broadcast" : "following - broadcast";
+    list.text("peer_state", !ensemble.votes ? "observing - broadcast" : voter_state);
   }
   add_clients(list, server);
   add_tree(list, server);

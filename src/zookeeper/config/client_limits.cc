@@ -65,7 +65,8 @@ void take_outstanding_limit(Properties& settings, const ZookeeperOptions& option
   const auto voters = std::ranges::count(options.server.member.initial_cluster, true, &server::InitialMember::votes);
   const auto self = std::ranges::find(options.server.member.initial_cluster, options.server.member.name,
                                       &server::InitialMember::name);
-  if (limit != 0 && voters > 2 && self != options.server.member.initial_cluster.end() && self->votes) {
+  const bool is_voter = self != options.server.member.initial_cluster.end() && self->votes;
+  if (limit != 0 && voters > 2 && is_voter) {
     limit = std::max<std::int64_t>(1, limit / (voters - 1));
   }
   options.zookeeper.max_outstanding_requests = static_cast<std::size_t>(limit);
@@ -79,7 +80,8 @@ void take_part(Properties& settings, std::string_view key, double& to) {
   double part = 0;
   const char* const end = found->second.data() + found->second.size();
   const auto parsed = std::from_chars(found->second.data(), end, part);
-  if (parsed.ec == std::errc() && parsed.ptr == end && part >= 0 && part <= 1) {
+  const bool is_number = parsed.ec == std::errc() && parsed.ptr == end;
+  if (is_number && part >= 0 && part <= 1) {
     to = part;
     settings.erase(found);
   }

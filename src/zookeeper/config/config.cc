@@ -452,6 +452,12 @@ std::optional<std::vector<server::InitialMember>> read_servers(const std::string
   return is_readable ? std::optional(server.member.initial_cluster) : std::nullopt;
 }
 
+/// True for the JVM flags that are settings, although they lack ZooKeeper's prefix.
+bool is_unprefixed_setting(std::string_view name) {
+  return name.starts_with(kContainerPrefix) || name == "jute.maxbuffer" || name == kJaasFile || name == kKerberosFile ||
+         name == kReadOnlyMode;
+}
+
 }  // namespace
 
 Result<std::vector<std::string>> apply_zookeeper_config(const std::string& file, std::string_view java_flags,
@@ -463,8 +469,7 @@ Result<std::vector<std::string>> apply_zookeeper_config(const std::string& file,
   for (const auto& [name, value] : parse_java_flags(java_flags)) {  // zoo.cfg overrides JVM flags
     if (name.starts_with(kJavaPrefix)) {
       settings.emplace(name.substr(kJavaPrefix.size()), value);
-    } else if (name.starts_with(kContainerPrefix) || name == "jute.maxbuffer" || name == kJaasFile ||
-               name == kKerberosFile || name == kReadOnlyMode) {
+    } else if (is_unprefixed_setting(name)) {
       settings.emplace(name, value);
     }
   }
@@ -521,7 +526,8 @@ Result<std::string> read_java_flags(const std::string& config_file) {
 Status make_zookeeper_directories(const ZookeeperSettings& zookeeper) {
   for (const std::string& directory : {zookeeper.data_dir, zookeeper.log_dir}) {
     std::error_code error;
-    if (!directory.empty() && zookeeper.makes_directories && !fs::create_directories(directory, error) && error) {
+    const bool must_create = !directory.empty() && zookeeper.makes_directories;
+    if (must_create && !fs::create_directories(directory, error) && error) {
       return fail(ErrorCode::io, "cannot create '" + directory + "': " + error.message());
     }
   }

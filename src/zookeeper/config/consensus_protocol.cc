@@ -65,7 +65,9 @@ Status check_weights_fit(const consensus::Protocol& protocol, const server::Clus
   }
   std::string others;
   for (const consensus::Protocol* one : protocols::ordered()) {
-    others += one->cores.supports_weights ? (others.empty() ? "" : " or ") + std::string(one->name()) : "";
+    if (one->cores.supports_weights) {
+      others += (others.empty() ? "" : " or ") + std::string(one->name());
+    }
   }
   return fail(ErrorCode::invalid,
               "zoo.cfg has group.N or weight.N, and ZooKeeper's tree runs " + std::string(protocol.name()) +

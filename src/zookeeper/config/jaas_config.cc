@@ -46,7 +46,12 @@ class Tokens {
   void skip_spaces_and_comments() {
     while (true) {
       text_.remove_prefix(std::min(text_.find_first_not_of(" \t\r\n"), text_.size()));
-      const std::string_view end = text_.starts_with("//") ? "\n" : text_.starts_with("/*") ? "*/" : "";
+      std::string_view end;
+      if (text_.starts_with("//")) {
+        end = "\n";
+      } else if (text_.starts_with("/*")) {
+        end = "*/";
+      }
       if (end.empty()) {
         return;
       }

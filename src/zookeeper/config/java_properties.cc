@@ -53,6 +53,19 @@ void append_utf8(std::string& to, std::uint32_t code) {
   }
 }
 
+char unescaped_character(char escaped) {
+  if (escaped == 't') {
+    return '\t';
+  }
+  if (escaped == 'n') {
+    return '\n';
+  }
+  if (escaped == 'r') {
+    return '\r';
+  }
+  return escaped;
+}
+
 std::string unescape(std::string_view text) {
   constexpr std::size_t kDigits = 4;
   std::string plain;
@@ -68,7 +81,7 @@ std::string unescape(std::string_view text) {
       append_utf8(plain, code);
       i += kDigits;
     } else {
-      plain += escaped == 't' ? '\t' : escaped == 'n' ? '\n' : escaped == 'r' ? '\r' : escaped;
+      plain += unescaped_character(escaped);
     }
   }
   return plain;
@@ -132,7 +145,10 @@ std::optional<std::int64_t> java_integer(std::string_view text) {
   std::int64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
   const bool is_number = error == std::errc() && end == text.data() + text.size() && !text.starts_with('-');
-  return is_number ? std::optional(is_negative ? -number : number) : std::nullopt;
+  if (!is_number) {
+    return std::nullopt;
+  }
+  return is_negative ? -number : number;
 }
 
 }  // namespace quorate::zookeeper

@@ -159,9 +159,13 @@ Status set_authentication(Properties& settings, const ZookeeperOptions& options)
   if (needs_scheme && !needs_sasl && schemes.empty()) {
     return fail(ErrorCode::invalid, "enforce.auth.enabled=true needs enforce.auth.schemes");
   }
-  zookeeper.required_schemes = needs_sasl     ? std::vector<std::string>{"sasl"}
-                               : needs_scheme ? schemes
-                                              : std::vector<std::string>();
+  if (needs_sasl) {
+    zookeeper.required_schemes = std::vector<std::string>{"sasl"};
+  } else if (needs_scheme) {
+    zookeeper.required_schemes = schemes;
+  } else {
+    zookeeper.required_schemes = std::vector<std::string>();
+  }
   zookeeper.keeps_failed_sasl_clients &= std::ranges::count(zookeeper.required_schemes, "sasl") == 0;
   return {};
 }

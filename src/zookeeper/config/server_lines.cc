@@ -47,8 +47,11 @@ Result<ZookeeperServer> parse_zookeeper_server(std::string_view key, std::string
     const std::optional<server::Url> peer_url = url_at("http", quorum);
     server.election_port = parse_number<std::uint16_t>(take_part(address, ':')).value_or(0);
     const bool is_observer = equals_ignore_case(address, "observer");
-    if (!peer_url || peer_url->host.empty() || server.election_port == 0 ||
-        (!address.empty() && !is_observer && !equals_ignore_case(address, "participant"))) {
+    if (!peer_url || peer_url->host.empty() || server.election_port == 0) {
+      return malformed();
+    }
+    const bool has_unknown_role = !address.empty() && !is_observer && !equals_ignore_case(address, "participant");
+    if (has_unknown_role) {
       return malformed();
     }
     server.votes &= !is_observer;

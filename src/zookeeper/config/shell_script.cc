@@ -65,7 +65,8 @@ class Script {
         continue;
       }
       text_.remove_prefix(1);
-      if (letter == quote || (quote == '\0' && (letter == '"' || letter == '\''))) {
+      const bool opens_quote = quote == '\0' && (letter == '"' || letter == '\'');
+      if (letter == quote || opens_quote) {
         quote = letter == quote ? '\0' : letter;
       } else if (letter == '\\' && quote != '\'') {
         word += take_escaped(quote);

@@ -78,7 +78,8 @@ class StoppedTree {
     QUORATE_TRY(records);
     records_ = std::move(*records);
     store_ = std::make_unique<tree::Store>(log_.group.group, *records_, clients_);
-    QUORATE_TRY(store_->recover(log_.group.generation.is_none() ? group::kFirstGeneration : log_.group.generation));
+    const auto generation = log_.group.generation.is_none() ? group::kFirstGeneration : log_.group.generation;
+    QUORATE_TRY(store_->recover(generation));
     return log_.member->read_log(log_.group, store_->applied(), [this](const wal::LogEntry& entry) {
       if (entry.kind != std::to_underlying(consensus::EntryKind::command)) {
         store_->skip(entry.id.index);

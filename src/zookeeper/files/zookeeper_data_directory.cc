@@ -47,7 +47,8 @@ std::vector<DataFile> files_of(const std::string& folder, std::string_view prefi
       const char* const end = name.data() + name.size();
       const auto number = std::from_chars(name.data() + prefix.size(), end, zxid, 16);
       const std::string_view rest(number.ptr, end);
-      if (number.ec == std::errc() && (rest.empty() || rest == ".gz" || rest == ".snappy")) {
+      const bool has_known_suffix = rest.empty() || rest == ".gz" || rest == ".snappy";
+      if (number.ec == std::errc() && has_known_suffix) {
         files.push_back({static_cast<std::int64_t>(zxid), at->path().string()});
       }
     }
@@ -135,8 +136,10 @@ class Reader {
   [[nodiscard]] bool is_of_server() const {
     std::error_code error;
     const std::vector<DataFile> snapshots = files_of(folder_, "snapshot.");
-    return log_folder_ != folder_ || fs::exists(folder_ + "/currentEpoch", error) || snapshots.size() != 1 ||
-           snapshots.front().zxid == 0;
+    if (log_folder_ != folder_ || fs::exists(folder_ + "/currentEpoch", error)) {
+      return true;
+    }
+    return snapshots.size() != 1 || snapshots.front().zxid == 0;
   }
 
   /// Raises the state's zxid to the highest zxid of any node. ZooKeeper's snapshots are fuzzy, so nodes may have later

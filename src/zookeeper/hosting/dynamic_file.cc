@@ -125,8 +125,8 @@ Status DynamicFile::write(const Ensemble& before, const Ensemble& now) const {
   }
   const std::string next = path + ".tmp";
   const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(next.c_str(), "we"), &std::fclose);
-  if (file == nullptr || std::fputs(text.c_str(), file.get()) < 0 || std::fflush(file.get()) != 0 ||
-      ::fsync(::fileno(file.get())) != 0 || std::rename(next.c_str(), path.c_str()) != 0) {
+  const bool is_written = file != nullptr && std::fputs(text.c_str(), file.get()) >= 0 && std::fflush(file.get()) == 0;
+  if (!is_written || ::fsync(::fileno(file.get())) != 0 || std::rename(next.c_str(), path.c_str()) != 0) {
     return fail(ErrorCode::io, "'" + next + "': " + std::strerror(errno));
   }
   return {};

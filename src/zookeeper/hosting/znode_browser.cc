@@ -12,7 +12,13 @@ constexpr std::size_t kMaxChildren = 100;
 constexpr std::size_t kMaxDataBytes = 16384;  // longer data is truncated
 
 std::string_view error_word(tree::ErrorCode error) {
-  return error == tree::ErrorCode::ok ? "" : error == tree::ErrorCode::no_auth ? "no_auth" : "no_node";
+  if (error == tree::ErrorCode::ok) {
+    return "";
+  }
+  if (error == tree::ErrorCode::no_auth) {
+    return "no_auth";
+  }
+  return "no_node";
 }
 
 }  // namespace

@@ -148,7 +148,8 @@ void ClientConnection::submit(std::int32_t xid, std::int32_t operation, Buffer b
     ++unsent_;
     const bool follows_few_reads =
         operations_.size() - in_log_ - unsent_ <= kManyReads && large_response_bytes_ <= kManyResponseBytes;
-    if (unsent_ == 1 && syncs_ == 0 && !is_waiting_ && follows_few_reads) {
+    const bool is_next = unsent_ == 1 && syncs_ == 0 && !is_waiting_;
+    if (is_next && follows_few_reads) {
       send(request);
     }
   } else if (request.kind == Kind::sync) {
@@ -217,7 +218,8 @@ void ClientConnection::send_waiting() {
   for (auto request = operations_.begin(); unsent_ > 0 && request != operations_.end(); ++request) {
     reads += request->kind == Kind::write ? 0 : 1;
     bytes += request->large_response_bytes;
-    if (request->holds_back() || is_waiting_ || reads > kManyReads || bytes > kManyResponseBytes) {
+    const bool follows_many_reads = reads > kManyReads || bytes > kManyResponseBytes;
+    if (request->holds_back() || is_waiting_ || follows_many_reads) {
       return;
     }
     if (request->kind == Kind::write && request->ticket == 0) {
@@ -428,7 +430,8 @@ bool ClientConnection::is_confirmed() const { return node_.tree.now() - confirme
 void ClientConnection::touch() {
   heard_ = node_.tree.now();
   const bool is_due = session_ != 0 && heard_ - confirmed_ >= timeout_ / kRenewalsPerTimeout;
-  if (client_ != nullptr && is_due && !is_renewal_due_ && renewal_ == 0) {
+  const bool is_renewing = is_renewal_due_ || renewal_ != 0;
+  if (client_ != nullptr && is_due && !is_renewing) {
     is_renewal_due_ = true;
     node_.renewals.add(number_);
   }

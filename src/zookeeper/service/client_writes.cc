@@ -33,10 +33,12 @@ bool ClientWrites::allows_batches() const {
 bool ClientWrites::is_busy() const {
   const service::EngineContext& context = tree_.context();
   const ZnodeConfig& config = tree_.config();
-  return tree_.engine().pending() > config.max_pending_requests / 2 ||
-         std::cmp_greater(in_log_, config.max_pending_requests / 2) ||
-         tree_.engine().pending_bytes() > config.max_pending_bytes / 2 ||
-         context.replica->committed().value() > context.replica->applied().value() + config.max_unapplied_entries / 2;
+  const bool has_many_requests = tree_.engine().pending() > config.max_pending_requests / 2 ||
+                                 std::cmp_greater(in_log_, config.max_pending_requests / 2);
+  if (has_many_requests || tree_.engine().pending_bytes() > config.max_pending_bytes / 2) {
+    return true;
+  }
+  return context.replica->committed().value() > context.replica->applied().value() + config.max_unapplied_entries / 2;
 }
 
 // ---- to the log -----------------------------------------------------------------------------------------------
@@ -70,7 +72,8 @@ std::size_t ClientWrites::batch_size(std::span<ClientRequest* const> writes) con
     bytes += kFieldBytes + next.body.size();
     // A batch needs consecutive sequence numbers, and resent writes may have gaps.
     const bool follows = next.sequence == first.sequence + size;
-    if (!follows || !may_share_entry(next.operation) || next.identities != first.identities || bytes > max_bytes) {
+    const bool needs_own_entry = !follows || !may_share_entry(next.operation) || next.identities != first.identities;
+    if (needs_own_entry || bytes > max_bytes) {
       break;
     }
   }

@@ -69,8 +69,13 @@ bool ConfigNode::is_complete() const {
   const auto is_missing = [&](const consensus::MemberUrls& member) {
     const auto line = std::ranges::find(present.servers, member_address(member.urls), &EnsembleServer::address);
     const bool runs = member.node == context_.self || context_.replica->linked_since(member.node).has_value();
-    return members.contains(member.node) &&
-           (line == present.servers.end() || (runs && line->clients.empty() && needs_addresses(present)));
+    if (!members.contains(member.node)) {
+      return false;
+    }
+    if (line == present.servers.end()) {
+      return true;
+    }
+    return runs && line->clients.empty() && needs_addresses(present);
   };
   return members.contains(context_.self) && std::ranges::none_of(context_.replica->member_urls(), is_missing);
 }
@@ -78,8 +83,11 @@ bool ConfigNode::is_complete() const {
 std::optional<Ensemble> ConfigNode::correct(const Ensemble& present) const {
   const consensus::CoreStatus status = context_.replica->status();
   const std::vector<NodeId> members = status.membership.all_nodes();
-  if (status.is_changing_members || status.membership.is_joint() || !status.membership.contains(context_.self) ||
-      (members.size() == 1 && present.servers.empty() && !config_.lists_single_server)) {
+  if (status.is_changing_members || status.membership.is_joint() || !status.membership.contains(context_.self)) {
+    return std::nullopt;
+  }
+  const bool is_standalone = members.size() == 1 && present.servers.empty();
+  if (is_standalone && !config_.lists_single_server) {
     return std::nullopt;
   }
   std::vector<EnsembleMember> wanted;
@@ -128,7 +136,8 @@ std::optional<Ensemble> ConfigNode::correct(const Ensemble& present) const {
 }
 
 void ConfigNode::compare(std::uint64_t) {
-  if (!admits_clients_ && waited_since_ && (is_complete() || context_.clock.now() - *waited_since_ >= kLongestWait)) {
+  const auto is_wait_over = [&] { return is_complete() || context_.clock.now() - *waited_since_ >= kLongestWait; };
+  if (!admits_clients_ && waited_since_ && is_wait_over()) {
     admits_clients_ = true;
     on_complete_();
   }

@@ -31,8 +31,8 @@ std::optional<EnsembleServer> parse_server(std::string_view line) {
   constexpr std::string_view kName = "server.";
   const std::size_t equals = line.find('=');
   const std::size_t semicolon = line.rfind(';');
-  if (!line.starts_with(kName) || equals == std::string_view::npos || semicolon == std::string_view::npos ||
-      semicolon < equals) {
+  const bool lacks_separator = equals == std::string_view::npos || semicolon == std::string_view::npos;
+  if (!line.starts_with(kName) || lacks_separator || semicolon < equals) {
     return std::nullopt;
   }
   const auto id = parse_number<std::uint64_t>(line.substr(kName.size(), equals - kName.size()));
@@ -48,7 +48,10 @@ std::optional<EnsembleServer> parse_server(std::string_view line) {
   }
   server.address = env::leading_address(rest);
   const auto second = parse_number<std::uint16_t>(env::port_of(rest.substr(server.address.size())));
-  if (!id || !second || !has_host_and_port(server.address) || !has_host_and_port(clients)) {
+  if (!id || !second) {
+    return std::nullopt;
+  }
+  if (!has_host_and_port(server.address) || !has_host_and_port(clients)) {
     return std::nullopt;
   }
   // Normalize the server's line by formatting and parsing it, so that the result is the same as on every other server.

@@ -60,8 +60,14 @@ bool ReplicatedTree::lacks_votes() const {
 }
 
 bool ReplicatedTree::is_read_only() const {
-  return !context_.leadership.has_leader() && !lacks_votes() && !context_.replica->has_untrusted_state() &&
-         !context_.sends_clients_away() && now() - attached_ >= config_.read_only_after &&
+  if (context_.leadership.has_leader()) {
+    return false;
+  }
+  if (lacks_votes() || context_.replica->has_untrusted_state() || context_.sends_clients_away()) {
+    return false;
+  }
+  // A start or a short election must not make the server read-only.
+  return now() - attached_ >= config_.read_only_after &&
          context_.leadership.time_without_leader(now()) >= config_.read_only_after;
 }
 

@@ -174,9 +174,12 @@ void WatchTable::fire(const tree::Change& change, std::vector<Event>& events) {
   if (change.kind == Kind::erased) {
     take(path, std::to_underlying(WatchKind::children), watchers);  // one event for both kinds of watches
   }
-  const tree::EventType type = change.kind == Kind::created  ? tree::EventType::created
-                               : change.kind == Kind::erased ? tree::EventType::deleted
-                                                             : tree::EventType::data_changed;
+  tree::EventType type = tree::EventType::data_changed;
+  if (change.kind == Kind::created) {
+    type = tree::EventType::created;
+  } else if (change.kind == Kind::erased) {
+    type = tree::EventType::deleted;
+  }
   notify(watchers, type, path, change.acl);
   if (change.kind != Kind::data_set) {
     watchers.clear();

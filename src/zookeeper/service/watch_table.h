@@ -84,7 +84,8 @@ class WatchTable {
   using Watches = std::vector<Watch>;  ///< sorted by watcher
   struct Own {
     std::unordered_set<const std::string*> paths;  ///< keys of paths_
-    std::size_t path_bytes = 0;                    ///< of the paths whose first watcher this is
+                                                   /// The size of the paths that this watcher was the first to watch.
+    std::size_t path_bytes = 0;
   };
   using Paths = std::unordered_map<std::string, Watches, KeyedHash, std::equal_to<>>;
 

@@ -197,7 +197,10 @@ bool has_malformed_name(ByteView list) {
     static_cast<void>(in.int32());
     const ByteView scheme = in.string();
     const ByteView id = in.string();
-    if ((scheme == kSasl && !is_principal(id)) || (scheme == "x509" && !id.empty() && !id.contains('='))) {
+    if (scheme == kSasl && !is_principal(id)) {
+      return true;
+    }
+    if (scheme == "x509" && !id.empty() && !id.contains('=')) {
       return true;
     }
   }

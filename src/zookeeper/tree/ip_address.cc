@@ -23,7 +23,8 @@ std::optional<Range> parse_range(ByteView text) {
   const auto all = static_cast<unsigned>(range.address.size() * 8);
   const ByteView digits = slash == ByteView::npos ? ByteView() : text.substr(slash + 1);
   const std::optional<unsigned> bits = slash == ByteView::npos ? std::optional(all) : parse_number<unsigned>(digits);
-  if (all == 0 || !bits || *bits > all || digits.size() > 3) {
+  const bool has_bad_prefix = !bits || *bits > all || digits.size() > 3;
+  if (all == 0 || has_bad_prefix) {
     return std::nullopt;
   }
   range.bits = *bits;

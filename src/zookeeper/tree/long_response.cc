@@ -23,10 +23,13 @@ LongResponse::LongResponse(const Tree& tree, const Caller& caller, std::string b
 void LongResponse::freeze() {
   using Part = FrozenNodes::Part;
   for (const Gap& gap : gaps_) {
-    nodes_.freeze(gap.kind == Gap::Kind::data    ? Part::content
-                  : gap.kind == Gap::Kind::paths ? Part::owned_paths
-                                                 : Part::child_names,
-                  gap.id);
+    Part frozen_part = Part::child_names;
+    if (gap.kind == Gap::Kind::data) {
+      frozen_part = Part::content;
+    } else if (gap.kind == Gap::Kind::paths) {
+      frozen_part = Part::owned_paths;
+    }
+    nodes_.freeze(frozen_part, gap.id);
     // Freeze the children's contents too. Every list that returns their stats or data has a permission check gap.
     if (gap.kind == Gap::Kind::check) {
       nodes_.freeze(Part::child_contents, gap.id);

@@ -30,16 +30,25 @@ inline std::uint32_t take_code_point(ByteView& text) {
     point = point << 6 | (static_cast<unsigned char>(byte) & 0x3FU);
   }
   text.remove_prefix(more);
-  return point < (is_two ? 0x80U : 0x800U) ? 0 : point;
+  // UTF-8 allows only the shortest encoding of a code point.
+  const std::uint32_t min_point = is_two ? 0x80U : 0x800U;
+  return point < min_point ? 0 : point;
 }
 
 bool is_allowed(std::uint32_t point) {
-  return point > 0x1F && (point < 0x7F || point > 0x9F) && (point < 0xD800 || point > 0xF8FF) && point < 0xFFF0;
+  const bool is_control = point <= 0x1F || (point >= 0x7F && point <= 0x9F);
+  const bool is_surrogate_or_private = point >= 0xD800 && point <= 0xF8FF;
+  return !is_control && !is_surrogate_or_private && point < 0xFFF0;
 }
 
 /// True if the first path component of `text` is "", "." or "..".
 bool begins_with_forbidden_name(ByteView text) {
-  const std::size_t dots = text.starts_with("..") ? 2 : text.starts_with('.') ? 1 : 0;
+  std::size_t dots = 0;
+  if (text.starts_with("..")) {
+    dots = 2;
+  } else if (text.starts_with('.')) {
+    dots = 1;
+  }
   return text.size() == dots || text[dots] == '/';
 }
 

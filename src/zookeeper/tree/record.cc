@@ -183,7 +183,10 @@ bool decode_acl_record(ByteView key, ByteView bytes, AclTable& acl, codec::Unkno
   const bool is_known = knows_format(in, unknown);
   const ByteView list_bytes = in.rest();
   const std::optional<Acl> list = decode_acl(list_bytes);
-  if (!is_known || !list || key.size() != kAclKeyBytes || !key.ends_with(acl_checksum(list_bytes))) {
+  if (!is_known || !list) {
+    return false;
+  }
+  if (key.size() != kAclKeyBytes || !key.ends_with(acl_checksum(list_bytes))) {
     return false;
   }
   const AclId id = acl.use(*list);

@@ -356,7 +356,8 @@ bool Store::defer_step() {
 /// Moves the records of the next step, a run of log entries (unsaved_records.h), into `batch`, but only once all those
 /// entries are durable in the log. So a step that this call closes is usually saved by a later call.
 LogIndex Store::collect(LogIndex durable, env::RecordBatch& batch) {
-  if (!unsaved_.has_step() && step_end_ < live_->index && !is_applying() && !defer_step()) {
+  const bool needs_step = !unsaved_.has_step() && step_end_ < live_->index;
+  if (needs_step && !is_applying() && !defer_step()) {
     end_step();
   }
   if (const std::optional<StateRecord> end =

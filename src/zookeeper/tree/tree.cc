@@ -420,8 +420,9 @@ bool Tree::exceeds_quota(ByteView path, Usage more) {
   }
   const auto& [limits, usage] = nearest->second;
   const Usage& limit = limits.hard;
-  return (more.count > 0 && limit.count >= 0 && usage.count + more.count > limit.count) ||
-         (more.bytes > 0 && limit.bytes >= 0 && usage.bytes + more.bytes > limit.bytes);
+  const bool exceeds_count = more.count > 0 && limit.count >= 0 && usage.count + more.count > limit.count;
+  const bool exceeds_bytes = more.bytes > 0 && limit.bytes >= 0 && usage.bytes + more.bytes > limit.bytes;
+  return exceeds_count || exceeds_bytes;
 }
 
 // ---- records --------------------------------------------------------------------------------------------------

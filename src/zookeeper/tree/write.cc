@@ -380,7 +380,13 @@ ErrorCode apply_multi(Tree& tree, ByteView body, const WriteContext& context, Ju
       tree.roll_back();
       static_cast<void>(out.take());  // also frees the memory, which may be large
       for (std::size_t j = 0; j < requests->size(); ++j) {
-        write_error(j < i ? ErrorCode::ok : j == i ? done.error : ErrorCode::runtime_inconsistency, out);
+        ErrorCode step_error = ErrorCode::runtime_inconsistency;
+        if (j < i) {
+          step_error = ErrorCode::ok;
+        } else if (j == i) {
+          step_error = done.error;
+        }
+        write_error(step_error, out);
       }
       MultiHeader{.is_last = true}.write(out);
       return ErrorCode::ok;

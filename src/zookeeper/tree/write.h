@@ -39,7 +39,7 @@ struct WriteContext {
 
 enum class Growth : std::uint8_t {
   none,     ///< the write only deletes, empties or checks znodes
-  rewrite,  ///< it stores data, but no more than it replaces or deletes
+  rewrite,  ///< the write stores data, but no more than it replaces or deletes
   adds,
 };
 

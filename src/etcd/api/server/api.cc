@@ -10,15 +10,28 @@
 namespace quorate::etcd {
 namespace {
 
+/// The size of the sequence that begins with `lead`, or 0 if no sequence begins with it.
+std::size_t utf8_sequence_size(unsigned char lead) {
+  if (lead < 0x80) {
+    return 1;
+  }
+  if (lead >= 0xC2 && lead < 0xE0) {
+    return 2;
+  }
+  if (lead >= 0xE0 && lead < 0xF0) {
+    return 3;
+  }
+  if (lead >= 0xF0 && lead < 0xF5) {
+    return 4;
+  }
+  return 0;
+}
+
 /// True if `text` is valid UTF-8, as the gRPC metadata value client-api-version must be.
 bool is_utf8(std::string_view text) {
   for (std::size_t i = 0; i < text.size();) {
     const auto lead = static_cast<unsigned char>(text[i]);
-    const std::size_t size = lead < 0x80                   ? 1
-                             : lead >= 0xC2 && lead < 0xE0 ? 2
-                             : lead >= 0xE0 && lead < 0xF0 ? 3
-                             : lead >= 0xF0 && lead < 0xF5 ? 4
-                                                           : 0;
+    const std::size_t size = utf8_sequence_size(lead);
     if (size == 0 || size > text.size() - i) {
       return false;
     }

@@ -49,7 +49,8 @@ void HealthService::watch(Request& request) {
   if (std::find(watchers_.begin(), watchers_.end(), &request.call) != watchers_.end()) {
     return;
   }
-  send(request.call, !service.empty() ? service_unknown : serving_ ? serving : not_serving);
+  const auto own_status = serving_ ? serving : not_serving;
+  send(request.call, !service.empty() ? service_unknown : own_status);
   if (service.empty()) {
     request.call.owner = this;
     watchers_.push_back(&request.call);

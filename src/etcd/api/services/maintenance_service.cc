@@ -101,9 +101,12 @@ void handle::downgrade(Request& request) {
     std::uint32_t major = 0;
     std::uint32_t minor = 0;
     const bool has_format = read_version(message.version(), major, minor);
-    request.finish(!has_format                                    ? kBadVersionFormat
-                   : major != own_major || minor + 1 != own_minor ? kBadVersion
-                                                                  : kNoDowngrade);
+    if (!has_format) {
+      request.finish(kBadVersionFormat);
+      return;
+    }
+    const bool is_previous_version = major == own_major && minor + 1 == own_minor;
+    request.finish(is_previous_version ? kNoDowngrade : kBadVersion);
     return;
   }
   auto& response = make<pb::DowngradeResponse>(arena);

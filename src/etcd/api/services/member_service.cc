@@ -349,7 +349,13 @@ void handle::describe(Request& request) {
     const auto known = std::ranges::find(progress, NodeId(member.id()), &consensus::MemberProgress::node);
     const bool is_self = NodeId(member.id()) == config.self;
     out.set_joining(!member.islearner() && !status.membership.is_voter(NodeId(member.id())));
-    out.set_match(known != progress.end() ? known->match.value() : is_self ? status.last.value() : 0);
+    std::uint64_t match_index = 0;
+    if (known != progress.end()) {
+      match_index = known->match.value();
+    } else if (is_self) {
+      match_index = status.last.value();
+    }
+    out.set_match(match_index);
     out.set_unreachable(!group.service->is_linked(NodeId(member.id())));
   }
   describe_node(config, *group.service, message, *response.mutable_node());

@@ -169,8 +169,8 @@ std::optional<std::set<std::uint64_t>> EtcdWal::members(ByteView snapshot_file) 
 void EtcdWal::track_v2_request(const EtcdEntry& entry) {
   ByteView method;
   ByteView path;
-  if (codec::read_fields<2, 3>(entry.data, method, path) && path.starts_with("/1/") &&
-      (method == "PUT" || method == "POST")) {
+  const bool is_client_key = codec::read_fields<2, 3>(entry.data, method, path) && path.starts_with("/1/");
+  if (is_client_key && (method == "PUT" || method == "POST")) {
     last_v2_write_ = entry.index;
   }
 }

@@ -103,8 +103,10 @@ Puts puts_of(const wire::TxnRequest& txn) {
 bool changes_alarms(const EtcdEntry& entry) {
   ByteView request;
   wire::AlarmRequest alarm;
-  return !entry.changes_members && codec::read_fields<kAlarm>(entry.data, request) &&
-         wire::read_request(request, alarm) && alarm.action != wire::AlarmRequest::get;
+  if (entry.changes_members || !codec::read_fields<kAlarm>(entry.data, request)) {
+    return false;
+  }
+  return wire::read_request(request, alarm) && alarm.action != wire::AlarmRequest::get;
 }
 
 bool EtcdCommands::is_corrupt() const { return has_alarm(wire::AlarmRequest::corrupt); }
@@ -137,7 +139,8 @@ Result<std::optional<Buffer>> EtcdCommands::convert(const EtcdEntry& entry) {
     return fail(ErrorCode::corrupt, "entry " + std::to_string(entry.index) + " of etcd's log is not readable");
   }
   const bool is_about_versions = number >= kFirstOfVersions && number <= kLastOfVersions;
-  if (is_about_versions || (number >= kPut && number <= kLeaseRevoke && is_corrupt())) {
+  const bool is_kv_or_lease_write = number >= kPut && number <= kLeaseRevoke;
+  if (is_about_versions || (is_kv_or_lease_write && is_corrupt())) {
     return std::nullopt;
   }
   const bool no_space = has_alarm(wire::AlarmRequest::no_space);

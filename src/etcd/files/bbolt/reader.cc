@@ -31,8 +31,10 @@ bool Reader::decode_meta(ByteView page, Meta& out) {
   out.pages = in.u64();
   out.transaction = in.u64();
   const std::uint64_t checksum = in.u64();
-  return in.ok() && is_known && checksum == meta_checksum(page.substr(kPageHeaderBytes, kMetaSummedBytes)) &&
-         std::has_single_bit(out.page_bytes) && out.page_bytes >= kMinPageBytes && out.page_bytes <= kMaxPageBytes;
+  if (!in.ok() || !is_known || checksum != meta_checksum(page.substr(kPageHeaderBytes, kMetaSummedBytes))) {
+    return false;
+  }
+  return std::has_single_bit(out.page_bytes) && out.page_bytes >= kMinPageBytes && out.page_bytes <= kMaxPageBytes;
 }
 
 Result<Reader> Reader::open(Source& source) {
@@ -51,7 +53,8 @@ Result<Reader> Reader::open(Source& source) {
     return {};
   };
   QUORATE_TRY(look_at(0));
-  QUORATE_TRY(look_at(best.page_bytes == 0 ? kPageBytes : best.page_bytes));
+  const auto second_page_offset = best.page_bytes == 0 ? kPageBytes : best.page_bytes;
+  QUORATE_TRY(look_at(second_page_offset));
   if (best.page_bytes == 0) {
     return fail(ErrorCode::corrupt, "not a bbolt database: neither of its two meta pages is valid");
   }
@@ -142,7 +145,11 @@ Status Reader::walk_elements(const Page& page, int depth, bool is_root_tree, Vis
       return damaged(is_root_tree ? "the root has an element that is not a bucket"
                                   : "a bucket has another bucket inside");
     }
-    QUORATE_TRY(is_root_tree ? walk_bucket(key, value, depth, visitor) : visitor.on_item(key, value));
+    if (is_root_tree) {
+      QUORATE_TRY(walk_bucket(key, value, depth, visitor));
+    } else {
+      QUORATE_TRY(visitor.on_item(key, value));
+    }
   }
   return {};
 }

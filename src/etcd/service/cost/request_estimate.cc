@@ -86,9 +86,12 @@ RequestEstimate estimate_range(ByteView request, const store::Store& /*store*/) 
   ByteView range_end;
   std::int64_t sort_target = 0;
   (void)codec::read_fields<1, 2, 6>(request, key, range_end, sort_target);
-  const Duration base = range_end.empty()                                                        ? service::kCostOfRead
-                        : static_cast<std::int32_t>(sort_target) == wire::RangeRequest::by_value ? kCostOfSortByValue
-                                                                                                 : service::kCostOfScan;
+  Duration base = service::kCostOfScan;
+  if (range_end.empty()) {
+    base = service::kCostOfRead;
+  } else if (static_cast<std::int32_t>(sort_target) == wire::RangeRequest::by_value) {
+    base = kCostOfSortByValue;
+  }
   return {base + service::cost_of({.read_bytes = request.size()}), !range_end.empty(), key};
 }
 

@@ -10,10 +10,12 @@ namespace quorate::etcd {
 
 struct RequestEstimate {
   Duration cost{};
-  bool is_scan = false;    ///< it writes nothing, and its response may be large
-  ByteView key{};          ///< the first key in the request
-  std::uint64_t work = 0;  ///< of a transaction, as Cost::work
-  /// Of a write. Its response is built when it is applied, which cannot wait for memory.
+  /// True if the request writes nothing, and its response may be large.
+  bool is_scan = false;
+  ByteView key{};  ///< the first key in the request
+                   /// The work of a transaction, in the units of Cost::work.
+  std::uint64_t work = 0;
+  /// Set only for a write. A write's response is built when it is applied, which cannot wait for memory.
   std::uint64_t response_bytes = 0;
 };
 

@@ -21,10 +21,11 @@ bool is_in_key_order(const RangeRequest& request) {
 }
 
 bool passes_filters(const RangeRequest& request, const VersionInfo& info) {
-  return (request.max_mod_revision == 0 || info.at.main <= request.max_mod_revision) &&
-         (request.min_mod_revision == 0 || info.at.main >= request.min_mod_revision) &&
-         (request.max_create_revision == 0 || info.create_revision <= request.max_create_revision) &&
-         (request.min_create_revision == 0 || info.create_revision >= request.min_create_revision);
+  const auto is_within = [](std::int64_t revision, std::int64_t min, std::int64_t max) {
+    return (max == 0 || revision <= max) && (min == 0 || revision >= min);  // a bound of 0 is not set
+  };
+  return is_within(info.at.main, request.min_mod_revision, request.max_mod_revision) &&
+         is_within(info.create_revision, request.min_create_revision, request.max_create_revision);
 }
 
 std::int64_t sort_number(std::int32_t target, const VersionInfo& info) {
@@ -184,7 +185,8 @@ void View::select(const RangeRequest& request, const ReadLimit& read_limit, Sele
     out.more = all > limit;
   } else {
     gather(range, revision, plain && request.limit > 0 ? limit + 1 : out.found.max_size(), out.found);
-    if (plain && all > limit && all > read_limit.keys && visibility_ == Visibility::committed) {
+    const bool is_page_of_long_list = plain && all > limit && all > read_limit.keys;
+    if (is_page_of_long_list && visibility_ == Visibility::committed) {
       count_cache_.add(key_range(out.found[limit - 1].entry->key(), request.range_end), revision,
                        out.count - request.limit + 1);
     }

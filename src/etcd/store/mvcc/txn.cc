@@ -18,8 +18,8 @@ bool apply_put(Mvcc& mvcc, View& view, const wire::PutRequest& request, bool wan
   if (request.ignore_value || request.ignore_lease || request.prev_kv) {
     entry = mvcc.find_live(request.key);
   }
-  if (entry != nullptr && (request.ignore_value || (request.prev_kv && wants_reply)) &&
-      !view.read_value(entry->latest(), previous)) {
+  const bool needs_previous_value = request.ignore_value || (request.prev_kv && wants_reply);
+  if (entry != nullptr && needs_previous_value && !view.read_value(entry->latest(), previous)) {
     return false;
   }
   work.spend(previous.size() / kCopiedBytesPerUnit);
@@ -119,9 +119,13 @@ group::WorkStatus RangeInCommand::run(group::Work& work, CostMeter& meter, Callb
 // ---- check
 
 Failure check_revision(const wire::RangeRequest& request, std::int64_t revision, std::int64_t compact_revision) {
-  return request.revision > revision                                    ? Failure::future_revision
-         : request.revision != 0 && request.revision < compact_revision ? Failure::compacted
-                                                                        : Failure::none;
+  if (request.revision > revision) {
+    return Failure::future_revision;
+  }
+  if (request.revision != 0 && request.revision < compact_revision) {
+    return Failure::compacted;
+  }
+  return Failure::none;
 }
 
 Failure Txn::check_path(const wire::TxnRequest& txn, CostMeter& copies) {

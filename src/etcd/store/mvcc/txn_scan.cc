@@ -133,7 +133,10 @@ group::WorkStatus TxnScan::prepare(group::Work& work, Callback<> ready) {
 /// active ones: the store invalidates all scans together, and one can fail alone only while being prepared or read.
 bool TxnScan::is_lost() const {
   const auto loses = [this](std::size_t range) { return range < ranges_.size() && ranges_[range]->is_lost(); };
-  return (pin_ != nullptr && pin_->is_lost()) || loses(0) || loses(prepared_) || loses(range_);
+  if (pin_ != nullptr && pin_->is_lost()) {
+    return true;
+  }
+  return loses(0) || loses(prepared_) || loses(range_);
 }
 
 TxnScan::Message TxnScan::encode(const wire::TxnRequest& txn, std::size_t& transaction, std::size_t& range) const {

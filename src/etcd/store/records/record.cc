@@ -60,7 +60,10 @@ Buffer RecordKeys::member_urls(NodeId member) const { return of_member(RecordKin
 
 Buffer RecordKeys::auth(auth::ChangedRecord::Kind kind, ByteView name) const {
   using Kind = auth::ChangedRecord::Kind;
-  return make(kind == Kind::user ? RecordKind::user : kind == Kind::role ? RecordKind::role : RecordKind::auth, name);
+  if (kind == Kind::user) {
+    return make(RecordKind::user, name);
+  }
+  return make(kind == Kind::role ? RecordKind::role : RecordKind::auth, name);
 }
 
 Buffer RecordKeys::of_member(RecordKind kind, NodeId member) const {

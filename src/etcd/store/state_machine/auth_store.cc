@@ -87,9 +87,13 @@ Failure AuthStore::check_permission(const Caller& caller, CommandKind kind, Byte
     case CommandKind::lease_revoke: {
       wire::LeaseRevokeRequest revocation;
       const auth::AuthError auth_error = auth_.check_user(caller);
-      return auth_error != auth::AuthError::none       ? failure_of(auth_error)
-             : wire::read_request(request, revocation) ? may_use_lease(caller, revocation.id, Access::write)
-                                                       : Failure::none;
+      if (auth_error != auth::AuthError::none) {
+        return failure_of(auth_error);
+      }
+      if (wire::read_request(request, revocation)) {
+        return may_use_lease(caller, revocation.id, Access::write);
+      }
+      return Failure::none;
     }
     case CommandKind::auth: {
       const std::optional<auth::Request> read = request.empty() ? std::nullopt : auth::read_request(request.substr(1));

@@ -293,7 +293,10 @@ bool StoreImpl::compact_step(std::size_t max_records) {
     }
   }
   saver_.write();
-  return compactor_.is_active() || hash_job_.is_active() || saver_.is_saving() || saver_.is_due() || !retired_.empty();
+  if (compactor_.is_active() || hash_job_.is_active()) {
+    return true;
+  }
+  return saver_.is_saving() || saver_.is_due() || !retired_.empty();
 }
 
 /// Returns the size that counts toward the quota. After a restart `mvcc_.size_bytes()` may be too high, because a saved

@@ -168,7 +168,13 @@ void Member::finish_recovery(std::uint64_t, Status done) {
 std::string Member::name_of(NodeId member) const {
   const std::vector<consensus::MemberUrls> all = node_.host().member_urls();
   const auto found = std::ranges::find(all, member, &consensus::MemberUrls::node);
-  return member.is_none() ? "" : found == all.end() ? node_.name_of(member) : member_at(found->urls).name;
+  if (member.is_none()) {
+    return "";
+  }
+  if (found == all.end()) {
+    return node_.name_of(member);
+  }
+  return member_at(found->urls).name;
 }
 
 /// Responds to a Joiner (joiner.h) with the status of the member at `urls`.
@@ -229,11 +235,12 @@ v1::GroupStatus Member::status_of(v1::GroupNumber group) const {
 v1::NodeStatus Member::status() const {
   const service::ClusterMembers& members = node_.member_sync().members();
   const consensus::Membership cluster = members.status().membership;
-  v1::NodeStatus status{.name = node_.options().published.name,
-                        .is_ready = node_.is_ready() && !node_.member_sync().lacks_votes() && !stopped_ &&
-                                    addresses_.is_own_stored() && !groups_->has_stopped_state_machine() &&
-                                    node_.serving().unready_reason().empty(),
-                        .stopped = stopped_};
+  const bool is_full_member =
+      node_.is_ready() && !node_.member_sync().lacks_votes() && !stopped_ && addresses_.is_own_stored();
+  v1::NodeStatus status{
+      .name = node_.options().published.name,
+      .is_ready = is_full_member && !groups_->has_stopped_state_machine() && node_.serving().unready_reason().empty(),
+      .stopped = stopped_};
   // While the local replica waits for its first snapshot, its voter list is empty. In that case, report this node as a
   // non-voter of the group, and assume that the other nodes are voters.
   const auto votes_in_all_groups = [&](NodeId node) {
@@ -263,17 +270,23 @@ void Member::on_notice(const node::Notice& notice) {
   std::string line(notice.message);
   for (const auto& [name, value] : notice.fields) {
     const std::uint64_t group = name == "group" ? parse_number(value).value_or(0) : 0;
-    const std::string shown = group == 0                     ? value
-                              : GroupId(group) > group_of(0) ? std::to_string(number_of(GroupId(group)))
-                                                             : "members";
+    std::string shown = "members";
+    if (group == 0) {
+      shown = value;
+    } else if (GroupId(group) > group_of(0)) {
+      shown = std::to_string(number_of(GroupId(group)));
+    }
     if (!shown.empty() && !(name == "do" && notice.is_server_advice)) {
       line.append(" ").append(name).append("=").append(shown.contains(' ') ? '"' + shown + '"' : shown);
     }
   }
-  owner_.on_log(notice.severity == node::Severity::info      ? v1::Severity::info
-                : notice.severity == node::Severity::warning ? v1::Severity::warning
-                                                             : v1::Severity::error,
-                std::move(line), notice.topic);
+  v1::Severity severity = v1::Severity::error;
+  if (notice.severity == node::Severity::info) {
+    severity = v1::Severity::info;
+  } else if (notice.severity == node::Severity::warning) {
+    severity = v1::Severity::warning;
+  }
+  owner_.on_log(severity, std::move(line), notice.topic);
 }
 
 /// Stops the member if a refusal shows that it has lost its data directory. Otherwise members with new directories
@@ -343,7 +356,8 @@ void Member::end_when_idle(std::uint64_t) {
   const node::NodeContext& context = node_.context();
   const std::vector<peer::LinkStatus> links = node_.host().links();
   const bool has_others = links.empty() || std::ranges::any_of(links, &peer::LinkStatus::up);
-  if (context.clock.now() < end_by_ && has_others && (node_.leads_others() || groups_->has_pending_requests())) {
+  const bool may_wait = context.clock.now() < end_by_ && has_others;
+  if (may_wait && (node_.leads_others() || groups_->has_pending_requests())) {
     timer_.arm(context.clock.now() + context.election_timeout / 200);
     return;
   }

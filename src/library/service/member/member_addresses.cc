@@ -62,8 +62,8 @@ std::string MemberAddresses::next_address(std::string_view stored) {
   for (const consensus::MemberUrls& member : node_.host().member_urls()) {
     const v1::Member known = member_at(member.urls);
     const v1::Member* const listed = find_listed(known.name);
-    if (known.address == stored && listed != nullptr && listed->address != stored &&
-        (*had_all_moved_ || attempts_[member.node]++ % 2 == 0)) {
+    const bool has_moved = known.address == stored && listed != nullptr && listed->address != stored;
+    if (has_moved && (*had_all_moved_ || attempts_[member.node]++ % 2 == 0)) {
       return listed->address;
     }
   }

@@ -183,8 +183,10 @@ bool MemberChanges::do_groups_need_former_members() const {
   const consensus::Membership cluster = members.status().membership;
   const auto counts = [&](NodeId node) { return cluster.contains(node) && members.is_linked(node); };
   return std::ranges::any_of(node_.member_sync().following(), [&](const service::FollowingGroup& group) {
-    return group.status.is_changing_members || group.status.membership.voters.empty() ||
-           !(service::is_in_step(group.status, cluster) || service::has_quorum(group, counts));
+    if (group.status.is_changing_members || group.status.membership.voters.empty()) {
+      return true;
+    }
+    return !(service::is_in_step(group.status, cluster) || service::has_quorum(group, counts));
   });
 }
 

@@ -56,8 +56,9 @@ Status MemberGroups::open() {
   // A crash may have left files behind: while they were deleted, or while they were written for a recovery.
   std::vector<GroupId> ended = node_.host().retired_groups();
   for (const auto& [id, placed] : table().placements()) {
-    if (placed.is_deleted() && timeline_of(id) > 0 && view_of(number_of(id)).placed->origin != id &&
-        replicas_.stage_of(id) == ReplicaStage::absent) {
+    const bool is_unneeded_timeline =
+        placed.is_deleted() && timeline_of(id) > 0 && view_of(number_of(id)).placed->origin != id;
+    if (is_unneeded_timeline && replicas_.stage_of(id) == ReplicaStage::absent) {
       ended.push_back(id);
     }
   }
@@ -82,9 +83,10 @@ node::ReplicaFacts MemberGroups::facts_of(GroupId id) const {
     return {.placement = here};  // a logged replica runs first, because the table may be older than it
   }
   if (placed->is_host(self)) {
-    return placed->origin.is_none()
-               ? node::ReplicaFacts{here}
-               : node::ReplicaFacts{is_table_current_ ? here : unknown, node::ReplicaFacts::Source::local};
+    if (placed->origin.is_none()) {
+      return node::ReplicaFacts{here};
+    }
+    return node::ReplicaFacts{is_table_current_ ? here : unknown, node::ReplicaFacts::Source::local};
   }
   // A removed member keeps its data, and its votes for as long as it runs.
   return {.placement = is_table_current_ ? elsewhere : unknown,
@@ -291,9 +293,11 @@ void MemberGroups::on_tick(std::uint64_t) {
   for (const GroupId id : replicas_.groups()) {
     if (replica_of(id).machine == Replica::Machine::closed && running_service(id) && groups_.contains(number_of(id))) {
       // A replaced timeline needs its state machine only to seed the new one.
-      if (const GroupView group = view_of(number_of(id));
-          group.id == id ||
-          (group.placed->origin == id && group.is_host(node_.identity().self) && !running_service(group.id))) {
+      const GroupView group = view_of(number_of(id));
+      const auto seeds_new_timeline = [&] {
+        return group.placed->origin == id && group.is_host(node_.identity().self) && !running_service(group.id);
+      };
+      if (group.id == id || seeds_new_timeline()) {
         open_state_machine(id, [](const v1::Result<void>&) {});
       }
     }
@@ -393,11 +397,15 @@ void MemberGroups::report_backlog(GroupId id) const {
   const v1::GroupNumber number = number_of(id);
   const bool runs = replica_of(id).machine == Replica::Machine::open && !state_machine_status(number).stopped;
   if (const std::uint64_t entries = backlog(number); entries >= (runs ? kManyEntries : 1) && id == view_of(number).id) {
+    const char* message = "the log is growing because a group was not opened on this member";
+    if (runs) {
+      message = "the log is growing because a state machine is slower than its group";
+    } else if (groups_.contains(number)) {
+      message = "the log is growing because a state machine is not running";
+    }
     node_.context().notify(
         {node::Severity::warning,
-         runs                       ? "the log is growing because a state machine is slower than its group"
-         : groups_.contains(number) ? "the log is growing because a state machine is not running"
-                                    : "the log is growing because a group was not opened on this member",
+         message,
          {{"group", std::to_string(group_of(number).value())}, {"entries", std::to_string(entries)}}});
   }
 }
@@ -498,14 +506,21 @@ void MemberGroups::release(std::uint64_t, HeldCalls::Call& call, service::CallSt
     held_.pass(call.ticket, service);
   } else if (status == service::CallStatus::timed_out) {
     const std::string awaited = join(awaited_founders(), ", ");
-    const std::string reason =
-        view_of(call.group).is_recovering()         ? "it is being recovered"
-        : replica.machine == Replica::Machine::open ? "a majority of the cluster must confirm its timeline"
-        : replica.service != nullptr                ? "its state machine is loading"
-        : awaited.empty() ? "its first start needs a majority that accepts this member; see Options::on_log"
-                          : "a new cluster waits for all initial members, unless "
-                            "Options::bootstrap_with_majority is set; not known to have started: " +
-                                awaited;
+    std::string reason;
+    if (view_of(call.group).is_recovering()) {
+      reason = "it is being recovered";
+    } else if (replica.machine == Replica::Machine::open) {
+      reason = "a majority of the cluster must confirm its timeline";
+    } else if (replica.service != nullptr) {
+      reason = "its state machine is loading";
+    } else if (awaited.empty()) {
+      reason = "its first start needs a majority that accepts this member; see Options::on_log";
+    } else {
+      reason =
+          "a new cluster waits for all initial members, unless "
+          "Options::bootstrap_with_majority is set; not known to have started: " +
+          awaited;
+    }
     held_.pass(call.ticket, v1::Error{v1::ErrorCode::not_done,
                                       "group " + std::to_string(call.group) + " has not started in time: " + reason});
   }

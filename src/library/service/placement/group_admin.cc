@@ -75,10 +75,14 @@ void GroupAdmin::begin(State state, Done<void> done) {
 
 void GroupAdmin::on_sweep(std::uint64_t, Call& call, service::CallStatus status) {
   using service::CallStatus;
-  v1::Result<void> result = status == CallStatus::stopped ? v1::Error{v1::ErrorCode::stopped, "the node has stopped"}
-                            : status == CallStatus::rejected
-                                ? waiting_for(std::to_string(kMaxAtOnce) + " placements are already pending")
-                                : advance(call);
+  v1::Result<void> result;
+  if (status == CallStatus::stopped) {
+    result = v1::Error{v1::ErrorCode::stopped, "the node has stopped"};
+  } else if (status == CallStatus::rejected) {
+    result = waiting_for(std::to_string(kMaxAtOnce) + " placements are already pending");
+  } else {
+    result = advance(call);
+  }
   if (!result && status == CallStatus::pending && result.error().code == v1::ErrorCode::not_done) {
     return;
   }
@@ -133,8 +137,9 @@ v1::Result<void> GroupAdmin::advance_cancellation(Call& call, const GroupView& g
     }
     call.placement = group.names_in(group.placed->before);
     calls_.for_each([&](Call& earlier) {  // a queued call must not begin the move again
-      if (earlier.kind == Kind::place && earlier.number == call.number && earlier.ticket < call.ticket &&
-          !earlier.basis) {
+      const bool is_earlier_placement =
+          earlier.kind == Kind::place && earlier.number == call.number && earlier.ticket < call.ticket;
+      if (is_earlier_placement && !earlier.basis) {
         earlier.basis = {group.id, group.epoch() - 1};
       }
     });
@@ -160,7 +165,9 @@ v1::Result<void> GroupAdmin::advance_placement(Call& call, const GroupView& grou
     call.basis = {group.id, group.epoch() - 1};
     return placed->is_settled ? v1::Result<void>() : waiting_for("it is still moving; see Node::move_progress");
   }
-  if (call.basis && (call.basis->first != group.id || (call.basis->second != group.epoch() && !deletes))) {
+  const bool is_overtaken =
+      call.basis && (call.basis->first != group.id || (call.basis->second != group.epoch() && !deletes));
+  if (is_overtaken) {
     return v1::Error{v1::ErrorCode::unknown, "its placement was changed by another call"};
   }
   if (group.is_deleted()) {
@@ -181,9 +188,13 @@ v1::Result<void> GroupAdmin::advance_placement(Call& call, const GroupView& grou
   }
   consensus::Membership before;
   if (group.table.version() >= MemberGroup::kReplacementVersion) {
-    before = placed == nullptr    ? node_.member_sync().members().status().membership
-             : placed->is_settled ? placed->wanted
-                                  : placed->before;
+    if (placed == nullptr) {
+      before = node_.member_sync().members().status().membership;
+    } else if (placed->is_settled) {
+      before = placed->wanted;
+    } else {
+      before = placed->before;
+    }
   }
   return propose(call, group, MemberTable::placing(group.id, group.epoch(), *target, before));
 }

@@ -140,8 +140,11 @@ bool GroupMover::can_serve(NodeId member, const Move& move) const {
 
 bool GroupMover::may_continue(GroupId group, const service::Response& response) const {
   const Move& move = moves_.at(group);
-  return response.outcome == service::Outcome::ok && !is_closed_ && must_lead_move(group) &&
-         placement_of(group).epoch == move.epoch && node_.host().status(group).term == move.term;
+  if (response.outcome != service::Outcome::ok || is_closed_ || !must_lead_move(group)) {
+    return false;
+  }
+  // The response is stale if the placement or the leader has changed since the request.
+  return placement_of(group).epoch == move.epoch && node_.host().status(group).term == move.term;
 }
 
 void GroupMover::on_table_confirmed(std::uint64_t id, const service::Response& response) {

@@ -48,8 +48,9 @@ class GroupMover {
     std::uint64_t epoch = 0;
     Term term{};
     std::optional<ReplicaReports> reports{};  ///< unset: the step waits only for the logs
-    std::uint64_t min_applied = 0;            ///< of a ready member
-    Instant next_raise{};                     ///< of `min_applied`
+                                              /// A member is ready only if it has applied at least this much.
+    std::uint64_t min_applied = 0;
+    Instant next_raise{};  ///< when `min_applied` is raised next
     Instant next_transfer{};
   };
 
@@ -73,7 +74,8 @@ class GroupMover {
   const LocalReplicas& replicas_;
   ReplicaSurvey& survey_;
   const node::NodeContext& context_ = node_.context();
-  std::map<GroupId, Move> moves_;  ///< those in which this member has something to do
+  /// The moves in which this member has something to do.
+  std::map<GroupId, Move> moves_;
   env::Timer timer_{context_.loop, Callback<>::to<&GroupMover::on_tick>(this)};
   bool is_closed_ = false;
 };

@@ -40,7 +40,8 @@ Term highest_acceptance(GroupId group, EntryId entry, const ReplicaReports& repo
   Term highest = entry.term;
   for (const auto& [member, copy] : reports) {
     for (const consensus::AcceptedRun& run : copy.slots.uncommitted) {
-      if (copy.group == group && run.term == entry.term && run.first <= entry.index && entry.index <= run.last) {
+      const bool has_entry = run.term == entry.term && run.first <= entry.index && entry.index <= run.last;
+      if (copy.group == group && has_entry) {
         highest = std::max(highest, run.accepted);
       }
     }
@@ -91,10 +92,13 @@ GroupView::GroupView(const node::MemberTable& member_table, v1::GroupNumber numb
 }
 
 std::string GroupView::whereabouts() const {
-  return group_text(id) +
-         (placed->is_lost() ? " has only an incomplete copy; see Node::plan_recovery, or delete it"
-          : is_deleted()    ? " was deleted"
-                            : " is not placed on this member, but on " + join(names_in(placed->wanted).voters, ", "));
+  if (placed->is_lost()) {
+    return group_text(id) + " has only an incomplete copy; see Node::plan_recovery, or delete it";
+  }
+  if (is_deleted()) {
+    return group_text(id) + " was deleted";
+  }
+  return group_text(id) + " is not placed on this member, but on " + join(names_in(placed->wanted).voters, ", ");
 }
 
 std::string GroupView::name_of(NodeId member) const {

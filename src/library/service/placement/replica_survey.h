@@ -31,8 +31,10 @@ class LocalReplicas {
 struct ReplicaReport {
   GroupId group{};  ///< the group or its origin; none if the member has a replica of neither
   EntryId last{};
-  bool is_sound = false;          ///< it has all that it ever acknowledged
-  bool reaches_majority = false;  ///< it knows a leader, and is connected to a majority of its voters
+  /// True if the replica has everything that it ever acknowledged.
+  bool is_sound = false;
+  /// True if the replica knows a leader, and is connected to a majority of its voters.
+  bool reaches_majority = false;
   bool is_running = false;
   std::uint64_t applied = 0;  ///< see StateMachineStatus
   consensus::Membership members{};

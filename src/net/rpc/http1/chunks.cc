@@ -64,7 +64,13 @@ ChunkedBody::State ChunkedBody::feed(std::string_view& input, std::string& body,
     if (part_ == Part::size && left_ > max_body_bytes - body.size()) {
       return State::too_large;
     }
-    part_ = part_ == Part::data_end ? Part::size : left_ == 0 ? Part::trailers : Part::data;
+    if (part_ == Part::data_end) {
+      part_ = Part::size;
+    } else if (left_ == 0) {
+      part_ = Part::trailers;
+    } else {
+      part_ = Part::data;
+    }
     line_.clear();
     line_bytes_ = 0;
   }

@@ -217,7 +217,10 @@ bool Http1Parser::apply_headers() {
       expects_continue_ = lower_case(value) == "100-continue";
     }
   }
-  if ((!has_host && !is_http_1_0_) || (has_length && chunks_.has_value())) {
+  const bool lacks_host = !has_host && !is_http_1_0_;
+  // A proxy could choose the other framing, which allows request smuggling (RFC 9112, section 6.3).
+  const bool has_two_framings = has_length && chunks_.has_value();
+  if (lacks_host || has_two_framings) {
     return false;
   }
   use_origin_form(request_);

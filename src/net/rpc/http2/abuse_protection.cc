@@ -53,8 +53,9 @@ bool Http2Session::check_timeouts(Instant now) {
     return false;
   }
   std::string_view reason;
-  if ((!has_settings_ && now - created_at_ > limits_.header_timeout) ||
-      (is_in_headers_ && now - headers_began_ > limits_.header_timeout)) {
+  const bool are_settings_late = !has_settings_ && now - created_at_ > limits_.header_timeout;
+  const bool are_headers_late = is_in_headers_ && now - headers_began_ > limits_.header_timeout;
+  if (are_settings_late || are_headers_late) {
     reason = "headers_timeout";
   } else if (!check_stall(now)) {
     reason = "answers_not_read";

@@ -16,11 +16,19 @@ constexpr std::uint8_t kHasAuthority = 8;
 
 /// Returns the bit for a pseudo-header field, or 0 if the field is unknown.
 std::uint8_t bit_of_pseudo_field(std::string_view name) {
-  return name == ":method"      ? kHasMethod
-         : name == ":path"      ? kHasPath
-         : name == ":scheme"    ? kHasScheme
-         : name == ":authority" ? kHasAuthority
-                                : 0;
+  if (name == ":method") {
+    return kHasMethod;
+  }
+  if (name == ":path") {
+    return kHasPath;
+  }
+  if (name == ":scheme") {
+    return kHasScheme;
+  }
+  if (name == ":authority") {
+    return kHasAuthority;
+  }
+  return 0;
 }
 
 bool passes(int (*check)(const std::uint8_t*, std::size_t), std::string_view text) {
@@ -63,9 +71,13 @@ bool FieldCheck::is_valid_request(const HttpRequest& request) const {
     hosts += name == "host" ? 1 : 0;
   }
   const bool has_path = request.target.starts_with('/') || (request.target == "*" && request.method == "OPTIONS");
-  return is_valid_call() && (pseudo_ & kHasScheme) != 0 && passes(nghttp2_check_method, request.method) && has_path &&
-         passes(nghttp2_check_path, request.target) && hosts >= 1 &&
-         hosts <= ((pseudo_ & kHasAuthority) != 0 ? 2U : 1U);
+  if (!is_valid_call() || (pseudo_ & kHasScheme) == 0 || !passes(nghttp2_check_method, request.method)) {
+    return false;
+  }
+  if (!has_path || !passes(nghttp2_check_path, request.target)) {
+    return false;
+  }
+  return hosts >= 1 && hosts <= ((pseudo_ & kHasAuthority) != 0 ? 2U : 1U);
 }
 
 bool has_announced_length(const HttpRequest& request) {

@@ -115,7 +115,8 @@ void Http2Session::handle_data(ServerCall& call, ByteView bytes) {
 }
 
 ByteView Http2Session::deliver_messages(ServerCall& call, ByteView bytes) {
-  while (!bytes.empty() && call.is_dispatched_ && !call.is_finished_ && !call.holds_messages()) {
+  const auto takes_messages = [&] { return call.is_dispatched_ && !call.is_finished_ && !call.holds_messages(); };
+  while (!bytes.empty() && takes_messages()) {
     if (call.has_message_ && !call.method_->client_streams) {
       return {};  // a unary call has one message; further bytes are ignored
     }
@@ -252,7 +253,8 @@ void Http2Session::frame_received(const nghttp2_frame& frame) {
           recount(*call);
         }
         const bool is_trailers = frame.headers.cat != NGHTTP2_HCAT_REQUEST;
-        if (call != nullptr && (!call->fields_.is_valid_call() || (is_trailers && !ends_stream))) {
+        const bool has_early_trailers = is_trailers && !ends_stream;
+        if (call != nullptr && (!call->fields_.is_valid_call() || has_early_trailers)) {
           reset_malformed(*call);
           break;
         }

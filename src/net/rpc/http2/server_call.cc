@@ -131,8 +131,8 @@ void ServerCall::handle_header(std::string_view name, std::string_view value, co
   }
   if (name == "content-type") {
     constexpr std::string_view kGrpc = "application/grpc";
-    is_grpc_ = value.starts_with(kGrpc) &&
-               (value.size() == kGrpc.size() || value[kGrpc.size()] == '+' || value[kGrpc.size()] == ';');
+    const bool has_suffix = value.size() > kGrpc.size() && (value[kGrpc.size()] == '+' || value[kGrpc.size()] == ';');
+    is_grpc_ = value.starts_with(kGrpc) && (value.size() == kGrpc.size() || has_suffix);
   } else if (name == "grpc-timeout") {
     const std::optional<Duration> timeout = parse_timeout(value);
     has_bad_timeout_ = !timeout.has_value();

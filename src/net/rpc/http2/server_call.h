@@ -130,7 +130,7 @@ class ServerCall final : public Call {
   std::size_t wanted_bytes_ = 0;        ///< the reservation for which the call waits
   std::size_t withheld_bytes_ = 0;      ///< received while it waits, and not yet returned to the stream's window
   std::size_t reserved_bytes_ = 0;      ///< the reservation that it has
-  std::size_t buffered_bytes_ = 0;      ///< its part of Http2Session::buffered_bytes_
+  std::size_t buffered_bytes_ = 0;      ///< this call's part of Http2Session::buffered_bytes_
 
   // ---- response
   std::vector<Piece> queue_;
@@ -144,7 +144,7 @@ class ServerCall final : public Call {
   bool is_submitted_ = false;
   bool is_deferred_ = false;
   bool is_finished_ = false;
-  bool is_refused_ = false;  ///< it was finished by refuse()
+  bool is_refused_ = false;  ///< the call was finished by refuse()
   /// Nonzero while the call is congested, that is, its producer saw more than kResumeBelowBytes unsent bytes. The value
   /// is a sequence number that determines the order in which congested calls resume.
   mutable std::uint64_t congestion_ = 0;

@@ -64,8 +64,10 @@ bool Http2Session::is_over() const {
   if (is_draining_ && !is_broken_ && !is_closing_) {
     return false;  // closing now could lose a response that is still being sent: see check_drain()
   }
-  return is_broken_ || is_closing_ ||
-         (nghttp2_session_want_read(session_) == 0 && nghttp2_session_want_write(session_) == 0);
+  if (is_broken_ || is_closing_) {
+    return true;
+  }
+  return nghttp2_session_want_read(session_) == 0 && nghttp2_session_want_write(session_) == 0;
 }
 
 void Http2Session::hold_handshake(bool holds) {
@@ -132,7 +134,11 @@ bool Http2Session::flush() {
   } else if (can_continue()) {
     request_flush();
   }
-  return !is_broken_ && !(is_over() && !is_flush_full_ && output_.unsent_bytes() == 0);
+  if (is_broken_) {
+    return false;
+  }
+  const bool is_finished = is_over() && !is_flush_full_ && output_.unsent_bytes() == 0;
+  return !is_finished;
 }
 
 void Http2Session::pull_frames(OutputBlocks& output) {

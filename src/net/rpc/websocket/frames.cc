@@ -14,7 +14,13 @@ constexpr std::size_t kLengthIn8Bytes = 127;
 std::size_t short_length_of(const std::string& head) { return static_cast<unsigned char>(head[1]) & 0x7FU; }
 
 std::size_t bytes_of_long_length(std::size_t short_length) {
-  return short_length == kLengthIn8Bytes ? 8 : short_length == kLengthIn2Bytes ? 2 : 0;
+  if (short_length == kLengthIn8Bytes) {
+    return 8;
+  }
+  if (short_length == kLengthIn2Bytes) {
+    return 2;
+  }
+  return 0;
 }
 
 }  // namespace
@@ -76,7 +82,11 @@ FrameReader::Event FrameReader::begin_frame() {
 FrameReader::Event FrameReader::end_frame(std::string& content) {
   Event event = Event::needs_more;
   if (is_control()) {
-    event = opcode() == Opcode::ping ? Event::ping : opcode() == Opcode::close ? Event::close : Event::needs_more;
+    if (opcode() == Opcode::ping) {
+      event = Event::ping;
+    } else if (opcode() == Opcode::close) {
+      event = Event::close;
+    }
     content = std::exchange(control_, {});
   } else if (is_last()) {
     event = Event::message;
@@ -89,9 +99,12 @@ FrameReader::Event FrameReader::end_frame(std::string& content) {
 
 std::string websocket_frame(Opcode opcode, ByteView content, bool is_last) {
   const std::uint64_t size = content.size();
-  const std::size_t short_length = size <= kMaxShortLength ? content.size()
-                                   : size <= UINT16_MAX    ? kLengthIn2Bytes
-                                                           : kLengthIn8Bytes;
+  std::size_t short_length = kLengthIn8Bytes;
+  if (size <= kMaxShortLength) {
+    short_length = content.size();
+  } else if (size <= UINT16_MAX) {
+    short_length = kLengthIn2Bytes;
+  }
   std::string frame = {static_cast<char>((is_last ? 0x80 : 0) | std::to_underlying(opcode)),
                        static_cast<char>(short_length)};
   for (std::size_t left = bytes_of_long_length(short_length); left > 0; --left) {

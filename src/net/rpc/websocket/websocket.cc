@@ -83,7 +83,8 @@ void WebSocket::read_and_notify() {
 }
 
 void WebSocket::read_frames() {
-  while (!is_closed_ && !message_.has_value() && input_read_ < input_.size() && unsent_bytes() <= kMaxUnreadBytes) {
+  const auto takes_frames = [&] { return !is_closed_ && !message_.has_value(); };
+  while (takes_frames() && input_read_ < input_.size() && unsent_bytes() <= kMaxUnreadBytes) {
     ByteView rest = ByteView(input_).substr(input_read_);
     std::string content;
     const FrameReader::Event event = reader_.next(rest, content);

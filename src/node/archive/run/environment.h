@@ -30,7 +30,8 @@ struct BackupSettings {
   std::vector<std::string> services{};         ///< empty: all
   std::vector<std::string> endpoints{};
   std::string repository{};
-  std::optional<Retention> retention{};  ///< its count and period; none: nothing is deleted
+  /// How many backups are kept, and for how long. If it is not set, nothing is deleted.
+  std::optional<Retention> retention{};
   std::chrono::milliseconds interval{};
   std::chrono::milliseconds snapshot_interval{};
   std::chrono::milliseconds max_age{};

@@ -57,9 +57,10 @@ class Runner {
 
   std::unique_ptr<Backup> current_;  ///< null until the first backup is taken or resumed
   Status intact_;                    ///< fails once `current_` is found damaged or deleted
-  Status contact_;                   ///< of the last SourceCluster::refresh()
+  Status contact_;                   ///< the result of the last SourceCluster::refresh()
   Access access_;
-  std::size_t known_refusals_ = 0;  ///< their number when a member last accepted
+  /// The number of refusals at the time when a member last accepted a call.
+  std::size_t known_refusals_ = 0;
   Failures failures_;
   std::optional<Instant> refused_since_;
 

@@ -15,10 +15,12 @@ constexpr int kReplacementChecksPerElectionTimeout = 10;
 /// False while the replica may still apply a split, or has a descriptor that the range table does not know yet.
 bool is_fully_applied(const LocalRange& range, const RangeTable& range_table) {
   const bool waits_for_repair = range.replica->status().loss.kind != consensus::Loss::Kind::none;
-  return range.state_machine.is_collected() &&
-         (waits_for_repair || range.waits_for_replacement() ||
-          range.state_machine.applied() >= range.replica->committed()) &&
-         !range_table.lacks(range.descriptor());
+  if (!range.state_machine.is_collected()) {
+    return false;
+  }
+  const bool has_nothing_to_apply =
+      waits_for_repair || range.waits_for_replacement() || range.state_machine.applied() >= range.replica->committed();
+  return has_nothing_to_apply && !range_table.lacks(range.descriptor());
 }
 
 }  // namespace

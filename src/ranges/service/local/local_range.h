@@ -44,7 +44,8 @@ class RangeEvents {
 /// The last findings on why a replica's data is kept, although it is due for removal or for a snapshot.
 struct Retention {
   bool for_recovery = false;  ///< the range that owns its keys has no leader, so unsafe recovery may need them
-  bool for_children = false;  ///< it has missed a split, and the children do not have enough copies of their keys
+  /// The replica has missed a split, and the children do not have enough copies of their keys.
+  bool for_children = false;
 };
 
 /// A split at which a replica has stopped applying.

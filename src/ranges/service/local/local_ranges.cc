@@ -343,8 +343,8 @@ bool LocalRanges::has_left(const LocalRange& range, const Descriptor& listed) co
 /// kept until the range has a leader that this replica does not hear from.
 bool LocalRanges::may_have_returned(const LocalRange& range, const Descriptor& listed) const {
   const consensus::CoreStatus status = range.replica->status();
-  return status.last > listed.members_index && status.membership.contains(context_.self) &&
-         !(range.leader.is_none() && events_.has_leader(range.id));
+  const bool is_member_by_later_entry = status.last > listed.members_index && status.membership.contains(context_.self);
+  return is_member_by_later_entry && !(range.leader.is_none() && events_.has_leader(range.id));
 }
 
 /// True if a split of a local replica may still create `range`. A false negative starts `range` uninitialized, which
@@ -355,8 +355,12 @@ bool LocalRanges::may_come_from_local_split(const Descriptor& range) const {
     const Descriptor& older = other.descriptor();
     const bool has_ended = other.kept.for_recovery && other.replica != nullptr &&
                            other.state_machine.applied() >= other.replica->committed();
-    return !other.state().is_uninitialized() && older.contains(range.start) && older.version < range.version &&
-           !other.kept.for_children && !range_table_.replaced.contains(other.id) && !has_ended;
+    const bool covers_older_version =
+        !other.state().is_uninitialized() && older.contains(range.start) && older.version < range.version;
+    if (!covers_older_version) {
+      return false;
+    }
+    return !other.kept.for_children && !range_table_.replaced.contains(other.id) && !has_ended;
   };
   if (splits_.may_create(range)) {
     return true;
@@ -388,7 +392,10 @@ bool LocalRanges::may_give_up(LocalRange& range, const Descriptor* later) {
   if (range.state_machine.has_pending_child_for(own.end)) {
     return false;  // the descriptor excludes the keys of an applied split's children, but only this replica has them
   }
-  if (range.state().is_uninitialized() || (later != nullptr && (later->version <= own.version || later->end.empty()))) {
+  if (range.state().is_uninitialized()) {
+    return true;
+  }
+  if (later != nullptr && (later->version <= own.version || later->end.empty())) {
     return true;
   }
   // Unapplied log entries may contain merges that extend the range. So the loop below continues past the range's end
@@ -429,15 +436,16 @@ bool LocalRanges::may_give_up(LocalRange& range, const Descriptor* later) {
 bool LocalRanges::needs_parents_copy(const Descriptor& child) const {
   const LocalRange* local = find(child.id);
   const bool has_committed = child.members_index > LogIndex(1) || events_.has_committed(child.id);
-  return child.has_voter(context_.self) && !(has_committed && events_.has_leader(child.id)) &&
-         (local == nullptr || !local->state_machine.is_descriptor_saved());
+  const auto runs_without_copy = [&] { return has_committed && events_.has_leader(child.id); };
+  const auto lacks_durable_replica = [&] { return local == nullptr || !local->state_machine.is_descriptor_saved(); };
+  return child.has_voter(context_.self) && !runs_without_copy() && lacks_durable_replica();
 }
 
 bool LocalRanges::blocks_split(RangeId child) const {
   const LocalRange* local = find(child);
   const RangeEntry* entry = range_table_.find(child);
-  return local != nullptr && local->state().is_uninitialized() && entry != nullptr &&
-         needs_parents_copy(entry->descriptor);
+  const bool is_empty_here = local != nullptr && local->state().is_uninitialized();
+  return is_empty_here && entry != nullptr && needs_parents_copy(entry->descriptor);
 }
 
 /// True if unsafe recovery has replaced some keys of `range` with a new range that this node has yet to create from
@@ -449,8 +457,9 @@ bool LocalRanges::has_pending_replacement(const Descriptor& range) const {
   }
   for (; at != range_table_.ranges.end() && (range.end.empty() || at->first < range.end); ++at) {
     const Descriptor& replacement = at->second.descriptor;
-    if (!at->second.replaced_range.is_none() && replacement.has_voter(context_.self) &&
-        replicas_.started(group_of(replacement.id)) == nullptr && stage_of(replacement.id) != Stage::creating) {
+    const bool is_own_replacement = !at->second.replaced_range.is_none() && replacement.has_voter(context_.self);
+    if (is_own_replacement && replicas_.started(group_of(replacement.id)) == nullptr &&
+        stage_of(replacement.id) != Stage::creating) {
       return true;
     }
   }

@@ -41,8 +41,11 @@ namespace quorate::ranges {
   const bool starts_ttl =
       (put != nullptr && std::ranges::any_of(put->pairs, has_ttl)) || (swap != nullptr && has_ttl(swap->pair));
   const bool expires = swap != nullptr || (measured != nullptr && !measured->expired.empty());
-  if (((starts_ttl || expires) && !now.has_majority) ||
-      (starts_ttl && expires && now.latest.unix_ms - now.earliest.unix_ms > kMaxDisagreementMs)) {
+  const bool lacks_time = (starts_ttl || expires) && !now.has_majority;
+  const auto do_clocks_disagree = [&] {
+    return starts_ttl && expires && now.latest.unix_ms - now.earliest.unix_ms > kMaxDisagreementMs;
+  };
+  if (lacks_time || do_clocks_disagree()) {
     return std::nullopt;
   }
   return expires ? now.earliest : now.latest;

@@ -52,7 +52,10 @@ std::string_view shown_name_of(const tree::Identity& identity) {
 bool is_multiple_of_key(ByteView credentials, ByteView key) {
   const std::optional<std::int64_t> multiple = parse_number<std::int32_t>(credentials);
   const std::optional<std::int64_t> divisor = parse_number<std::int32_t>(key);
-  return multiple && divisor && (*divisor == 0 || *multiple % *divisor == 0);
+  if (!multiple || !divisor) {
+    return false;
+  }
+  return *divisor == 0 || *multiple % *divisor == 0;
 }
 
 }  // namespace quorate::zookeeper

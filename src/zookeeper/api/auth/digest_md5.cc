@@ -125,9 +125,12 @@ std::optional<std::string> DigestMd5::check(ByteView response, const SaslUsers& 
   }
   const std::string_view quality = field(*fields, "qop");
   const auto user = users.find(field(*fields, "username"));
-  if (user == users.end() || field(*fields, "nonce") != nonce_ || field(*fields, "nc") != kFirstUse ||
-      field(*fields, "realm") != kRealm || !field(*fields, "digest-uri").starts_with("zookeeper/") ||
-      !(quality.empty() || quality == "auth")) {
+  // The nonce and its count keep a recorded response from being replayed.
+  if (user == users.end() || field(*fields, "nonce") != nonce_ || field(*fields, "nc") != kFirstUse) {
+    return std::nullopt;
+  }
+  const bool is_plain_auth = quality.empty() || quality == "auth";
+  if (field(*fields, "realm") != kRealm || !field(*fields, "digest-uri").starts_with("zookeeper/") || !is_plain_auth) {
     return std::nullopt;
   }
   const auto secret = [](const std::string& name, const std::string& password) {

@@ -29,7 +29,13 @@ std::string expand(std::string_view form, const Principal& principal) {
       continue;
     }
     const char number = form[++i];
-    text += number == '0' ? principal.realm : number == '1' ? principal.user : number == '2' ? principal.host : "";
+    if (number == '0') {
+      text += principal.realm;
+    } else if (number == '1') {
+      text += principal.user;
+    } else if (number == '2') {
+      text += principal.host;
+    }
   }
   return text;
 }
@@ -65,7 +71,13 @@ Result<std::vector<KerberosRule>> parse_kerberos_rules(const std::string& text) 
     }
     KerberosRule rule{.is_default = !parts[1].matched, .form = parts[2], .replacement = parts[5]};
     // With any other component count, the rule never matches.
-    rule.components = parts[1] == "1" ? 1 : parts[1] == "2" ? 2 : 0;
+    if (parts[1] == "1") {
+      rule.components = 1;
+    } else if (parts[1] == "2") {
+      rule.components = 2;
+    } else {
+      rule.components = 0;
+    }
     rule.replaces_all = parts[6].matched;
     try {
       if (parts[3].matched) {

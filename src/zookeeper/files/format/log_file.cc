@@ -20,7 +20,8 @@ std::optional<ByteView> whole_entry(ByteView bytes) {
   tree::JuteReader in(bytes);
   static_cast<void>(in.int64());
   const std::optional<ByteView> payload = in.buffer();
-  return payload && !payload->empty() && !in.at_end() && in.rest().front() == kEndOfEntry ? payload : std::nullopt;
+  const bool is_complete = payload && !payload->empty() && !in.at_end() && in.rest().front() == kEndOfEntry;
+  return is_complete ? payload : std::nullopt;
 }
 
 bool is_sum_right(ByteView entry, ByteView payload) { return tree::JuteReader(entry).int64() == adler32(payload); }
