@@ -41,7 +41,8 @@ template <class T>
 bool succeeded(Response& response, const quorate::Result<T>& result) {
   if (result) return true;
   const quorate::Error& error = result.error();
-  const int status = error.code == quorate::ErrorCode::refused ? 400 : error.may_be_applied() ? 504 : 503;
+  int status = error.may_be_applied() ? 504 : 503;
+  if (error.code == quorate::ErrorCode::refused) status = 400;
   respond(response, status, error.text + "\n");
   return false;
 }

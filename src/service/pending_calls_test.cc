@@ -35,9 +35,13 @@ class PendingCallsTest : public ::testing::Test {
   void on_response(std::uint64_t, const std::string& response) { responses_.push_back(response); }
   void on_sweep(std::uint64_t, Table::Call& call, CallStatus status) {
     if (status != CallStatus::pending) {
-      table_->finish(call, call.name + (status == CallStatus::timed_out  ? " timed out"
-                                        : status == CallStatus::rejected ? " rejected"
-                                                                         : " stopped"));
+      const char* ending = " stopped";
+      if (status == CallStatus::timed_out) {
+        ending = " timed out";
+      } else if (status == CallStatus::rejected) {
+        ending = " rejected";
+      }
+      table_->finish(call, call.name + ending);
     }
   }
   void on_abandoned(std::uint64_t, Table::Call& call) { responses_.push_back(call.name + " abandoned"); }

@@ -425,9 +425,13 @@ AfterFailure fail_one_call(const fakes::TestFailure& failure) {
   if (!reached) {
     return AfterFailure::not_reached;
   }
-  return !opened                    ? AfterFailure::did_not_open
-         : node.failure.has_value() ? AfterFailure::stopped
-                                    : AfterFailure::went_on;
+  if (!opened) {
+    return AfterFailure::did_not_open;
+  }
+  if (node.failure.has_value()) {
+    return AfterFailure::stopped;
+  }
+  return AfterFailure::went_on;
 }
 
 void fail_each_call(ErrorCode code, bool only_allocations, std::map<AfterFailure, int>& outcomes) {

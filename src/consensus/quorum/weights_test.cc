@@ -20,7 +20,13 @@ bool is_in(std::uint32_t set, NodeId node) { return (set >> (node.value() - 1) &
 /// The votes of the nodes in the given sets.
 Outcome outcome(const std::vector<VoterWeight>& weights, std::uint32_t granted, std::uint32_t rejected) {
   return outcome_of({kAll, {}, weights}, [=](NodeId node) {
-    return is_in(granted, node) ? Vote::granted : is_in(rejected, node) ? Vote::rejected : Vote::none;
+    if (is_in(granted, node)) {
+      return Vote::granted;
+    }
+    if (is_in(rejected, node)) {
+      return Vote::rejected;
+    }
+    return Vote::none;
   });
 }
 

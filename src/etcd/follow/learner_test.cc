@@ -20,9 +20,13 @@ class LearnerTest : public ::testing::Test, public World {
     std::vector<std::string> responses;
     for (const RaftMessage& response : learner.flush()) {
       const std::string index = std::to_string(response.index);
-      responses.push_back(response.type == Type::heartbeat_response ? "alive"
-                          : response.is_rejection ? "reject " + index + ", have " + std::to_string(response.reject_hint)
-                                                  : "ack " + index);
+      std::string text = "ack " + index;
+      if (response.type == Type::heartbeat_response) {
+        text = "alive";
+      } else if (response.is_rejection) {
+        text = "reject " + index + ", have " + std::to_string(response.reject_hint);
+      }
+      responses.push_back(text);
     }
     return quorate::join(responses, ", ");
   }

@@ -45,8 +45,12 @@ inline std::vector<EtcdEntry> entries_between(std::uint64_t first, std::uint64_t
 /// `expected` is "ok", or the beginning of "retry: TEXT" for a temporary failure, or of "error: TEXT" for another.
 template <class Value>
 ::testing::AssertionResult has_outcome(const Result<Value>& result, std::string_view expected) {
-  const std::string outcome =
-      result ? "ok" : (is_temporary(result.error()) ? "retry: " : "error: ") + result.error().text;
+  std::string outcome;
+  if (result) {
+    outcome = "ok";
+  } else {
+    outcome = (is_temporary(result.error()) ? "retry: " : "error: ") + result.error().text;
+  }
   return ::testing::AssertionResult(outcome.starts_with(expected)) << outcome;
 }
 

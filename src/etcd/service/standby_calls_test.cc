@@ -36,8 +36,11 @@ class StandbyCallsTest : public ::testing::Test {
         Buffer::adopt(std::move(request)), [this](const Result<std::string>& result) {
           const Result<StandbyStatus> status =
               result ? decode_standby_status(*result) : std::unexpected(result.error());
-          response = status ? std::to_string(status->index) + (status->is_over_quota ? ", over quota" : "")
-                            : status.error().text;
+          if (status) {
+            response = std::to_string(status->index) + (status->is_over_quota ? ", over quota" : "");
+          } else {
+            response = status.error().text;
+          }
         });
     cluster->settle();
     return response;

@@ -650,7 +650,11 @@ class Model {
     Watch watch;
     watch.sink = random_() % sinks_.size();
     const std::int64_t now = cluster_[1].store->revision();
-    watch.spec = spec_of(key(), 0, random_() % 2 == 0 ? "" : random_() % 2 == 0 ? ByteView("\0", 1) : ByteView("z"));
+    ByteView range_end = "";
+    if (random_() % 2 != 0) {
+      range_end = random_() % 2 == 0 ? ByteView("\0", 1) : ByteView("z");
+    }
+    watch.spec = spec_of(key(), 0, range_end);
     switch (random_() % 3) {
       case 0: break;
       case 1: watch.spec.start_revision = now + static_cast<std::int64_t>(random_() % 5); break;

@@ -304,9 +304,10 @@ std::string check_order(const History& history) {
 std::string check_reads(const History& history) {
   std::vector<std::pair<std::int64_t, const Operation*>> reads;
   for (const Operation& op : history.operations) {
-    const bool is_read = op.kind == OperationKind::range || op.kind == OperationKind::serializable_range ||
-                         op.kind == OperationKind::past_range ||
-                         (op.kind == OperationKind::compare_and_put && !op.response.succeeded) || shows_previous(op);
+    const bool is_range = op.kind == OperationKind::range || op.kind == OperationKind::serializable_range ||
+                          op.kind == OperationKind::past_range;
+    const bool is_failed_compare = op.kind == OperationKind::compare_and_put && !op.response.succeeded;
+    const bool is_read = is_range || is_failed_compare || shows_previous(op);
     if (op.outcome == OperationOutcome::ok && is_read) {
       reads.emplace_back(revision_shown(op), &op);
     }

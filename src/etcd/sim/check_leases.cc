@@ -70,8 +70,10 @@ std::string check_keep_alives(const History& history, const std::map<std::int64_
 bool was_requested(const History& history, std::int64_t revision, const Change& change) {
   const Instant applied = history.applied_at.at(revision);
   return std::any_of(history.operations.begin(), history.operations.end(), [&](const Operation& op) {
-    return op.kind == OperationKind::erase && op.outcome != OperationOutcome::refused && op.invoked <= applied &&
-           in_range(change.key, op.key, op.end) && (op.outcome == OperationOutcome::unknown || op.revision == revision);
+    if (op.kind != OperationKind::erase || op.outcome == OperationOutcome::refused || op.invoked > applied) {
+      return false;
+    }
+    return in_range(change.key, op.key, op.end) && (op.outcome == OperationOutcome::unknown || op.revision == revision);
   });
 }
 

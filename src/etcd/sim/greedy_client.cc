@@ -11,7 +11,10 @@ constexpr Duration kBurstInterval = std::chrono::milliseconds(400);
 constexpr std::uint64_t kMaxOvertakes = 8;
 
 Buffer greedy_request(bool is_write, bool is_scan) {
-  return is_write ? delete_request("greedy", "", false) : range_request("k1", is_scan ? "l" : "", 0, false);
+  if (is_write) {
+    return delete_request("greedy", "", false);
+  }
+  return range_request("k1", is_scan ? "l" : "", 0, false);
 }
 
 }  // namespace
@@ -43,7 +46,13 @@ void GreedyClient::tick(std::uint64_t) {
   }
   if (calls_.empty()) {
     for (std::size_t i = 0; i < 1500; ++i) {
-      send(i % 50 == 0 ? Kind::write : i % 50 == 1 ? Kind::scan : Kind::read, false, std::to_string(i % 3));
+      Kind next_kind = Kind::read;
+      if (i % 50 == 0) {
+        next_kind = Kind::write;
+      } else if (i % 50 == 1) {
+        next_kind = Kind::scan;
+      }
+      send(next_kind, false, std::to_string(i % 3));
     }
     send(Kind::write, true, "3");
   }

@@ -35,7 +35,12 @@ std::string ModelClient::draw_key() {
 
 Buffer ModelClient::draw_range(bool is_serializable) {
   const std::string key = draw_key();
-  const std::string end = random_.chance(1, 2) ? std::string(1, '\0') : random_.chance(2, 3) ? draw_key() : "";
+  std::string end;
+  if (random_.chance(1, 2)) {
+    end = std::string(1, '\0');
+  } else if (random_.chance(2, 3)) {
+    end = draw_key();
+  }
   etcd::wire::RangeRequest range{.key = key, .range_end = end, .serializable = is_serializable};
   range.limit = random_.chance(1, 2) ? draw(1, 5) : 0;
   range.keys_only = random_.chance(1, 5);
@@ -198,9 +203,10 @@ bool ModelClient::matches_model(const Call& call, const KeyVersions& versions) c
   const auto matches_at = [&](std::int64_t revision, const Changes& changes) {
     RequestModel model(versions, revision);
     const std::string body = model.run(request);
-    return is_decoded && revision >= call.min_revision && response.failure == model.failure() &&
-           (response.outcome == service::Outcome::failed ||
-            (response.body.view() == body && changes == model.changes()));
+    if (!is_decoded || revision < call.min_revision || response.failure != model.failure()) {
+      return false;
+    }
+    return response.outcome == service::Outcome::failed || (response.body.view() == body && changes == model.changes());
   };
   const auto created = history_.changelog.find(response.revision);
   return matches_at(response.revision, {}) ||

@@ -52,10 +52,11 @@ std::string RequestModel::run(const etcd::wire::RangeRequest& request) {
     pairs.resize(std::min(count, limit + 1));
   }
   std::erase_if(pairs, [&](const KeyValue& kv) {
-    return request.count_only || kv.mod_revision < request.min_mod_revision ||
-           kv.create_revision < request.min_create_revision ||
-           (request.max_mod_revision != 0 && kv.mod_revision > request.max_mod_revision) ||
-           (request.max_create_revision != 0 && kv.create_revision > request.max_create_revision);
+    const bool is_too_old =
+        kv.mod_revision < request.min_mod_revision || kv.create_revision < request.min_create_revision;
+    const bool is_too_new = (request.max_mod_revision != 0 && kv.mod_revision > request.max_mod_revision) ||
+                            (request.max_create_revision != 0 && kv.create_revision > request.max_create_revision);
+    return request.count_only || is_too_old || is_too_new;
   });
   std::ranges::stable_sort(pairs, [&](const KeyValue& a, const KeyValue& b) {
     return request.sort_order == etcd::wire::RangeRequest::descend ? sorts_before(request.sort_target, b, a)
@@ -126,11 +127,18 @@ std::string RequestModel::run(const etcd::wire::TxnRequest& request) {
   out.number_if_set(2, succeeded);
   etcd::wire::RequestOp op;
   for (etcd::wire::TxnFields ops = request.branch(succeeded); ops.next(op);) {
-    const std::string fields = op.kind == Kind::range ? run(op.range)
-                               : op.kind == Kind::put ? run(op.put)
-                               : op.kind == Kind::txn ? run(op.txn)
-                                                      : run(op.delete_range);
-    const std::int64_t shown = op.kind == Kind::txn ? 0 : revision_ + (changes_.empty() ? 0 : 1);
+    std::string fields;
+    if (op.kind == Kind::range) {
+      fields = run(op.range);
+    } else if (op.kind == Kind::put) {
+      fields = run(op.put);
+    } else if (op.kind == Kind::txn) {
+      fields = run(op.txn);
+    } else {
+      fields = run(op.delete_range);
+    }
+    const std::int64_t current_revision = revision_ + (changes_.empty() ? 0 : 1);
+    const std::int64_t shown = op.kind == Kind::txn ? 0 : current_revision;
     const std::string header =
         codec::FieldWriter().bytes(1, codec::FieldWriter().number_if_set(3, shown).take()).take();
     out.bytes(3, codec::FieldWriter().bytes(static_cast<std::uint32_t>(op.kind), header + fields).take());

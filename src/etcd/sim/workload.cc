@@ -137,9 +137,13 @@ class EtcdWorkload final : public Workload, private StoreEvents {
         case Access::read: store.range(range_request("lasting", "", 0, false), client, to); break;
       }
     });
-    return outcome == service::Outcome::ok         ? AccessResult::served
-           : outcome == service::Outcome::no_space ? AccessResult::no_space
-                                                   : AccessResult::failed;
+    if (outcome == service::Outcome::ok) {
+      return AccessResult::served;
+    }
+    if (outcome == service::Outcome::no_space) {
+      return AccessResult::no_space;
+    }
+    return AccessResult::failed;
   }
 
   bool write_long_lived(Server& member, std::chrono::seconds ttl) override { return long_lease_.grant(member, ttl); }

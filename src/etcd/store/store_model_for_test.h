@@ -412,7 +412,13 @@ class Model {
       case C::lease: left = kv.lease; break;
       default: return holds(compare.result, kv.value.compare(std::string(compare.operand_value)));
     }
-    return holds(compare.result, left < compare.operand ? -1 : left > compare.operand ? 1 : 0);
+    int order = 0;
+    if (left < compare.operand) {
+      order = -1;
+    } else if (left > compare.operand) {
+      order = 1;
+    }
+    return holds(compare.result, order);
   }
   void choose(const ModelTxn& txn, std::vector<bool>& path) const {
     const bool yes = std::ranges::all_of(txn.compares, [this](const wire::CompareRequest& compare) {
@@ -438,14 +444,17 @@ class Model {
     for (const ModelOp& op : path[at++] ? txn.success : txn.failure) {
       Failure failure = Failure::none;
       if (op.kind == wire::RequestOp::Kind::range) {
-        failure = op.range.revision > revision                              ? Failure::future_revision
-                  : op.range.revision != 0 && op.range.revision < compacted ? Failure::compacted
-                                                                            : Failure::none;
+        if (op.range.revision > revision) {
+          failure = Failure::future_revision;
+        } else if (op.range.revision != 0 && op.range.revision < compacted) {
+          failure = Failure::compacted;
+        }
       } else if (op.kind == wire::RequestOp::Kind::put) {
-        failure = (op.put.ignore_value || op.put.ignore_lease) && !work_.contains(std::string(op.put.key))
-                      ? Failure::key_not_found
-                  : op.put.lease != 0 && !leases.contains(op.put.lease) ? Failure::lease_not_found
-                                                                        : Failure::none;
+        if ((op.put.ignore_value || op.put.ignore_lease) && !work_.contains(std::string(op.put.key))) {
+          failure = Failure::key_not_found;
+        } else if (op.put.lease != 0 && !leases.contains(op.put.lease)) {
+          failure = Failure::lease_not_found;
+        }
       } else if (op.kind == wire::RequestOp::Kind::txn) {
         failure = check(*op.txn, path, at);
       }

@@ -35,7 +35,12 @@ class Generator {
   }
   bool chance(int percent) { return below(100) < percent; }
   ByteView key() { return keys_[static_cast<std::size_t>(below(static_cast<std::int64_t>(keys_.size())))]; }
-  ByteView range_end() { return chance(45) ? ByteView() : chance(15) ? ByteView(keys_[keys_.size() - 2]) : key(); }
+  ByteView range_end() {
+    if (chance(45)) {
+      return {};
+    }
+    return chance(15) ? ByteView(keys_[keys_.size() - 2]) : key();
+  }
   ByteView value() {
     return chance(10) ? ByteView()
                       : ByteView(values_.emplace_back(static_cast<std::size_t>(1 + below(40)),
@@ -43,7 +48,13 @@ class Generator {
   }
   std::int64_t lease() { return chance(70) ? 0 : below(5) - 1; }
   std::int64_t near(std::int64_t revision) {
-    return chance(40) ? 0 : chance(10) ? -1 - below(3) : std::max<std::int64_t>(0, revision - 12) + below(14);
+    if (chance(40)) {
+      return 0;
+    }
+    if (chance(10)) {
+      return -1 - below(3);
+    }
+    return std::max<std::int64_t>(0, revision - 12) + below(14);
   }
   RangeRequest range(std::int64_t revision) {
     RangeRequest request{.key = key(), .range_end = range_end(), .revision = near(revision)};

@@ -289,10 +289,13 @@ TEST(StoreScenario, a_read_at_a_revision_inside_a_transaction_is_the_same_on_all
     TxnBuilder txn;
     txn.put(true, {.key = "b", .value = "x"}).range(true, {.key = "a", .revision = revision});
     const Reply expected = in_memory.run(CommandKind::txn, txn.bytes);
-    EXPECT_EQ(expected.failure, revision > 0 && revision < 6                 ? Failure::compacted
-                                : revision > in_memory.store->revision() + 1 ? Failure::future_revision
-                                                                             : Failure::none)
-        << static_cast<int>(expected.failure);
+    Failure wanted = Failure::none;
+    if (revision > 0 && revision < 6) {
+      wanted = Failure::compacted;
+    } else if (revision > in_memory.store->revision() + 1) {
+      wanted = Failure::future_revision;
+    }
+    EXPECT_EQ(expected.failure, wanted) << static_cast<int>(expected.failure);
     for (World* other : {&compacted, &restarted}) {
       const Reply reply = other->run(CommandKind::txn, txn.bytes);
       EXPECT_EQ(reply.failure, expected.failure);

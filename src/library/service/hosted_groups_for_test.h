@@ -79,10 +79,16 @@ class NewMembers : public TestMembers {
   }
   static std::string state_of(const Awaited<GroupService*>& made) {
     const auto& result = *made.result;
-    return !result                                          ? "waits"
-           : *result                                        ? "served"
-           : result->error().code == v1::ErrorCode::stopped ? "stopped"
-                                                            : "not done";
+    if (!result) {
+      return "waits";
+    }
+    if (*result) {
+      return "served";
+    }
+    if (result->error().code == v1::ErrorCode::stopped) {
+      return "stopped";
+    }
+    return "not done";
   }
   void close(std::uint64_t member) {
     process(member).may_end = true;

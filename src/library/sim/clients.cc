@@ -173,10 +173,12 @@ void Clients::submit_in_session(Server& server, Session& session, bool repeats) 
   if (repeats) {
     const auto missing =
         std::ranges::find_if(session.commands, [this](CommandId id) { return !history_.is_applied(id); });
-    const std::uint64_t number =
-        missing != session.commands.end() && random_.chance(1, 2)
-            ? static_cast<std::uint64_t>(missing - session.commands.begin()) + 1
-            : count - random_.between(0, random_.chance(1, 8) ? count - 1 : std::min<std::uint64_t>(count - 1, 3));
+    std::uint64_t number{};
+    if (missing != session.commands.end() && random_.chance(1, 2)) {
+      number = static_cast<std::uint64_t>(missing - session.commands.begin()) + 1;
+    } else {
+      number = count - random_.between(0, random_.chance(1, 8) ? count - 1 : std::min<std::uint64_t>(count - 1, 3));
+    }
     session.submissions.erase(number);
     submit(server, session.commands[number - 1], &session, number);
   } else if (const std::optional<CommandId> command = new_command()) {

@@ -46,7 +46,13 @@ std::string shown(std::string_view bytes, std::size_t focus) {
   for (const char byte : bytes.substr(from, kShownBytes)) {
     char escape[5];
     std::snprintf(escape, sizeof escape, "\\x%02x", static_cast<unsigned char>(byte));
-    text += byte == '\n' ? "\\n" : byte >= ' ' && byte <= '~' ? std::string(1, byte) : escape;
+    if (byte == '\n') {
+      text += "\\n";
+    } else if (byte >= ' ' && byte <= '~') {
+      text += std::string(1, byte);
+    } else {
+      text += escape;
+    }
   }
   return text + (from + kShownBytes < bytes.size() ? "\"..." : "\"");
 }

@@ -221,8 +221,10 @@ void Operator::delete_group(v1::GroupNumber group) {
   for (Server* server : cluster_.servers<Server>()) {
     const std::string folder = "group-" + std::to_string(group);
     await(server->name() + " has deleted the group", [&] {
-      return server->is_member() && std::ranges::count(server->host().groups(), group, number_of) == 0 &&
-             server->disk().list(folder).value_or(std::vector<std::string>()).empty() &&
+      if (!server->is_member() || std::ranges::count(server->host().groups(), group, number_of) != 0) {
+        return false;
+      }
+      return server->disk().list(folder).value_or(std::vector<std::string>()).empty() &&
              !std::filesystem::exists(supervisor_.directory() / server->name() / folder);
     });
   }

@@ -21,14 +21,24 @@ Duration max_idle_time_of(std::uint64_t seed) {
 Plan draw_plan(std::uint64_t seed, std::optional<v1::Protocol> protocol, std::uint32_t groups) {
   sim::Random random = sim::Random(seed).split("plan");
   const std::uint64_t kind = groups > 1 ? random.between(3, 8) : random.between(0, 9);
-  Plan plan{.kind = kind < 4   ? Plan::Kind::fixed_members
-                    : kind < 8 ? Plan::Kind::changing_members
-                               : Plan::Kind::damaged_disks,
+  Plan::Kind plan_kind = Plan::Kind::damaged_disks;
+  if (kind < 4) {
+    plan_kind = Plan::Kind::fixed_members;
+  } else if (kind < 8) {
+    plan_kind = Plan::Kind::changing_members;
+  }
+  Plan plan{.kind = plan_kind,
             .protocol = protocol.value_or(static_cast<v1::Protocol>(seed % 3)),
             .groups = groups,
             .election_timeout = std::chrono::milliseconds(10 * random.between(8, 15))};
   const bool may_be_alone = plan.kind == Plan::Kind::changing_members;
-  plan.initial_members = random.chance(1, 8) ? 5 : may_be_alone && random.chance(1, 5) ? 1 : 3;
+  if (random.chance(1, 8)) {
+    plan.initial_members = 5;
+  } else if (may_be_alone && random.chance(1, 5)) {
+    plan.initial_members = 1;
+  } else {
+    plan.initial_members = 3;
+  }
   plan.has_short_sessions = random.chance(1, 5);
   plan.max_idle_time = max_idle_time_of(seed);
   plan.session_timeout = plan.has_short_sessions ? 3 * plan.election_timeout

@@ -39,7 +39,12 @@ class Replay {
                  trial == Trial::restore || trial == Trial::reads ? kTwinsOfAReplay : 0) {}
 
   History& run(std::span<const AppliedCommand> commands) {
-    const std::size_t count = trial_ == Trial::members ? kPlainReplicas : trial_ == Trial::second_process ? 1 : 2;
+    std::size_t count = 2;
+    if (trial_ == Trial::members) {
+      count = kPlainReplicas;
+    } else if (trial_ == Trial::second_process) {
+      count = 1;
+    }
     try {
       for (std::size_t i = 0; i < count; ++i) {  // the first is of the newest class, and the others of the oldest
         replicas_.push_back(open("n" + std::to_string(i + 1), i == 0 ? kinds_.size() - 1 : 0, new_directory()));

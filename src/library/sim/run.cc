@@ -43,8 +43,8 @@ class ClusterRun {
   /// Runs all phases. The cluster is restored from `backup`, or starts empty if that is null.
   void carry_out(const Clients::Backup* backup) {
     found(backup);
-    work(timeout() *
-         (backup == nullptr ? kTimeWithFaults * (clients_.size() > 1 ? 2 : 1) : kTimeWithFaultsAfterRestore));
+    const int time_factor = clients_.size() > 1 ? 2 : 1;
+    work(timeout() * (backup == nullptr ? kTimeWithFaults * time_factor : kTimeWithFaultsAfterRestore));
     recover();
     if (const std::optional<std::uint64_t> choice = supervisor_.lasting_choice(); choice && !cluster_.has_failed()) {
       sim::run_lasting_fault(cluster_, sim::Random(*choice), {std::bind_front(&ClusterRun::try_access, this)});

@@ -79,11 +79,13 @@ std::string draw_command(v1::Random& random) {
 sim::RunResult run_builtin_state_machine(std::uint64_t seed, std::string_view protocol,
                                          std::function<void(std::string_view)> print) {
   sim::Random random = sim::Random(seed).split("machine");
-  Plan plan = draw_plan(seed,
-                        protocol == "raft"  ? v1::Protocol::raft
-                        : protocol == "zab" ? v1::Protocol::zab
-                                            : v1::Protocol::multi_paxos,
-                        random.chance(1, 3) ? 3 : 1);
+  v1::Protocol chosen_protocol = v1::Protocol::multi_paxos;
+  if (protocol == "raft") {
+    chosen_protocol = v1::Protocol::raft;
+  } else if (protocol == "zab") {
+    chosen_protocol = v1::Protocol::zab;
+  }
+  Plan plan = draw_plan(seed, chosen_protocol, random.chance(1, 3) ? 3 : 1);
   plan.min_block_bits = 6;
   const auto kinds = random.chance(1, 2) ? draw_kinds<Journal, FrozenJournal>(random)
                                          : draw_kinds<JournalOnDisk<1>, JournalOnDisk<2>>(random);

@@ -230,9 +230,13 @@ std::optional<Server::Stop> Server::stop_reason() const {
   const auto cause_of = [this](ErrorCode code) {
     const bool is_of_disk = (code == ErrorCode::io || code == ErrorCode::no_space) &&
                             directory_->disk->counters.errors > disk_errors_at_start_;
-    return is_of_disk                   ? Stop::Cause::injected_fault
-           : code == ErrorCode::corrupt ? Stop::Cause::damage
-                                        : Stop::Cause::unexplained;
+    if (is_of_disk) {
+      return Stop::Cause::injected_fault;
+    }
+    if (code == ErrorCode::corrupt) {
+      return Stop::Cause::damage;
+    }
+    return Stop::Cause::unexplained;
   };
   if (const std::optional<v1::Error> stopped = member_->status().stopped) {
     return Stop{member_->failure() ? cause_of(*member_->failure()) : Stop::Cause::removal, stopped->text};

@@ -456,7 +456,12 @@ TEST(Simulate, TheLibraryPassesAndTheHardCasesHappen) {
   constexpr std::uint64_t kRuns = 45;
   std::map<std::string_view, std::uint64_t> counts;
   for (std::uint64_t seed = 1; seed <= kRuns; ++seed) {
-    const char* const protocol = seed % 3 == 0 ? "raft" : seed % 3 == 1 ? "zab" : "multipaxos";
+    const char* protocol = "multipaxos";
+    if (seed % 3 == 0) {
+      protocol = "raft";
+    } else if (seed % 3 == 1) {
+      protocol = "zab";
+    }
     const sim::RunResult result = library::simulated::run_builtin_state_machine(seed, protocol, {});
     ASSERT_EQ(result.violation, "") << "quorate sim run --service library --protocol " << protocol << " --seed "
                                     << seed;

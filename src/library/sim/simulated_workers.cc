@@ -24,9 +24,12 @@ void SimulatedWorkers::post(Worker worker, Job job) {
 }
 
 void SimulatedWorkers::schedule(Worker worker) {
-  const Duration max = worker == Worker::loop  ? std::chrono::microseconds(50)
-                       : random_.chance(1, 50) ? rare_delay
-                                               : usual_delay;
+  Duration max = usual_delay;
+  if (worker == Worker::loop) {
+    max = std::chrono::microseconds(50);
+  } else if (random_.chance(1, 50)) {
+    max = rare_delay;
+  }
   const Duration delay(static_cast<std::int64_t>(random_.between(0, static_cast<std::uint64_t>(max.count()))));
   queue_.schedule(std::max(queue_.now(), worker == Worker::apply ? stalled_until : Instant()) + delay, process_,
                   Callback<>::to<&SimulatedWorkers::run_next>(this, std::to_underlying(worker)));

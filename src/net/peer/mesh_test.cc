@@ -656,9 +656,13 @@ TEST_F(MeshTest, LostRepeatedAndSwappedChunksLoseMessagesButNeverBreakTheLink) {
 TEST_F(MeshTest, AHandshakeUnderLossSucceedsInTheEnd) {
   std::uint64_t number = 0;
   network.bend = [&](const std::string& chunk) -> std::vector<std::string> {
-    return ++number % 3 == 0 ? std::vector<std::string>{chunk, chunk}
-           : number < 6      ? std::vector<std::string>{}
-                             : std::vector<std::string>{chunk};
+    if (++number % 3 == 0) {
+      return std::vector<std::string>{chunk, chunk};
+    }
+    if (number < 6) {
+      return std::vector<std::string>{};
+    }
+    return std::vector<std::string>{chunk};
   };
   one = start(config(NodeId(1), 11, {NodeId(2)}));
   two = start(config(NodeId(2), 22, {NodeId(1)}));

@@ -43,7 +43,13 @@ struct ModelCluster {
     using enum NodeView::Health;
     for (const char letter : letters) {
       NodeView& added = add_node();
-      added.health = std::tolower(letter) == 'u' ? up : std::tolower(letter) == 'd' ? down : dead;
+      if (std::tolower(letter) == 'u') {
+        added.health = up;
+      } else if (std::tolower(letter) == 'd') {
+        added.health = down;
+      } else {
+        added.health = dead;
+      }
       added.is_draining = std::isupper(letter) != 0;
     }
   }

@@ -58,7 +58,9 @@ struct Viewer final : ServiceNode {
     for (const RangeHeartbeat& one : heartbeat.ranges) {
       text.append(" ").append(std::to_string(one.range.value())).append("@").append(std::to_string(one.term.value()));
     }
-    text += !heartbeat.steps ? "" : heartbeat.steps->empty() ? " idle" : " steps";
+    if (heartbeat.steps) {
+      text += heartbeat.steps->empty() ? " idle" : " steps";
+    }
     return text + (heartbeat.has_uninitialized_replicas ? " uninitialized" : "");
   }
   void on_sent(NodeId, const Message&) override { ADD_FAILURE() << "a message to itself"; }

@@ -47,9 +47,13 @@ class Leader final : public ServiceNode {
     if (const auto* page = std::get_if<Absorb>(&operation)) {
       return std::string("absorb ").append(page->from.view());
     }
-    return std::holds_alternative<Reserve>(operation) ? "reserve"
-           : std::holds_alternative<Seal>(operation)  ? "seal"
-                                                      : "release";
+    if (std::holds_alternative<Reserve>(operation)) {
+      return "reserve";
+    }
+    if (std::holds_alternative<Seal>(operation)) {
+      return "seal";
+    }
+    return "release";
   }
   void on_sent(NodeId, const Message& message) override {
     if (const auto* call = std::get_if<RoutedRequest>(&message)) {

@@ -232,10 +232,13 @@ std::string Checker::take_write(const AppliedCommand& applied, const Range& rang
   Invocation* const invocation = call == writes_.end() ? nullptr : &calls_[call->second];
   if (invocation == nullptr || (invocation->applied && !invocation->may_repeat) ||
       (invocation->is_refused && code == ReplyCode::done)) {
-    return "RG-2: " + text_of(request) + " takes effect, but " +
-           (invocation == nullptr ? "no client has sent it"
-            : invocation->applied ? "it was executed before"
-                                  : "it was refused");
+    const char* objection = "it was refused";
+    if (invocation == nullptr) {
+      objection = "no client has sent it";
+    } else if (invocation->applied) {
+      objection = "it was executed before";
+    }
+    return "RG-2: " + text_of(request) + " takes effect, but " + objection;
   }
   invocation->applied = code;
   invocation->former = applied.reply.pairs;
@@ -437,8 +440,15 @@ std::string Checker::check_cover() const {
   const Descriptor* left = nullptr;
   for (const RangeState* state : present()) {
     const Descriptor& range = state->descriptor;
-    if (left == nullptr ? !range.start.empty() && !may_have_gaps
-                        : left->end.empty() || (may_have_gaps ? left->end > range.start : left->end != range.start)) {
+    bool is_misplaced{};
+    if (left == nullptr) {
+      is_misplaced = !range.start.empty() && !may_have_gaps;
+    } else if (may_have_gaps) {
+      is_misplaced = left->end.empty() || left->end > range.start;
+    } else {
+      is_misplaced = left->end.empty() || left->end != range.start;
+    }
+    if (is_misplaced) {
       return "RG-3: " + text_of(range) + " follows " + (left == nullptr ? "no range" : text_of(*left));
     }
     left = &range;

@@ -17,7 +17,10 @@ Buffer buffer_of(std::uint64_t key) { return Buffer::adopt(key_of(key)); }
 }  // namespace
 
 std::string key_of(std::uint64_t number) {
-  return number == 0 ? "" : (number < 10 ? "k0" : "k") + std::to_string(number);
+  if (number == 0) {
+    return "";
+  }
+  return (number < 10 ? "k0" : "k") + std::to_string(number);
 }
 
 Clients::Clients(RangeObserver& ranges, sim::Random random) : ranges_(ranges), random_(random) {}
@@ -79,7 +82,13 @@ Operation Clients::draw_operation(std::uint64_t key, const Descriptor& range) {
   }
   // The checker needs all writes to differ, so each erase request also names a unique key that is never written.
   const std::string unique = "#" + std::to_string(++numbers_);
-  if (!random_.chance(mode_ == Mode::emptying ? 9 : mode_ == Mode::filling ? 0 : 2, 10)) {
+  std::uint64_t erases_in_ten = 2;
+  if (mode_ == Mode::emptying) {
+    erases_in_ten = 9;
+  } else if (mode_ == Mode::filling) {
+    erases_in_ten = 0;
+  }
+  if (!random_.chance(erases_in_ten, 10)) {
     if (choice >= 85) {
       const auto seen = seen_.find(key_of(key));
       const bool expects = seen != seen_.end() && random_.chance(3, 4);

@@ -39,11 +39,14 @@ void ReplicaMemoryCheck::check_start(const sim::ReplicaId& name, Replica& replic
                                      const consensus::CoreStatus& status) {
   const bool has_loss = status.loss.kind != consensus::Loss::Kind::none;
   const auto describe = [&] {
+    std::string loss_text;
+    if (status.loss.kind == consensus::Loss::Kind::promises) {
+      loss_text = ", and has lost its promises";
+    } else if (has_loss) {
+      loss_text = ", and has lost it up to " + std::to_string(status.loss.end.index.value());
+    }
     return name_of(name) + " starts in term " + std::to_string(status.term.value()) + " with a log up to " +
-           std::to_string(status.last.value()) + (status.uncertain_tail ? ", whose end is uncertain" : "") +
-           (status.loss.kind == consensus::Loss::Kind::promises ? ", and has lost its promises"
-            : has_loss ? ", and has lost it up to " + std::to_string(status.loss.end.index.value())
-                       : "");
+           std::to_string(status.last.value()) + (status.uncertain_tail ? ", whose end is uncertain" : "") + loss_text;
   };
   if (cluster_.is_verbose()) {
     cluster_.log_event(describe());

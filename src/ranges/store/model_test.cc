@@ -193,9 +193,13 @@ class RangeModelRun {
     const RangeState before = state_of(range);
     const bool is_at_start = split.keys[0].view() == before.descriptor.start || split.keys[0].view() == "10";
     if (!is_at_start) {
-      EXPECT_EQ(world_.apply(range, split).code, before.is_sealed()     ? ReplyCode::sealed
-                                                 : before.is_reserved() ? ReplyCode::busy
-                                                                        : ReplyCode::done);
+      ReplyCode wanted = ReplyCode::done;
+      if (before.is_sealed()) {
+        wanted = ReplyCode::sealed;
+      } else if (before.is_reserved()) {
+        wanted = ReplyCode::busy;
+      }
+      EXPECT_EQ(world_.apply(range, split).code, wanted);
     }
   }
 

@@ -73,7 +73,10 @@ class TransactionModel {
         return name + " locked by " + std::to_string(lock->start_ts) + ";";
       }
     }
-    return value ? name + "=" + (keys_only ? "" : *value) + ";" : "";
+    if (value) {
+      return name + "=" + (keys_only ? "" : *value) + ";";
+    }
+    return "";
   }
 
   /// Its mutations all write, and have distinct keys.
@@ -97,7 +100,10 @@ class TransactionModel {
       }
     }
     if (is_blocked || fresh.empty()) {
-      return is_blocked ? "locked" : done(is_prewritten ? 0 : earlier_ts);
+      if (is_blocked) {
+        return "locked";
+      }
+      return done(is_prewritten ? 0 : earlier_ts);
     }
     const Timestamp commit_ts = is_prewritten ? 0 : prewrite.commit_ts;
     for (const Mutation& mutation : fresh) {
@@ -210,7 +216,13 @@ class TransactionModel {
       return key.rollbacks.contains(start_ts) ? "conflict" : "too old";
     }
     if (!key.is_locked_by(start_ts) && (key.lock || key.last_commit() > start_ts)) {
-      return prewrite.for_update_ts != 0 ? "lost" : key.lock ? "locked" : "conflict";
+      if (prewrite.for_update_ts != 0) {
+        return "lost";
+      }
+      if (key.lock) {
+        return "locked";
+      }
+      return "conflict";
     }
     return mutation.kind == Mutation::Kind::insert && key.value_at(kLatest) ? "exists" : "";
   }

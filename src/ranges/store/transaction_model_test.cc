@@ -98,7 +98,9 @@ class TransactionModelRun {
     std::size_t records = 0;
     for (const auto& [name, key] : model_.keys) {
       const std::optional<std::string> value = key.value_at(mvcc::kLatest);
-      records += !value ? 0U : value->size() > mvcc::kMaxInlineBytes ? 2U : 1U;
+      if (value) {
+        records += value->size() > mvcc::kMaxInlineBytes ? 2U : 1U;
+      }
     }
     for (const auto at = world_.state_machine(kFirstOfModel).records().scan({}, {}, {}); at->valid(); at->next()) {
       --records;
@@ -142,7 +144,13 @@ class TransactionModelRun {
   /// Often the start timestamp of the key's lock. It may coincide with a commit timestamp.
   Timestamp some_start(const Buffer& key) {
     const auto& lock = model_.keys[std::string(key.view())].lock;
-    return lock && !one_in(4) ? lock->start_ts : one_in(2) ? ++now_ : between(std::max(safe_point_, now_ - 8), now_);
+    if (lock && !one_in(4)) {
+      return lock->start_ts;
+    }
+    if (one_in(2)) {
+      return ++now_;
+    }
+    return between(std::max(safe_point_, now_ - 8), now_);
   }
   /// A merge may raise the safe points of a key, but nothing lowers them. The bounds hide no lock.
   const mvcc::GcState& gc_state_of(RangeId range) {

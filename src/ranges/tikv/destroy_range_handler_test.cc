@@ -17,7 +17,13 @@ class DestroyRange : public testing::ApiTest {
     return store("UnsafeDestroyRange", request);
   }
   static std::string outcome_of(const testing::FakeCall& made) {
-    return !made.code ? "pending" : made.messages == testing::Texts{""} ? "done" : "failed";
+    if (!made.code) {
+      return "pending";
+    }
+    if (made.messages == testing::Texts{""}) {
+      return "done";
+    }
+    return "failed";
   }
   /// Completes the requests to the ranges, and returns the first letters of their bounds.
   std::string erase_all() {

@@ -126,7 +126,9 @@ std::string names_of_bounds(bool keeps_log) {
   const std::vector<Bounds> known = keeps_log ? all_bounds() : bounds_of_cells();
   std::string text;
   for (std::size_t i = 0; i < known.size(); ++i) {
-    text += i == 0 ? "" : i + 1 == known.size() ? " or " : ", ";
+    if (i > 0) {
+      text += i + 1 == known.size() ? " or " : ", ";
+    }
     text += known[i].name;
   }
   return text;

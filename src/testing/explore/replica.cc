@@ -63,7 +63,12 @@ std::uint64_t unsynced_state(const Replica& replica) {
 /// Computes Replica::rank. Terms and incarnations have the highest weight, followed by the log, so that an event, such
 /// as an election, raises the rank more than the events that it can cause, such as appends and commits.
 std::uint32_t rank_of(const Replica& replica, const CoreStatus& status, std::uint64_t round) {
-  const std::uint64_t role = replica.role == Role::leader ? 4U : replica.role == Role::candidate ? 1U : 0U;
+  std::uint64_t role = 0U;
+  if (replica.role == Role::leader) {
+    role = 4U;
+  } else if (replica.role == Role::candidate) {
+    role = 1U;
+  }
   const std::uint64_t rank = 8 * (round + replica.incarnation.value()) + 4 * status.last.value() +
                              2 * replica.durable.log.size() + status.commit.value() + role + 4 * replica.decided.size();
   return static_cast<std::uint32_t>(rank);

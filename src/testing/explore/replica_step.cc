@@ -64,9 +64,11 @@ std::string check_quiescence(const Replica& replica) {
     return "";
   }
   const auto has_all = [&](const MemberProgress& other) { return other.match == status.last && !other.is_in_repair; };
-  const bool is_done = status.is_quiesced && !status.leader.is_none() && status.loss.kind == Loss::Kind::none &&
-                       std::ranges::all_of(replica.core->progress(), has_all) &&
-                       (status.role != Role::leader || status.commit == status.last);
+  const bool is_soundly_quiesced =
+      status.is_quiesced && !status.leader.is_none() && status.loss.kind == Loss::Kind::none;
+  const bool has_committed_all = status.role != Role::leader || status.commit == status.last;
+  const bool is_done =
+      is_soundly_quiesced && std::ranges::all_of(replica.core->progress(), has_all) && has_committed_all;
   return is_done ? "" : "quiescence: " + to_text(replica.id) + " has no timer, although its group has work left";
 }
 
@@ -257,9 +259,12 @@ class Step {
 
   void on(const RoleChanged& change) {
     const bool campaigns = change.to == Role::candidate || change.to == Role::pre_candidate;
-    const char* verb = change.to == Role::leader ? "leads term "
-                       : campaigns               ? "campaigns in term "
-                                                 : "follows in term ";
+    const char* verb = "follows in term ";
+    if (change.to == Role::leader) {
+      verb = "leads term ";
+    } else if (campaigns) {
+      verb = "campaigns in term ";
+    }
     say(verb, change.term.value(), ": ", std::string(change.reason));
     if (change.to == Role::leader) {
       result_.observations.emplace_back(BecameLeader{change.term});

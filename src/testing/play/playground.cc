@@ -364,8 +364,10 @@ void Playground::stop(NodeId node, bool loses_power) {
 /// If the link between the two nodes works, sends PeerUp to both.
 void Playground::connect(NodeId one, NodeId other) {
   std::erase_if(events_, [&](const Event& event) {
-    return event.kind == Event::Kind::link_lost &&
-           ((event.node == one && event.other == other) || (event.node == other && event.other == one));
+    if (event.kind != Event::Kind::link_lost) {
+      return false;
+    }
+    return (event.node == one && event.other == other) || (event.node == other && event.other == one);
   });
   if (own_cluster().is_alive(one) && own_cluster().is_alive(other) && !own_cluster().cut_links.contains({one, other}) &&
       !own_cluster().cut_links.contains({other, one})) {

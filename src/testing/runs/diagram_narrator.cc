@@ -107,8 +107,10 @@ void DiagramNarrator::on_core_effect(const ReplicaId& replica, const consensus::
       text +=
           ", with " + std::to_string(send->attach->first.value()) + ".." + std::to_string(send->attach->last.value());
     }
-    if (!send->after.is_none() && !writes_[replica].empty() && writes_[replica].back().write_seq >= send->after &&
-        writes_[replica].front().write_seq <= send->after) {
+    const bool awaits_write = !send->after.is_none() && !writes_[replica].empty() &&
+                              writes_[replica].back().write_seq >= send->after &&
+                              writes_[replica].front().write_seq <= send->after;
+    if (awaits_write) {
       text += ", after write " + std::to_string(send->after.value());
     }
     log_event(NodeEvent::Kind::sent, replica, std::move(text), send->to);

@@ -41,9 +41,13 @@ void ListedDaemon::keep_list_until(Instant time) {
 }
 
 group::JoinStatus ListedDaemon::respond_to_job(const std::string& question) {
-  return is_member()             ? node().on_join_request(question).join_status
-         : bootstrap_ != nullptr ? bootstrap_->respond(question).join_status
-                                 : group::JoinStatus::no_data;
+  if (is_member()) {
+    return node().on_join_request(question).join_status;
+  }
+  if (bootstrap_ != nullptr) {
+    return bootstrap_->respond(question).join_status;
+  }
+  return group::JoinStatus::no_data;
 }
 
 std::string ListedDaemon::own_urls() const {
@@ -66,8 +70,10 @@ node::ServerList ListedDaemon::read_list() const {
 Status ListedDaemon::open() {
   const Start reason = std::exchange(next_start_, Start::by_operator);
   removed_ = reason == Start::to_ask_again ? removed_ : NodeId();
-  if (reason == Start::to_open_node ||
-      (removed_.is_none() && identity_ && (directory_->has_rejoined || has_written_log()))) {
+  const auto knows_identity = [&] {
+    return removed_.is_none() && identity_ && (directory_->has_rejoined || has_written_log());
+  };
+  if (reason == Start::to_open_node || knows_identity()) {
     return start_node(false);
   }
   query_others();

@@ -151,8 +151,10 @@ bool MemberOperator::can_lose_one() const {
     });
   };
   const std::vector<Server*> members = cluster_.members();
-  return !has_lost_one_ && std::ranges::all_of(workloads_, &Workload::can_lose_server) && !members.empty() &&
-         std::ranges::all_of(members, knows_three_voters);
+  if (has_lost_one_ || !std::ranges::all_of(workloads_, &Workload::can_lose_server)) {
+    return false;
+  }
+  return !members.empty() && std::ranges::all_of(members, knows_three_voters);
 }
 
 void MemberOperator::lose(Server& server) {

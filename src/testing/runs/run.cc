@@ -85,7 +85,13 @@ class Run {
   void safety_phase() {
     const Instant end = cluster_.now() + settings_.safety_phase;
     faults_.start(settings_.safety_phase);
-    list_operator_ ? list_operator_->bootstrap() : set_operator_ ? set_operator_->install() : cluster_.start_all();
+    if (list_operator_) {
+      list_operator_->bootstrap();
+    } else if (set_operator_) {
+      set_operator_->install();
+    } else {
+      cluster_.start_all();
+    }
     cluster_.log_event("the safety phase begins");
     for (const auto& workload : workloads_) {
       workload->start(std::max(end - cluster_.now(), Duration()));

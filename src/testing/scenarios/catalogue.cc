@@ -137,10 +137,15 @@ bool play_scenario(const consensus::Protocol& protocol, const EmbeddedText& scen
   }
   const bool is_own = scenario.folder == protocol.name();
   const bool is_different = is_own && replay(protocol, std::string(scenario.text)).text != scenario.text;
-  print(!problems.empty() ? "a rule was broken"
-        : is_different    ? "DIFFERENT from the recorded run"
-        : is_own          ? "as recorded; no rule was broken"
-                          : "no rule was broken");
+  const char* verdict = "no rule was broken";
+  if (!problems.empty()) {
+    verdict = "a rule was broken";
+  } else if (is_different) {
+    verdict = "DIFFERENT from the recorded run";
+  } else if (is_own) {
+    verdict = "as recorded; no rule was broken";
+  }
+  print(verdict);
   return problems.empty() && !is_different;
 }
 

@@ -203,9 +203,10 @@ std::string CellSchedule::heal() {
 bool CellSchedule::is_healthy() const {
   return std::ranges::all_of(cluster_.node_ids(), [this](NodeId node) {
     const consensus::CoreStatus status = cluster_.core(node).status();
-    return status.loss.kind == Loss::Kind::none && !status.uncertain_tail &&
-           !cluster_.is_armed(node, TimerKind::election) && cluster_.known(node).size() >= first_cell_ + cells_ - 1 &&
-           cluster_.known(node) == cluster_.decided();
+    if (status.loss.kind != Loss::Kind::none || status.uncertain_tail || cluster_.is_armed(node, TimerKind::election)) {
+      return false;
+    }
+    return cluster_.known(node).size() >= first_cell_ + cells_ - 1 && cluster_.known(node) == cluster_.decided();
   });
 }
 

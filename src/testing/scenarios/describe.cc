@@ -62,8 +62,10 @@ std::string format_membership(const Membership& membership) {
 std::string to_text(Term term) {
   const std::uint64_t round = term.value() >> kProposerBits;
   const NodeId proposer(term.value() & ((std::uint64_t{1} << kProposerBits) - 1));
-  return round == 0 ? std::to_string(term.value())
-                    : std::to_string(round) + "." + (proposer.is_none() ? "nobody" : name_of(proposer));
+  if (round == 0) {
+    return std::to_string(term.value());
+  }
+  return std::to_string(round) + "." + (proposer.is_none() ? "nobody" : name_of(proposer));
 }
 
 Term parse_term(std::string_view text) {

@@ -130,7 +130,13 @@ std::string SequenceDiagram::arrow(NodeId from, NodeId to, bool arrives) const {
     line[i] = line[i] == ' ' ? '-' : '+';
   }
   line[begin] = 'o';
-  line[end] = !arrives ? 'x' : begin < end ? '>' : '<';
+  if (!arrives) {
+    line[end] = 'x';
+  } else if (begin < end) {
+    line[end] = '>';
+  } else {
+    line[end] = '<';
+  }
   return line;
 }
 

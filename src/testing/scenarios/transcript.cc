@@ -214,10 +214,15 @@ bool Transcript::do_incarnation(const std::string& verb, const Tokens& tokens) {
 bool Transcript::do_input(const std::string& verb, const Tokens& tokens) {
   const NodeId node = tokens.size() > 1 ? to_node(tokens[1]) : NodeId();
   if (verb == "fire") {
-    cluster_->fire(node, tokens.at(2) == "election"    ? TimerKind::election
-                         : tokens.at(2) == "heartbeat" ? TimerKind::heartbeat
-                         : tokens.at(2) == "retry"     ? TimerKind::retry
-                                                       : TimerKind::notice);
+    TimerKind timer_kind = TimerKind::notice;
+    if (tokens.at(2) == "election") {
+      timer_kind = TimerKind::election;
+    } else if (tokens.at(2) == "heartbeat") {
+      timer_kind = TimerKind::heartbeat;
+    } else if (tokens.at(2) == "retry") {
+      timer_kind = TimerKind::retry;
+    }
+    cluster_->fire(node, timer_kind);
   } else if (verb == "up") {
     const NodeId other = to_node(tokens.at(2));
     cluster_->step(node, consensus::PeerUp{other, cluster_->incarnation_of(other)});

@@ -70,7 +70,12 @@ node::ClusterIdentity Cluster::next_identity(std::span<const NodeId> members, bo
                                  .quorum_sizes = settings_.core.quorum_sizes,
                                  .weights = settings_.weights,
                                  .bootstrapped = is_initial_member};
-  const std::size_t voters = !settings_.has_learners ? members.size() : members.size() >= 5 ? 5 : 3;
+  std::size_t voters = 3;
+  if (!settings_.has_learners) {
+    voters = members.size();
+  } else if (members.size() >= 5) {
+    voters = 5;
+  }
   for (const NodeId member : members) {
     identity.members.push_back(
         {member, short_name_of(member), {peer_url_of(member.value())}, identity.members.size() < voters});

@@ -79,9 +79,11 @@ std::optional<MembershipTracker::Version> MembershipTracker::new_latest(const Re
   const bool may_change = std::ranges::any_of(persist.ops, [latest](const consensus::PersistOp& op) {
     const auto* entry = std::get_if<consensus::Put>(&op);
     const auto* cut = std::get_if<consensus::TruncateFrom>(&op);
-    return (entry != nullptr &&
-            (entry->entry.kind == consensus::EntryKind::configuration || entry->entry.id.index <= latest)) ||
-           (cut != nullptr && cut->index <= latest) || std::holds_alternative<consensus::ResetTo>(op);
+    if (entry != nullptr &&
+        (entry->entry.kind == consensus::EntryKind::configuration || entry->entry.id.index <= latest)) {
+      return true;
+    }
+    return (cut != nullptr && cut->index <= latest) || std::holds_alternative<consensus::ResetTo>(op);
   });
   if (!may_change) {
     return std::nullopt;  // the usual case

@@ -8,7 +8,8 @@ namespace {
 /// The value of FLAGS after the script; "?" if the script is not understood.
 std::string flags_after(std::string_view script) {
   const auto outer = [](const std::string& name) {
-    return name == "UNKNOWN" ? std::nullopt : std::optional<std::string>(name == "HOME" ? "/var" : "");
+    const std::string value = name == "HOME" ? "/var" : "";
+    return name == "UNKNOWN" ? std::nullopt : std::optional<std::string>(value);
   };
   const auto variables = run_assignments(script, {{"FLAGS", "-Dold=1"}}, outer);
   return variables ? variables->at("FLAGS") : "?";

@@ -87,7 +87,8 @@ class FakeEnsemble {
   void serve(Connection& connection, bool is_first) {
     const auto close = [&connection] { connection.stream.reset(); };
     if (connection.received == "srvr") {
-      const int others = is_first ? sessions_ + (word_ == "count" ? script_.members : 0) : count_direct_clients();
+      const int counted_members = word_ == "count" ? script_.members : 0;
+      const int others = is_first ? sessions_ + counted_members : count_direct_clients();
       connection.send("Connections: " + std::to_string(others + 1));
       loop_->after_writes(close);
       return;

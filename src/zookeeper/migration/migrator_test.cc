@@ -143,7 +143,8 @@ class Migration final : private env::Transport {
 
   std::unique_ptr<env::Stream> connect(std::string_view address, env::StreamEvents& events) override {
     const bool is_leader = address == "leader:2888";
-    auto stream = std::make_unique<Stream>(is_leader ? leader_ : address == "follower:2888" ? follower_ : server_);
+    auto& other = address == "follower:2888" ? follower_ : server_;
+    auto stream = std::make_unique<Stream>(is_leader ? leader_ : other);
     stream->events = &events;
     if (!is_leader) {
       stream->on_send = [this] { note("> relays"); };

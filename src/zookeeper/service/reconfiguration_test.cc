@@ -124,7 +124,13 @@ void check(std::initializer_list<Row> rows) {
     for (const service::MemberChange& change : admin.members.changes) {
       seen += kKinds.at(std::to_underlying(change.kind));
     }
-    seen += client.closed ? "disconnected" : client.responses.empty() ? "waits" : text_of(client.responses.back());
+    if (client.closed) {
+      seen += "disconnected";
+    } else if (client.responses.empty()) {
+      seen += "waits";
+    } else {
+      seen += text_of(client.responses.back());
+    }
     EXPECT_EQ(seen, row.expected) << row.description;
   }
 }

@@ -61,12 +61,13 @@ std::string LockPlay::describe_server(const sim::Server& host) const {
   }
   add_znode(kConfigPath);
   const zookeeper::ZnodeStats stats = sim::tree_of(host).stats();
-  return object.text("role", stats.is_leader    ? "leader"
-                             : stats.has_leader ? "follower"
-                                                : "looking")
-      .number("sessions", stats.sessions)
-      .add("znodes", znodes.done())
-      .done();
+  const char* role = "looking";
+  if (stats.is_leader) {
+    role = "leader";
+  } else if (stats.has_leader) {
+    role = "follower";
+  }
+  return object.text("role", role).number("sessions", stats.sessions).add("znodes", znodes.done()).done();
 }
 
 }  // namespace quorate::play

@@ -110,15 +110,24 @@ TreeModel::Request ZnodeModelClient::draw_request() {
       get_ephemerals};
   const auto one_of = [this](const auto& all) { return all[random_.between(0, all.size() - 1)]; };
   TreeModel::Request request{.sent = cluster_.now()};
-  request.operation = random_.chance(1, 80) ? close_session : random_.chance(2, 5) ? one_of(kWrites) : one_of(kOthers);
+  if (random_.chance(1, 80)) {
+    request.operation = close_session;
+  } else if (random_.chance(2, 5)) {
+    request.operation = one_of(kWrites);
+  } else {
+    request.operation = one_of(kOthers);
+  }
   if (request.operation != multi && request.operation != multi_read) {
     request.steps.push_back(draw_step(request.operation));
     return request;
   }
   for (std::uint64_t left = random_.between(2, 4); left > 0; --left) {
     const bool is_rare = random_.chance(1, 4);
-    request.steps.push_back(request.operation == multi ? draw_step(is_rare ? check : one_of(kWrites))
-                                                       : draw_step(is_rare ? get_children : get_data));
+    if (request.operation == multi) {
+      request.steps.push_back(draw_step(is_rare ? check : one_of(kWrites)));
+    } else {
+      request.steps.push_back(draw_step(is_rare ? get_children : get_data));
+    }
   }
   return request;
 }
@@ -128,10 +137,15 @@ TreeModel::Step ZnodeModelClient::draw_step(ZnodeOperation operation) {
   TreeModel::Step step{.operation = operation, .path = kModelPaths[random_.between(0, kModelPaths.size() - 1)]};
   step.data = std::to_string(random_.between(0, 999));
   step.version = random_.chance(2, 3) ? -1 : static_cast<std::int32_t>(random_.between(0, 1));
-  step.mode = operation == ZnodeOperation::create_container ? container
-              : operation == ZnodeOperation::create_ttl     ? persistent_with_ttl
-              : random_.chance(1, 4)                        ? ephemeral
-                                                            : persistent;
+  if (operation == ZnodeOperation::create_container) {
+    step.mode = container;
+  } else if (operation == ZnodeOperation::create_ttl) {
+    step.mode = persistent_with_ttl;
+  } else if (random_.chance(1, 4)) {
+    step.mode = ephemeral;
+  } else {
+    step.mode = persistent;
+  }
   step.permissions = std::to_underlying(zookeeper::tree::Permission::all);
   if (random_.chance(1, 4)) {
     step.permissions -= 1U << random_.between(0, 3);  // any permission except admin

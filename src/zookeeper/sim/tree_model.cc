@@ -121,7 +121,8 @@ struct Execution {
         nodes = before;
         text.clear();
         for (std::size_t j = 0; j < request.steps.size(); ++j) {
-          text += (j == i ? result : error_text(j < i ? ErrorCode::ok : ErrorCode::runtime_inconsistency)) + ";";
+          const ErrorCode other_error = j < i ? ErrorCode::ok : ErrorCode::runtime_inconsistency;
+          text += (j == i ? result : error_text(other_error)) + ";";
         }
         break;
       }

@@ -157,7 +157,10 @@ std::string ZnodeWatcher::on_removed(const Request& request, bool was_there) {
       }
     }
   }
-  return had_watch == was_there ? "" : "its watch on " + request.path + (was_there ? " had ended" : " was lost");
+  if (had_watch == was_there) {
+    return "";
+  }
+  return "its watch on " + request.path + (was_there ? " had ended" : " was lost");
 }
 
 std::string ZnodeWatcher::on_event(const zookeeper::ZnodeEvent& event) {
@@ -193,9 +196,13 @@ bool ZnodeWatcher::on_change(const std::string& path, Part part, const zookeeper
     return false;
   }
   if ((is_exact || is_created || event.type == zookeeper::tree::EventType::deleted) && covers(path, part)) {
-    one.seen = is_created                                          ? Version{event.zxid, 0}
-               : event.type == zookeeper::tree::EventType::deleted ? Version()
-                                                                   : Version{event.zxid, one.seen.number + 1};
+    if (is_created) {
+      one.seen = Version{event.zxid, 0};
+    } else if (event.type == zookeeper::tree::EventType::deleted) {
+      one.seen = Version();
+    } else {
+      one.seen = Version{event.zxid, one.seen.number + 1};
+    }
     one.knowledge = Knowledge::exact;
   } else if (is_exact) {
     one.knowledge = Knowledge::outdated;

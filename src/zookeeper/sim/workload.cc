@@ -152,14 +152,21 @@ class ZnodeWorkload final : public Workload {
   /// Any answer of the tree counts, such as "no node". A sync stands for a linearizable read.
   AccessResult try_access(Server& member, Access access, bool /*is_connected*/) override {
     using zookeeper::tree::Operation;
-    const std::optional<zookeeper::tree::ErrorCode> error =
-        access == Access::write
-            ? OneRequest().send(cluster_, member, Operation::create, create_body("/lasting", kPersistent))
-        : access == Access::erase ? OneRequest().send(cluster_, member, Operation::erase, delete_body("/lasting"))
-                                  : OneRequest().send(cluster_, member, Operation::sync, path_body("/"));
-    return !error                                                ? AccessResult::failed
-           : error == zookeeper::tree::ErrorCode::quota_exceeded ? AccessResult::no_space
-                                                                 : AccessResult::served;
+    std::optional<zookeeper::tree::ErrorCode> error;
+    if (access == Access::write) {
+      error = OneRequest().send(cluster_, member, Operation::create, create_body("/lasting", kPersistent));
+    } else if (access == Access::erase) {
+      error = OneRequest().send(cluster_, member, Operation::erase, delete_body("/lasting"));
+    } else {
+      error = OneRequest().send(cluster_, member, Operation::sync, path_body("/"));
+    }
+    if (!error) {
+      return AccessResult::failed;
+    }
+    if (error == zookeeper::tree::ErrorCode::quota_exceeded) {
+      return AccessResult::no_space;
+    }
+    return AccessResult::served;
   }
 
   std::unique_ptr<IdleClient> connect_idle_client(Server& member) override {

@@ -170,7 +170,10 @@ class AsyncCopy final : public Core {
 std::string describe_message(ByteView bytes) {
   const Message message = decode(bytes);
   const std::string at = std::to_string(message.end.index.value());
-  return message.era.is_none() ? "(no message)" : (message.commit.is_none() ? "has " : "copy behind ") + at;
+  if (message.era.is_none()) {
+    return "(no message)";
+  }
+  return (message.commit.is_none() ? "has " : "copy behind ") + at;
 }
 std::string describe_state(ByteView blob) { return "era " + std::to_string(codec::Reader(blob).u64()); }
 

@@ -204,9 +204,9 @@ class BackupWorkload final : public Workload, private archive::Members {
     archive::Replay replay(store_, *state);
     QUORATE_TRY(replay.load(window.part));
     QUORATE_TRY(replay.run(window, index));
-    QUORATE_TRY(index > window.part.position.index && window.covers(replay.time_ms())
-                    ? check_targets(subject, window, records, replay.time_ms(), state->version())
-                    : Status());
+    if (index > window.part.position.index && window.covers(replay.time_ms())) {
+      QUORATE_TRY(check_targets(subject, window, records, replay.time_ms(), state->version()));
+    }
     const auto restarted = subject.make_state(GroupId(1), records);  // sees only what was written
     QUORATE_TRY(restarted->machine().recover(group::kFirstGeneration));
 

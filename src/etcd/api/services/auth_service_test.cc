@@ -102,9 +102,13 @@ class AuthApiTest : public ::testing::Test {
   std::string outcome(std::int32_t stream) {
     run();
     const rpc::testing::Response& response = wire->client.response(stream);
-    return !response.is_closed                     ? "waits"
-           : response.header("grpc-status") == "0" ? "OK"
-                                                   : response.header("grpc-message");
+    if (!response.is_closed) {
+      return "waits";
+    }
+    if (response.header("grpc-status") == "0") {
+      return "OK";
+    }
+    return response.header("grpc-message");
   }
   /// Connects to a second Api over the same service.
   void reconnect(const ApiConfig& config) {

@@ -129,7 +129,8 @@ void ModelEtcd::tick(std::uint64_t) {
     propose_write();
   }
   for (const std::uint64_t goal = random_.between(commit_, log_.size()); commit_ < goal && has_quorum();) {
-    if (other_voters_ == 0 && learner_ && !learner_->is_learner && progress_.match <= commit_) {
+    const bool needs_our_vote = other_voters_ == 0 && learner_ && !learner_->is_learner;
+    if (needs_our_vote && progress_.match <= commit_) {
       break;
     }
     std::exchange(log_[commit_++].apply, {})();

@@ -126,7 +126,14 @@ class FollowWorkload final : public Workload, private StoreEvents, private follo
   // ---- the follower's process
 
   Status maybe_crash() {
-    const std::uint64_t calls = !switch_ ? calls_per_crash_ : switch_->step() == SwitchStep::end ? 8 : 60;
+    std::uint64_t calls{};
+    if (!switch_) {
+      calls = calls_per_crash_;
+    } else if (switch_->step() == SwitchStep::end) {
+      calls = 8;
+    } else {
+      calls = 60;
+    }
     if (calls_per_crash_ != 0 && random_.chance(1, calls)) {
       if (random_.chance(1, 2)) {
         disk_.changes_left = random_.between(0, 3);  // it crashes at one of its next disk writes
@@ -282,8 +289,9 @@ class FollowWorkload final : public Workload, private StoreEvents, private follo
         etcd_.disarm_soon();
       }
     }
-    if (switch_->step() == SwitchStep::await_stop && etcd_.is_running() &&
-        (etcd_.was_seen_running() || !has_supervisor_) && random_.chance(1, 3)) {
+    const bool awaits_stop = switch_->step() == SwitchStep::await_stop && etcd_.is_running();
+    const bool may_stop_now = etcd_.was_seen_running() || !has_supervisor_;
+    if (awaits_stop && may_stop_now && random_.chance(1, 3)) {
       if (calls_per_crash_ != 0 && random_.chance(1, 3) && !disarm()) {
         return;
       }
@@ -317,7 +325,8 @@ class FollowWorkload final : public Workload, private StoreEvents, private follo
 
   /// Without the quorum fence, nothing protects against an operator who starts etcd.
   void check_renewals() {
-    if (switch_->step() >= SwitchStep::confirm && etcd_.renews_leases() && (removes_quorum_ || !is_started_by_hand_)) {
+    const bool is_protected = removes_quorum_ || !is_started_by_hand_;
+    if (switch_->step() >= SwitchStep::confirm && etcd_.renews_leases() && is_protected) {
       cluster_.fail("a standby: it has ended, but etcd renews leases");
     }
   }
@@ -388,8 +397,8 @@ class FollowWorkload final : public Workload, private StoreEvents, private follo
   Result<etcd::StandbyStatus> write(std::span<const StandbyCommand> commands) override {
     QUORATE_TRY(maybe_crash());
     const Server* const server = cluster_.any_server(random_);
-    if (server == nullptr || cluster_.now() < cut_off_until_ ||
-        (calls_per_crash_ != 0 && random_.chance(1, gives_up_ ? 2 : 8))) {
+    const bool is_cut_off = server == nullptr || cluster_.now() < cut_off_until_;
+    if (is_cut_off || (calls_per_crash_ != 0 && random_.chance(1, gives_up_ ? 2 : 8))) {
       return fail(ErrorCode::io, "the standby is unreachable");
     }
     const auto response = std::make_shared<std::optional<Result<std::string>>>();

@@ -164,7 +164,8 @@ class Process final : public Environment, private Members {
       QUORATE_TRY(PartReader(world_.store, *parent).next());
       out.part.parent = parent->backup;
     }
-    QUORATE_TRY(out.add("key", std::string(parent == nullptr ? kSnapshotBytes : 10, 'x')));
+    const std::size_t value_bytes = parent == nullptr ? kSnapshotBytes : 10;
+    QUORATE_TRY(out.add("key", std::string(value_bytes, 'x')));
     QUORATE_TRY(out.flush());
     return out.part;
   }

@@ -239,11 +239,19 @@ class LocalNode : public Platform, public RangeEvents, private RangeTableObserve
     }
     const GroupId own = group_of(RangeId(id));
     const group::Host& host = server->host();
-    return host.has_group(own)                                   ? "stopping"
-           : has_records(own)                                    ? "records"
-           : std::ranges::count(host.retired_groups(), own) != 0 ? "tombstone"
-           : std::ranges::count(host.absent_groups(), own) != 0  ? "log"
-                                                                 : "absent";
+    if (host.has_group(own)) {
+      return "stopping";
+    }
+    if (has_records(own)) {
+      return "records";
+    }
+    if (std::ranges::count(host.retired_groups(), own) != 0) {
+      return "tombstone";
+    }
+    if (std::ranges::count(host.absent_groups(), own) != 0) {
+      return "log";
+    }
+    return "absent";
   }
   /// The keys of a running replica, concatenated; otherwise state_of().
   [[nodiscard]] std::string keys_of(std::uint64_t id) {

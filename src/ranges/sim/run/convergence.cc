@@ -36,11 +36,16 @@ std::string wrong_replicas(const Cluster& cluster, const Descriptor& range) {
       continue;
     }
     const auto status = status_of(server, range.id);
-    const char* const wrong = !status                                                 ? "is missing"
-                              : state_machine_of(server, range.id)->applied() != last ? "is behind"
-                              : status->loss.kind != consensus::Loss::Kind::none      ? "is not repaired"
-                              : !status->is_quiesced                                  ? "does not quiesce"
-                                                                                      : nullptr;
+    const char* wrong = nullptr;
+    if (!status) {
+      wrong = "is missing";
+    } else if (state_machine_of(server, range.id)->applied() != last) {
+      wrong = "is behind";
+    } else if (status->loss.kind != consensus::Loss::Kind::none) {
+      wrong = "is not repaired";
+    } else if (!status->is_quiesced) {
+      wrong = "does not quiesce";
+    }
     if (wrong != nullptr) {
       return std::string("a replica ") + wrong + ": " + text_of(voter) + " " + text_of(range.id);
     }

@@ -27,9 +27,13 @@ std::string command_text(const AdminCommand& command) {
     return "recover " + text_of(recover->range);
   }
   const Step& step = std::get<StepCommand>(command).step;
-  return step.kind == Step::Kind::merge  ? "merge " + text_of(step.source) + " into " + text_of(step.range)
-         : step.kind == Step::Kind::lead ? text_of(step.leader) + " leads " + text_of(step.range)
-                                         : "move " + text_of(step.range) + " to " + text_of(step.voters);
+  if (step.kind == Step::Kind::merge) {
+    return "merge " + text_of(step.source) + " into " + text_of(step.range);
+  }
+  if (step.kind == Step::Kind::lead) {
+    return text_of(step.leader) + " leads " + text_of(step.range);
+  }
+  return "move " + text_of(step.range) + " to " + text_of(step.voters);
 }
 
 /// Picks two adjacent ranges on this server to merge, preferring the smallest source range. The result's `voters` are
@@ -41,7 +45,8 @@ std::optional<Step> merge_on(const Server& server) {
     for (const RangeStateMachine* right : state_machines_of(server)) {
       const Descriptor& target = left->state().descriptor;
       const std::uint64_t size = right->state().size_bytes;
-      if (!target.end.empty() && target.end == right->state().descriptor.start && size > 0 && size < min) {
+      const bool are_neighbours = !target.end.empty() && target.end == right->state().descriptor.start;
+      if (are_neighbours && size > 0 && size < min) {
         min = size;
         merge = {.kind = Step::Kind::merge, .range = target.id, .voters = target.voters, .source = right->range()};
       }

@@ -290,7 +290,11 @@ class RangeWorkload final : public sim::Workload {
   /// Makes the clock of one server jump by a year in either direction, for as long as the clients work.
   void jump_clock(std::uint64_t server) {
     const bool goes_on = cluster_.now() < end_;
-    cluster_.set_clock(cluster_.server(server), !goes_on ? 0 : clock_random_.chance(1, 2) ? kYearInMs : -kYearInMs);
+    std::int64_t jump_ms = 0;
+    if (goes_on) {
+      jump_ms = clock_random_.chance(1, 2) ? kYearInMs : -kYearInMs;
+    }
+    cluster_.set_clock(cluster_.server(server), jump_ms);
     if (goes_on) {
       cluster_.schedule(3 * timeout(), Callback<>::to<&RangeWorkload::jump_clock>(this, server));
     }
@@ -330,9 +334,13 @@ void adapt_to_ranges(sim::RunSettings& settings, sim::Random random) {
   const Duration timeout = nodes.core.election_timeout;
   // The scenarios need a raw key space alone: transactions guarantee nothing after a majority is lost.
   const bool is_alone = settings.products.size() == 1 && settings.has(kRanges);
-  settings.operator_kind = is_alone && random.chance(2, 15) ? sim::OperatorKind::product
-                           : random.chance(3, 8)            ? sim::OperatorKind::member_api
-                                                            : sim::OperatorKind::none;
+  if (is_alone && random.chance(2, 15)) {
+    settings.operator_kind = sim::OperatorKind::product;
+  } else if (random.chance(3, 8)) {
+    settings.operator_kind = sim::OperatorKind::member_api;
+  } else {
+    settings.operator_kind = sim::OperatorKind::none;
+  }
   const bool has_scenario = settings.operator_kind == sim::OperatorKind::product;
   settings.safety_phase = times_of(settings).with_faults * timeout;
   settings.lane_group = GroupId();
@@ -344,7 +352,12 @@ void adapt_to_ranges(sim::RunSettings& settings, sim::Random random) {
   settings.faults.interval = timeout * static_cast<int>(random.between(3, 8)) / 2;
   settings.faults.max_clock_jump_ms = 3000;                // the checks of TTLs allow for every clock of the run
   settings.faults.exclude(sim::Fault::change_membership);  // the key space chooses the voters itself
-  const std::uint64_t max_nodes = !settings.has(kTransactions) ? 6 : random.chance(1, 5) ? 5 : 4;
+  std::uint64_t max_nodes = 4;
+  if (!settings.has(kTransactions)) {
+    max_nodes = 6;
+  } else if (random.chance(1, 5)) {
+    max_nodes = 5;
+  }
   nodes.node_count = static_cast<std::uint32_t>(random.between(has_scenario ? 5 : 3, max_nodes));
   nodes.has_learners = true;
   nodes.mix.versions = false;

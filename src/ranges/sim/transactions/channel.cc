@@ -46,9 +46,12 @@ NodeId Channel::timestamp_server() {
 void Channel::submit(const Route& route, mvcc::Operation operation, Via via, OnReply then) {
   const std::vector<NodeId>& voters = route.range.voters;
   const bool is_routed = via.is_routed;
-  const NodeId wanted = via.from == ReadFrom::leader ? route.leader
-                        : via.replica.is_none()      ? voters[random_.between(0, voters.size() - 1)]
-                                                     : via.replica;
+  NodeId wanted = via.replica;
+  if (via.from == ReadFrom::leader) {
+    wanted = route.leader;
+  } else if (via.replica.is_none()) {
+    wanted = voters[random_.between(0, voters.size() - 1)];
+  }
   const NodeId server = !is_routed && !wanted.is_none() && cluster_.server(wanted).is_running() ? wanted : any_server();
   const Duration lock_wait = random_.chance(1, 8) ? up_to(cluster_.election_timeout() / 10) : Duration::max();
   Request request{route.range.id, route.range.version, operation, {via.from}};
@@ -95,7 +98,12 @@ Channel::OnResponse Channel::with_timestamp(OnTimestamp then) {
 void Channel::timestamp(OnTimestamp then, Timestamp floor) {
   // Occasionally request a large batch. It can exhaust the logical counter of a millisecond, which tests timestamps
   // that run ahead of the clock.
-  const std::uint32_t max_count = floor != 0 ? 1 : random_.chance(1, 10) ? kMaxTimestamps : 2;
+  std::uint32_t max_count = 2;
+  if (floor != 0) {
+    max_count = 1;
+  } else if (random_.chance(1, 10)) {
+    max_count = kMaxTimestamps;
+  }
   const auto count = static_cast<std::uint32_t>(random_.between(1, max_count));
   Call call{.server = timestamp_server(), .text = "timestamps", .then = with_timestamp(std::move(then))};
   call.send = [=, this](Transactions& to, Instant deadline, std::uint64_t number) {
@@ -167,9 +175,14 @@ void Channel::begin(Call call) {
     cluster_.schedule(kClientLatency + up_to(timeout / 20), Callback<>::to<&Channel::give_up>(this, number));
   }
   const bool is_slow = !is_healed_ && random_.chance(1, 50);
-  const Duration max = !is_late               ? (is_slow ? 2 * timeout : kClientLatency)
-                       : random_.chance(1, 2) ? timeout / 2
-                                              : 8 * timeout;
+  Duration max{};
+  if (!is_late) {
+    max = is_slow ? 2 * timeout : kClientLatency;
+  } else if (random_.chance(1, 2)) {
+    max = timeout / 2;
+  } else {
+    max = 8 * timeout;
+  }
   cluster_.schedule(up_to(max), Callback<>::to<&Channel::arrive>(this, number));
 }
 
@@ -218,8 +231,14 @@ void Channel::on_response(std::uint64_t number, Response response) {
     return std::visit(
         Match{[](std::monostate) { return std::string(); }, [](const Reply& reply) { return text_of(reply); },
               [](const Result<Timestamp>& ts) { return ts ? time_text(*ts) : ts.error().text; },
-              [](const Result<bool>& is_done) {
-                return !is_done ? is_done.error().text : *is_done ? "done" : "a transaction is alive";
+              [](const Result<bool>& is_done) -> std::string {
+                if (!is_done) {
+                  return is_done.error().text;
+                }
+                if (*is_done) {
+                  return "done";
+                }
+                return "a transaction is alive";
               }},
         response);
   };

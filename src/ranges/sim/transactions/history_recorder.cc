@@ -31,7 +31,13 @@ const Keys& all_keys() {
 Timestamp read_ts_of(const mvcc::Operation& operation) {
   const auto* get = std::get_if<mvcc::Get>(&operation);
   const auto* scan = std::get_if<mvcc::Scan>(&operation);
-  return get != nullptr ? get->snapshot.ts : scan != nullptr ? scan->snapshot.ts : 0;
+  if (get != nullptr) {
+    return get->snapshot.ts;
+  }
+  if (scan != nullptr) {
+    return scan->snapshot.ts;
+  }
+  return 0;
 }
 
 const Keys& transaction_keys() {

@@ -95,7 +95,13 @@ class ClientLockResolver {
             std::max(found->min_commit_ts, std::ranges::max(reply.locks, {}, &mvcc::Lock::min_commit_ts).min_commit_ts);
         next.done();
       } else if (!std::exchange(found->is_decided, true)) {
-        !reply.errors.empty() ? again_() : reply.locks.empty() ? resolve(reply.commit_ts) : check_primary(true, true);
+        if (!reply.errors.empty()) {
+          again_();
+        } else if (reply.locks.empty()) {
+          resolve(reply.commit_ts);
+        } else {
+          check_primary(true, true);
+        }
       }
     };
     const auto make = [start_ts = primary.start_ts](const Keys& batch) {

@@ -78,7 +78,13 @@ ClientGc::ClientGc(ClientContext& side, Instant end, bool is_last)
       request_future_safe_point(ts);
     }
     safe_point_ = is_last ? ts : before(ts, 40);
-    is_last || chance(1, 2) ? raise() : chance(1, 2) ? resolve_from({}) : raise_txn_safe_point();
+    if (is_last || chance(1, 2)) {
+      raise();
+    } else if (chance(1, 2)) {
+      resolve_from({});
+    } else {
+      raise_txn_safe_point();
+    }
   });
 }
 

@@ -117,7 +117,13 @@ class TransactionScenario : public Scenario {
     if (reply.code != ReplyCode::done) {
       return has<mvcc::BelowSafePoint>(reply) ? "too old" : text_of(reply);
     }
-    return rows.empty() ? "none" : rows.front().is_locked ? "locked" : std::string(rows.front().value.view());
+    if (rows.empty()) {
+      return "none";
+    }
+    if (rows.front().is_locked) {
+      return "locked";
+    }
+    return std::string(rows.front().value.view());
   }
   /// Resolves the lock on `key`, as a blocked reader does. Returns false if the lock's transaction is alive.
   bool resolve(const std::string& key) {

@@ -249,7 +249,10 @@ void ClientTransaction::beat() {
 // ---- the commit -----------------------------------------------------------------------------------------
 
 void ClientTransaction::prepare() {
-  Keys keys = locks_.empty() || chance(1, 4) ? draw_keys(locks_.empty() ? 4 : 1) : Keys();
+  Keys keys;
+  if (locks_.empty() || chance(1, 4)) {
+    keys = draw_keys(locks_.empty() ? 4 : 1);
+  }
   std::erase_if(keys, [this](const std::string& key) { return wanted_.contains(key); });
   for (const auto& [key, lock] : locks_) {
     keys.insert(key == primary_ ? keys.begin() : keys.end(), key);
@@ -259,7 +262,13 @@ void ClientTransaction::prepare() {
   // fetched timestamp.
   const Timestamp latest = side().checker.latest();
   mvcc::Prewrite& prewrite = prepared.prewrite;
-  prewrite.min_commit_ts = chance(1, 4) ? 0 : chance(1, 4) ? latest + 1 : std::max(start_ts_, for_update_ts_) + 1;
+  if (chance(1, 4)) {
+    prewrite.min_commit_ts = 0;
+  } else if (chance(1, 4)) {
+    prewrite.min_commit_ts = latest + 1;
+  } else {
+    prewrite.min_commit_ts = std::max(start_ts_, for_update_ts_) + 1;
+  }
   if (chance(1, 2)) {
     prewrite.commit_ts = 1;
     prewrite.max_commit_ts = chance(1, 6) ? latest + 1 : 0;
@@ -268,7 +277,13 @@ void ClientTransaction::prepare() {
   if (chance(mix_.percent_async, 100) &&
       std::ranges::count(prepared.writes, mvcc::Mutation::Kind::check_absent, &Write::kind) == 0) {
     prewrite.async_commit_ts = 1;
-    prewrite.max_commit_ts = chance(1, 4) ? latest + 1 : chance(1, 2) ? latest + mvcc::timestamp_at(2000) : 0;
+    if (chance(1, 4)) {
+      prewrite.max_commit_ts = latest + 1;
+    } else if (chance(1, 2)) {
+      prewrite.max_commit_ts = latest + mvcc::timestamp_at(2000);
+    } else {
+      prewrite.max_commit_ts = 0;
+    }
   }
   if (for_update_ts_ == 0 && chance(1, 4)) {
     beat();
@@ -294,17 +309,29 @@ void ClientTransaction::add_write(Prepared& prepared, const std::string& key) co
   using Check = mvcc::Mutation::Check;
   const auto lock = locks_.find(key);
   const bool is_locked = lock != locks_.end();
-  const Kind kind = (is_locked ? lock->second.is_absent : for_update_ts_ == 0 && chance(1, 12)) ? Kind::insert
-                    : for_update_ts_ == 0 && key != primary_ && chance(1, 20)                   ? Kind::check_absent
-                    : chance(1, 10)                                                             ? Kind::lock
-                    : chance(mix_.percent_erasing, 100)                                         ? Kind::erase
-                                                                                                : Kind::put;
-  const Check check = is_locked                             ? Check::locked
-                      : for_update_ts_ != 0 && chance(1, 2) ? Check::since_start
-                                                            : Check::unlocked;
-  const Timestamp read_ts = is_locked                  ? lock->second.for_update_ts
-                            : check == Check::unlocked ? std::max(start_ts_, for_update_ts_)
-                                                       : start_ts_;
+  const bool is_insert = is_locked ? lock->second.is_absent : for_update_ts_ == 0 && chance(1, 12);
+  Kind kind = Kind::put;
+  if (is_insert) {
+    kind = Kind::insert;
+  } else if (for_update_ts_ == 0 && key != primary_ && chance(1, 20)) {
+    kind = Kind::check_absent;
+  } else if (chance(1, 10)) {
+    kind = Kind::lock;
+  } else if (chance(mix_.percent_erasing, 100)) {
+    kind = Kind::erase;
+  }
+  Check check = Check::unlocked;
+  if (is_locked) {
+    check = Check::locked;
+  } else if (for_update_ts_ != 0 && chance(1, 2)) {
+    check = Check::since_start;
+  }
+  Timestamp read_ts = start_ts_;
+  if (is_locked) {
+    read_ts = lock->second.for_update_ts;
+  } else if (check == Check::unlocked) {
+    read_ts = std::max(start_ts_, for_update_ts_);
+  }
   std::string value;
   if (kind == Kind::put || kind == Kind::insert) {
     value = "v" + std::to_string(++side().numbers);

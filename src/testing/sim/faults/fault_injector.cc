@@ -28,8 +28,12 @@ std::uint64_t percent_of(Fault fault) {
     case Fault::full_disk: return 25;
     case Fault::black_hole:  // these two are rare because no write is acknowledged while they last
     case Fault::hanging_disk: return 15;
-    default: return damages(fault) ? 20 : is_ambient(fault) ? 13 : 45;
+    default: break;
   }
+  if (damages(fault)) {
+    return 20;
+  }
+  return is_ambient(fault) ? 13 : 45;
 }
 
 FaultSet faults_that(bool (*is)(Fault)) {
@@ -309,9 +313,12 @@ void FaultInjector::heal_disk(std::uint64_t host) {
 
 /// Damages the server's log. It then crashes, or keeps running until it or an operator notices the damage.
 void FaultInjector::damage_log(Server& victim) {
-  const auto how = event_.fault == Fault::lost_write          ? Disk::Corruption::lost_write
-                   : event_.fault == Fault::misdirected_write ? Disk::Corruption::misdirected_write
-                                                              : Disk::Corruption::flipped_bit;
+  auto how = Disk::Corruption::flipped_bit;
+  if (event_.fault == Fault::lost_write) {
+    how = Disk::Corruption::lost_write;
+  } else if (event_.fault == Fault::misdirected_write) {
+    how = Disk::Corruption::misdirected_write;
+  }
   if (!disks_.may_damage(victim) || !disks_.damage_log(victim, how, detail(0, UINT32_MAX))) {
     return;
   }

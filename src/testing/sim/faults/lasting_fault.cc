@@ -48,8 +48,10 @@ class LastingFault {
       return std::max(conditions.move_penalty(group::MoveReason::disk),
                       conditions.move_penalty(group::MoveReason::links)) > group::kPenaltyOfAMove;
     };
-    if (all_.size() < 3 || !std::ranges::all_of(cluster_.servers(), uses_detours) || !settle() ||
-        std::ranges::any_of(cluster_.servers(), backs_off)) {
+    if (all_.size() < 3 || !std::ranges::all_of(cluster_.servers(), uses_detours)) {
+      return;
+    }
+    if (!settle() || std::ranges::any_of(cluster_.servers(), backs_off)) {
       return;
     }
     groups_ = permanent_groups(server(*all_.begin()));

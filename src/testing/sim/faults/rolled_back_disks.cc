@@ -317,9 +317,16 @@ class Rollback final : ClusterObserver {
       const auto is_linked = [one](const Server* other) {
         return other == one || is_quarantined(*other) || one->is_linked_to(*other);
       };
-      return one->is_member() && !one->has_stopped && !cluster_.is_paused(*one) &&
-             (is_quarantined(*one) || (one->node().is_ready() && one->host().history().provers.empty() &&
-                                       one->host().groups_in_repair() == 0 && std::ranges::all_of(all_, is_linked)));
+      if (!one->is_member() || one->has_stopped || cluster_.is_paused(*one)) {
+        return false;
+      }
+      if (is_quarantined(*one)) {
+        return true;
+      }
+      if (!one->node().is_ready() || !one->host().history().provers.empty()) {
+        return false;
+      }
+      return one->host().groups_in_repair() == 0 && std::ranges::all_of(all_, is_linked);
     };
     std::string wrong;
     for (int i = 0; i < kElectionTimeoutsForRepair && !cluster_.has_failed(); ++i, cluster_.run_for(timeout())) {
@@ -363,8 +370,8 @@ class Rollback final : ClusterObserver {
     cluster_.run_for(4 * timeout());
     await_deletion_of_outdated_replicas();
     for (const Server* one : all_) {
-      if (is_quarantined(*one) && was_prover_reachable && (is_voter(*one) || were_stopped_) &&
-          !copies_.contains(one->number())) {
+      const bool is_outvoted = is_quarantined(*one) && was_prover_reachable && (is_voter(*one) || were_stopped_);
+      if (is_outvoted && !copies_.contains(one->number())) {
         cluster_.fail_always("I-24: the prover " + one->name() + " was outvoted" + cluster_.describe());
       }
       for (const Server* other : all_) {
