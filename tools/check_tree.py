@@ -3,7 +3,7 @@
 
 No binaries and no large files (except recorded data directories and small pictures), no absolute paths of a machine, no marks of unfinished
 work, no conflict markers. Text ends in one newline and has no trailing blanks. No code searches the text of an error.
-No C++ file has `_and_` in its name. Advice is a separate argument of `fail()`.
+No C++ file has `_and_` in its name. Advice is a separate argument of `fail()`. QUORATE_TRY contains no conditional operator.
 """
 
 import pathlib
@@ -27,6 +27,8 @@ PHRASE = r"""(\.(contains|r?find|starts_with|ends_with)\(| [=!]= )"[^"]*[a-z]:? 
 READS_MESSAGE = re.compile(f"{MESSAGE}{SEARCH}|{PHRASE}")
 STRING = r'"(?:\\.|[^"\\])*"'
 ADVICE_IN_TEXT = re.compile(rf'\bfail\(\s*ErrorCode::\w+,(?:{STRING}|[^";,])*"[^"]*; (use|run|start|try|stop|remove|check|see) ')
+LITERAL_OR_COMMENT = rf"{STRING}|'(?:\\.|[^'\\])'|//.*"
+TRY_TOKEN = re.compile(rf"{LITERAL_OR_COMMENT}|[()?]")
 # These files read text that is not one of our errors, or that comes without a code.
 READS_OTHER_TEXT = {
     "src/consensus/multipaxos/describe.cc",  # the notation of scenarios
@@ -36,6 +38,21 @@ READS_OTHER_TEXT = {
     "src/server/serve.cc",  # looks for a path, in order not to print it twice
     "src/zookeeper/migration/ensemble_client.cc",  # ZooKeeper's four-letter words
 }
+
+
+def has_conditional(text, start):
+    """True if the parentheses that open at `start` contain a conditional operator."""
+    depth = 0
+    for token in TRY_TOKEN.finditer(text, start):
+        if token[0] == "?":
+            return True
+        if token[0] == "(":
+            depth += 1
+        elif token[0] == ")":
+            depth -= 1
+        if depth == 0:
+            break
+    return False
 
 
 def check_text(name, text):
@@ -58,6 +75,11 @@ def check_text(name, text):
         for match in ADVICE_IN_TEXT.finditer(text):
             number = text.count("\n", 0, match.end()) + 1
             found.append(f"{name}:{number}: pass the advice as the third argument of fail()")
+    if name.endswith((".h", ".cc")):
+        for match in re.finditer(r"QUORATE_TRY(?=\()", text):
+            if has_conditional(text, match.end()):
+                number = text.count("\n", 0, match.start()) + 1
+                found.append(f"{name}:{number}: a conditional inside QUORATE_TRY; use `if`, or name the value first")
     if text and not text.endswith("\n"):
         found.append(f"{name}: no newline at the end")
     return found
