@@ -82,7 +82,8 @@ std::string check_acknowledged(const History& history, const Operation& op) {
                : "the change at its revision is not the acknowledged one: " + describe(op);
   }
   const std::size_t expected = op.other.empty() || op.other == op.key ? 1 : 2;
-  if (changes.size() != expected || !has_put(op.key) || (expected == 2 && !has_put(op.other))) {
+  const auto lacks_second_put = [&] { return expected == 2 && !has_put(op.other); };
+  if (changes.size() != expected || !has_put(op.key) || lacks_second_put()) {
     return "the change at its revision is not the acknowledged one: " + describe(op);
   }
   return "";
@@ -221,8 +222,9 @@ std::string check_versions(const History& history) {
         continue;
       }
       const Operation* author = authors.of_put(change);
-      if (author != nullptr && author->kind == OperationKind::compare_and_put && author->key == change.key &&
-          author->argument != (before == state.end() ? 0 : before->second.mod_revision)) {
+      const bool was_compared =
+          author != nullptr && author->kind == OperationKind::compare_and_put && author->key == change.key;
+      if (was_compared && author->argument != (before == state.end() ? 0 : before->second.mod_revision)) {
         return "the compare was false but the txn was applied: " + describe(*author);
       }
       const std::int64_t version = before == state.end() ? 1 : before->second.version + 1;

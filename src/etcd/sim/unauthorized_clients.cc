@@ -229,10 +229,10 @@ void UnauthorizedClients::on_step(std::uint64_t, const service::Response& respon
     return;
   }
   later(kLongestOwnerPause, Callback<>::to<&UnauthorizedClients::take_step>(this));
-  if (response.outcome != service::Outcome::ok &&
-      response.failure != etcd::store::failure_of(etcd::auth::AuthError::user_exists) &&
-      response.failure != etcd::store::failure_of(etcd::auth::AuthError::role_not_granted) &&
-      response.failure != etcd::store::Failure::lease_exists) {
+  const bool is_unexpected = response.failure != etcd::store::failure_of(etcd::auth::AuthError::user_exists) &&
+                             response.failure != etcd::store::failure_of(etcd::auth::AuthError::role_not_granted) &&
+                             response.failure != etcd::store::Failure::lease_exists;
+  if (response.outcome != service::Outcome::ok && is_unexpected) {
     return;
   }
   if (step_ == Step::lock_out) {

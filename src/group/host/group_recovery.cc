@@ -231,8 +231,8 @@ Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, St
 Status GroupRecovery::keep_only_self(const GroupConfig& config, wal::RecoveredGroup& recovered, LogRepair& repair,
                                      Records& records, bool lacks_payloads) const {
   const bool is_damaged = lacks_payloads || repair.loss.kind != consensus::Loss::Kind::none;
-  if (config_.commits_forced_change && never_had_entries(recovered) &&
-      (is_damaged || config.core.initial_membership.voters.empty())) {
+  const bool has_no_usable_start = is_damaged || config.core.initial_membership.voters.empty();
+  if (config_.commits_forced_change && never_had_entries(recovered) && has_no_usable_start) {
     return {};  // this replica has never received the group's state, so it stays without a leader
   }
   if (config_.commits_forced_change && config.may_omit_members &&

@@ -146,7 +146,10 @@ Status check_options(const v1::Options& options) {
     return wrong_option("Options::protocol", std::to_string(std::to_underlying(options.protocol)),
                         "raft, multi_paxos or zab");
   }
-  if (options.tls && (options.tls->certificate.empty() || options.tls->key.empty() || options.tls->authority.empty())) {
+  const auto is_tls_incomplete = [&] {
+    return options.tls->certificate.empty() || options.tls->key.empty() || options.tls->authority.empty();
+  };
+  if (options.tls && is_tls_incomplete()) {
     return wrong_option("Options::tls", "incomplete", "a certificate, a key and a CA certificate");
   }
   if (const Result<Version> limit = version_of_release(options.max_cluster_version);

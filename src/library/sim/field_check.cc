@@ -49,8 +49,9 @@ void FieldCheck::on_loaded(std::string_view fresh, std::string_view loaded) {
 std::optional<std::string> FieldCheck::on_applied(std::string_view before, std::string_view after) {
   for (std::size_t i = 0; i < units_.size(); ++i) {
     Unit& unit = units_[i];
-    if (!unit.is_cleared && unit_of(after, i) != unit_of(before, i) && unit_of(after, i) != unit_of(fresh_, i) &&
-        ++unit.changes == kChangesOfAField) {
+    const bool has_new_value =
+        !unit.is_cleared && unit_of(after, i) != unit_of(before, i) && unit_of(after, i) != unit_of(fresh_, i);
+    if (has_new_value && ++unit.changes == kChangesOfAField) {
       return "the field at byte " + std::to_string(i * unit_bytes_) +
              " of the state machine is not saved: apply() has changed it " + std::to_string(kChangesOfAField) +
              " times, and load() never sets it";

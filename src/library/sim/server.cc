@@ -197,8 +197,8 @@ void Server::set_engine(const env::MemoryStoreBehaviour& behaviour) {
 
 void Server::run_job(Worker worker, Job job) {
   sim::Disk& disk = *directory_->disk;
-  if (worker != Worker::loop && supervisor_.plan().interrupts_jobs && supervisor_.has_faults() &&
-      random_.chance(1, 30)) {
+  const bool may_interrupt = worker != Worker::loop && supervisor_.plan().interrupts_jobs && supervisor_.has_faults();
+  if (may_interrupt && random_.chance(1, 30)) {
     disk.changes_left = random_.between(0, 5);
   }
   std::exchange(job, nullptr)();

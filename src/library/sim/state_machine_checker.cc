@@ -90,7 +90,8 @@ void StateMachineChecker::on_first(const InstrumentedStateMachine& state_machine
   for (const Twin& twin : twins_) {
     twin.state_machine->apply(step, command);
   }
-  if (min_twins_ > 0 && !kind.type.is_on_disk && !history_.has_failed() && history_.wants_state(ordinal)) {
+  const bool uses_twins = min_twins_ > 0 && !kind.type.is_on_disk;
+  if (uses_twins && !history_.has_failed() && history_.wants_state(ordinal)) {
     add_twin(state_machine, before);
   }
 }

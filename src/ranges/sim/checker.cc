@@ -185,8 +185,8 @@ bool Checker::is_new(RangeId range, LogIndex index) const {
 
 std::string Checker::compare(const Range& range, LogIndex index, const RangeState& state, const Reply& reply) const {
   const auto point = range.points.find(index);
-  if (point != range.points.end() && point->second.state == hash_of(state) && point->second.code == reply.code &&
-      point->second.reply == hash_of(reply)) {
+  const bool has_same_state = point != range.points.end() && point->second.state == hash_of(state);
+  if (has_same_state && point->second.code == reply.code && point->second.reply == hash_of(reply)) {
     return {};
   }
   return "RG-4: entry " + std::to_string(index.value()) +
@@ -221,8 +221,8 @@ std::string Checker::take_write(const AppliedCommand& applied, const Range& rang
     return {};
   }
   const Descriptor& descriptor = range.state.descriptor;
-  if (range.state.is_sealed() || request.range != descriptor.id || request.version != descriptor.version ||
-      !is_inside(request.operation, descriptor)) {
+  const bool is_misrouted = request.range != descriptor.id || request.version != descriptor.version;
+  if (range.state.is_sealed() || is_misrouted || !is_inside(request.operation, descriptor)) {
     return "RG-3: " + text_of(request) + " is accepted by " + text_of(range.state);
   }
   if (is_one_of<mvcc::Operation>(request.operation)) {
@@ -293,7 +293,8 @@ std::string Checker::take_change(const AppliedCommand& applied, Range& range) {
   }
   if (std::holds_alternative<Split>(applied.request.operation)) {
     for (const Descriptor& part : applied.reply.ranges) {
-      if (part.id != after.id && (knows(part.id) || part.voters != before.voters || !before.is_steady())) {
+      const auto is_bad_child = [&] { return knows(part.id) || part.voters != before.voters || !before.is_steady(); };
+      if (part.id != after.id && is_bad_child()) {
         return "RG-4: " + text_of(before) + " gives birth to " + text_of(part) + ", with a used id or other members";
       }
       if (part.id != after.id) {

@@ -36,8 +36,9 @@ std::optional<Route> Routes::find(std::size_t client, const std::string& key) {
 
 void Routes::on_refused(std::size_t client, RangeId range, NodeId server, const Reply& reply) {
   const ReplyCode code = reply.code;
-  if (code == ReplyCode::version_mismatch || code == ReplyCode::not_leader || code == ReplyCode::no_replica ||
-      code == ReplyCode::sealed) {
+  const bool is_route_stale = code == ReplyCode::version_mismatch || code == ReplyCode::not_leader ||
+                              code == ReplyCode::no_replica || code == ReplyCode::sealed;
+  if (is_route_stale) {
     cluster_.trace({"sim.stale_route"});
   }
   auto& cache = caches_[client];

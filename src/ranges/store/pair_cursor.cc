@@ -13,7 +13,8 @@ bool PairCursor::settle(bool may_wait) const {
       at_.key = {};
       break;
     }
-    if (!may_wait && (++at_.steps > kStepsOnTheLoop || (has_stored_ && !stored_->is_cached()))) {
+    const auto needs_disk = [&] { return has_stored_ && !stored_->is_cached(); };
+    if (!may_wait && (++at_.steps > kStepsOnTheLoop || needs_disk())) {
       return false;
     }
     peek_next_key();

@@ -63,7 +63,8 @@ std::uint32_t StepTable::step(std::uint32_t replica, const StepInput& input) {
 
 bool StepTable::ignores(std::uint32_t replica, std::uint32_t packet) {
   const Replica& receiver = replicas_[replica];
-  if (!model_.bounds.reduced || model_.protocol.ignores == nullptr || !receiver.unconfirmed.empty() ||
+  const bool cannot_reduce = !model_.bounds.reduced || model_.protocol.ignores == nullptr;
+  if (cannot_reduce || !receiver.unconfirmed.empty() ||
       !model_.protocol.ignores(receiver.core->status(), packets_[packet].message.view())) {
     return false;
   }

@@ -233,8 +233,8 @@ bool Playground::step_free() {
   const auto event = std::ranges::min_element(events_, {}, &Event::at);
   const auto flight = std::ranges::min_element(
       flights_, {}, [&](const auto& one) { return std::pair(is_held(one.first), one.second.due); });
-  if (flight != flights_.end() && !is_held(flight->first) &&
-      (event == events_.end() || flight->second.due <= event->at)) {
+  const bool can_deliver = flight != flights_.end() && !is_held(flight->first);
+  if (can_deliver && (event == events_.end() || flight->second.due <= event->at)) {
     now_ = std::max(now_, flight->second.due);
     arrive(flight->first);
   } else if (event != events_.end()) {
@@ -369,7 +369,8 @@ void Playground::connect(NodeId one, NodeId other) {
     }
     return (event.node == one && event.other == other) || (event.node == other && event.other == one);
   });
-  if (own_cluster().is_alive(one) && own_cluster().is_alive(other) && !own_cluster().cut_links.contains({one, other}) &&
+  const bool are_both_alive = own_cluster().is_alive(one) && own_cluster().is_alive(other);
+  if (are_both_alive && !own_cluster().cut_links.contains({one, other}) &&
       !own_cluster().cut_links.contains({other, one})) {
     own_cluster().step(one, consensus::PeerUp{other, own_cluster().incarnation_of(other)});
     own_cluster().step(other, consensus::PeerUp{one, own_cluster().incarnation_of(one)});

@@ -113,7 +113,8 @@ std::vector<EmbeddedText> find_scenarios(std::string_view name_or_id, std::strin
   const bool is_id = name_or_id.size() > 2 && name_or_id[1] == '-';
   for (const EmbeddedText& scenario : scenario_texts()) {
     const bool is_of_protocol = protocol.empty() || scenario.folder == protocol;
-    if (is_of_protocol && (scenario.name == name_or_id || (is_id && names(scenario.text, name_or_id)))) {
+    const auto is_wanted = [&] { return scenario.name == name_or_id || (is_id && names(scenario.text, name_or_id)); };
+    if (is_of_protocol && is_wanted()) {
       found.push_back(scenario);
     }
   }

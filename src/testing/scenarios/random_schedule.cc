@@ -107,8 +107,10 @@ std::string RandomSchedule::run_until_quiesced() {
   }
   for (const NodeId node : cluster_.node_ids()) {
     const consensus::CoreStatus status = cluster_.core(node).status();
-    if (!status.is_quiesced || status.min_match != status.last || cluster_.is_armed(node, TimerKind::election) ||
-        cluster_.is_armed(node, TimerKind::heartbeat)) {
+    const auto has_timer = [&] {
+      return cluster_.is_armed(node, TimerKind::election) || cluster_.is_armed(node, TimerKind::heartbeat);
+    };
+    if (!status.is_quiesced || status.min_match != status.last || has_timer()) {
       return "does not quiesce: " + cluster_.format_status(node);
     }
   }
@@ -309,14 +311,14 @@ void RandomSchedule::cut_log(NodeId node) {
 
 bool RandomSchedule::is_healthy() const {
   const consensus::CoreStatus first = cluster_.core(NodeId(1)).status();
-  if (first.leader.is_none() || first.commit != first.last || first.commit.is_none() ||
-      first.membership != everybody()) {
+  const bool awaits_commit = first.commit != first.last || first.commit.is_none();
+  if (first.leader.is_none() || awaits_commit || first.membership != everybody()) {
     return false;
   }
   for (const NodeId node : cluster_.node_ids()) {
     const consensus::CoreStatus status = cluster_.core(node).status();
-    if (status.loss.kind != consensus::Loss::Kind::none || status.leader != first.leader ||
-        status.commit != first.commit || status.last != first.last) {
+    const bool has_other_log = status.commit != first.commit || status.last != first.last;
+    if (status.loss.kind != consensus::Loss::Kind::none || status.leader != first.leader || has_other_log) {
       return false;
     }
   }

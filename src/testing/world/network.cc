@@ -292,7 +292,8 @@ void Network::reset_streams(std::uint32_t a, std::uint32_t b) {
   for (const auto& [number, link] : links_) {
     const std::uint32_t x = link.sides[0].owner.node;
     const std::uint32_t y = link.sides[1].owner.node;
-    if ((x == a && y == b) || (x == b && y == a)) {
+    const bool joins_both = (x == a && y == b) || (x == b && y == a);
+    if (joins_both) {
       notify_closed(number, 0, env::CloseReason::reset);
       notify_closed(number, 1, env::CloseReason::reset);
     }

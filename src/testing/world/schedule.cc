@@ -87,7 +87,8 @@ std::optional<FaultEvent> parse_fault(std::string_view text) {
   const auto number = static_cast<std::size_t>(std::ranges::find(kNames, take_until(what, '@')) - kNames.begin());
   const std::optional<Duration> at = parse_milliseconds(what);
   const std::optional<std::uint64_t> node = parse_number(take_until(text, '/'));
-  if (number == kNames.size() || !at || !node || *node > UINT32_MAX) {
+  const bool has_bad_node = !node || *node > UINT32_MAX;
+  if (number == kNames.size() || !at || has_bad_node) {
     return std::nullopt;
   }
   FaultEvent event{

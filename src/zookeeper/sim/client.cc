@@ -327,7 +327,8 @@ void ZnodeTestClient::on_number(const zookeeper::ZnodeResponse& response) {
   const auto [it, is_new] = deps_.history.zxid_of_number.emplace(number, response.zxid);
   const auto next = std::next(it);
   const bool is_behind_last = it == deps_.history.zxid_of_number.begin() || std::prev(it)->second < response.zxid;
-  if (!is_new || !is_behind_last || (next != deps_.history.zxid_of_number.end() && next->second < response.zxid)) {
+  const bool is_after_next = next != deps_.history.zxid_of_number.end() && next->second < response.zxid;
+  if (!is_new || !is_behind_last || is_after_next) {
     fail("ZK-8", "the number of " + path + " was given twice, or not in the order of the zxids");
   }
 }

@@ -195,7 +195,8 @@ bool ZnodeWatcher::on_change(const std::string& path, Part part, const zookeeper
   if (is_exact && is_created == (one.seen.zxid != 0)) {
     return false;
   }
-  if ((is_exact || is_created || event.type == zookeeper::tree::EventType::deleted) && covers(path, part)) {
+  const bool reveals_version = is_exact || is_created || event.type == zookeeper::tree::EventType::deleted;
+  if (reveals_version && covers(path, part)) {
     if (is_created) {
       one.seen = Version{event.zxid, 0};
     } else if (event.type == zookeeper::tree::EventType::deleted) {

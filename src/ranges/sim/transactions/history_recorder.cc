@@ -203,7 +203,8 @@ void HistoryRecorder::take_scan(const Before& before, const Descriptor& range, c
   const ByteView to = reply.next.empty() ? scan.to.view() : reply.next.view();
   Keys keys;
   for (const std::string& key : all_keys()) {
-    if (key >= scan.from.view() && (to.empty() || key < to) && range.contains(mvcc::encode_key(key))) {
+    const bool is_in_scan = key >= scan.from.view() && (to.empty() || key < to);
+    if (is_in_scan && range.contains(mvcc::encode_key(key))) {
       keys.push_back(key);
     }
   }

@@ -76,8 +76,8 @@ void DiskFaults::on_started(Server& server) {
   const auto has_loss = [&server](GroupId group) {
     return server.host().status(group).loss.kind != consensus::Loss::Kind::none;
   };
-  if (!disk.was_damaged && !server.may_have_tombstones && server.is_member() &&
-      std::ranges::any_of(permanent_groups(server), has_loss)) {
+  const bool must_be_intact = !disk.was_damaged && !server.may_have_tombstones && server.is_member();
+  if (must_be_intact && std::ranges::any_of(permanent_groups(server), has_loss)) {
     cluster_.fail_always("a node that does not start: " + server.name() +
                          ": data that was durable is lost, although no fault caused this");
   }
@@ -149,7 +149,8 @@ bool DiskFaults::scatter_damage(GroupId group, std::size_t first) {
     // Damage only commands, not configuration entries: a replica that has applied a configuration entry and cannot read
     // it restarts empty (damaged-logs.md).
     const bool is_command = all_have_it && here->second.kind == consensus::EntryKind::command && here->second.size > 0;
-    if (is_command && !(is_batch_lost && here->second.is_in_last_batch) &&
+    const auto is_lost_anyway = [&] { return is_batch_lost && here->second.is_in_last_batch; };
+    if (is_command && !is_lost_anyway() &&
         servers[victim]->disk().flip_bit_at(here->second.path, here->second.offset)) {
       is_batch_lost |= here->second.is_in_last_batch;
       note_damage(*servers[victim], true);

@@ -52,7 +52,10 @@ void FaultInjector::bring_up(std::uint64_t host) {
 }
 
 void FaultInjector::stop_gracefully(Server& server) {
-  if (!can_lose(server) || !server.is_member() || cluster_.is_paused(server) || server.node().is_stopping()) {
+  if (!can_lose(server) || !server.is_member()) {
+    return;
+  }
+  if (cluster_.is_paused(server) || server.node().is_stopping()) {
     return;
   }
   count(&server);

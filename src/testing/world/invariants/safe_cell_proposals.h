@@ -84,7 +84,8 @@ class SafeCellProposals : public Invariant {
       return who + " after " + known->second.value;
     }
     const auto chosen = chosen_.find(cell);
-    if (is_new && chosen != chosen_.end() && chosen->second.first < ballot && chosen->second.second != value) {
+    const bool was_chosen_earlier = chosen != chosen_.end() && chosen->second.first < ballot;
+    if (is_new && was_chosen_earlier && chosen->second.second != value) {
       return who + ", though a quorum has accepted " + chosen->second.second;
     }
     return {};
