@@ -212,7 +212,7 @@ Status undo_changes(archive::ObjectStore& store, const Options& options) {
   const std::unique_ptr<LiveKeys> live = options.path.empty() ? live_etcd_keys(writer, member) : live_znodes(options);
   archive::Undo undo(*live, options.undo);
   UndoReport report;
-  QUORATE_TRY(comparison.for_each([&](const Change& change) -> Status {
+  const auto undo_change = [&](const Change& change) -> Status {
     const Result<archive::UndoAction> action =
         range_cli::is_interrupted() ? fail(ErrorCode::io, "interrupted") : undo.undo(change);
     const std::string key = ranges::key_text(change.key);
@@ -221,7 +221,8 @@ Status undo_changes(archive::ObjectStore& store, const Options& options) {
     }
     report.add(key, action);
     return {};
-  }));
+  };
+  QUORATE_TRY(comparison.for_each(undo_change));
   for (const Error& error : undo.finish()) {
     if (error.code == ErrorCode::io) {
       return fail(ErrorCode::io, error.text + ". It is safe to repeat the command");

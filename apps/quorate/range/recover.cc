@@ -110,7 +110,7 @@ Status check_nothing_to_do(RangeClient& client, const Options& options) {
   std::string stalled;
   for (const ranges::KeySpaceKind kind : client.key_spaces()) {
     client.use(kind);
-    QUORATE_TRY(client.for_each_range({.limit = options.limit}, [&](const ranges::RangeReport& range) {
+    const auto check_range = [&](const ranges::RangeReport& range) {
       std::erase(unknown, range.descriptor.id.value());
       if (stalled.empty() && cannot_serve(range)) {
         stalled = "range " + std::to_string(range.descriptor.id.value()) + " cannot serve. " +
@@ -119,7 +119,8 @@ Status check_nothing_to_do(RangeClient& client, const Options& options) {
                        : "It needs no recovery: its leader " + client.name_of(range.leader) +
                              " has all data, and brings " + client.names_of(range.pending) + " up to date");
       }
-    }));
+    };
+    QUORATE_TRY(client.for_each_range({.limit = options.limit}, check_range));
   }
   if (!unknown.empty()) {
     return fail(ErrorCode::not_found, "there is no range " + std::to_string(unknown.front()) +
