@@ -112,6 +112,12 @@ groups:
           summary: "{{ $labels.instance }} has run out of {{ $labels.resource }}, and may refuse writes or clients."
           runbook: docs/operating/monitoring.md#full-resources
 
+      - alert: QuorateAuditRecordsDropped
+        expr: increase(quorate_audit_dropped_records_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has dropped audit records ({{ $labels.reason }})."
+          runbook: docs/operating/audit-log.md#dropped-records
       - alert: QuorateClientMemoryExhausted
         expr: increase(quorate_client_memory_cut_offs_total[10m]) > 0
         labels: {severity: warning}

@@ -29,6 +29,24 @@ namespace quorate::json {
   return quoted + '"';
 }
 
+/// A string of printable ASCII for bytes that a client chose, so that they cannot disturb a parser or a terminal. Other
+/// bytes and the backslash become `\xNN`. A long value is cut, and ends with `\...` and its size.
+[[nodiscard]] inline std::string untrusted(std::string_view value) {
+  constexpr std::size_t kMaxShownBytes = 1024;
+  std::string shown;
+  for (const char c : value.substr(0, kMaxShownBytes)) {
+    if (c >= ' ' && c <= '~' && c != '\\') {
+      shown += c;
+    } else {
+      shown += "\\x" + bytes_to_hex({&c, 1});
+    }
+  }
+  if (value.size() > kMaxShownBytes) {
+    shown += "\\...(" + std::to_string(value.size()) + " bytes)";
+  }
+  return text(shown);
+}
+
 [[nodiscard]] inline std::string boolean(bool value) { return value ? "true" : "false"; }
 
 /// Returns a JSON array. Each element of `values` must already be valid JSON.
@@ -53,6 +71,11 @@ class Object {
     fields_.append(fields_.empty() ? "" : ",").append(json::text(name)).append(":").append(value);
     return *this;
   }
+  Object& add_all(const Object& other) {
+    fields_.append(fields_.empty() || other.fields_.empty() ? "" : ",").append(other.fields_);
+    return *this;
+  }
+  Object& untrusted(std::string_view name, std::string_view value) { return add(name, json::untrusted(value)); }
   Object& text(std::string_view name, std::string_view value) { return add(name, json::text(value)); }
   Object& flag(std::string_view name, bool value) { return add(name, boolean(value)); }
   Object& number(std::string_view name, std::integral auto value) { return add(name, std::to_string(value)); }

@@ -156,6 +156,7 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
   }
   std::unique_ptr<Daemon> daemon(new Daemon(options, products, **protocol, *identity, std::move(*resources), log));
   daemon->forces_new_cluster_ = forces_new_cluster;
+  QUORATE_TRY(daemon->open_audit_log());
   Status opened = daemon->open_node();
   if (!opened && daemon->can_replace_records()) {
     QUORATE_TRY(daemon->quarantine_records(opened.error()));
@@ -198,6 +199,21 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
   log.info("listening",
            {{"clients", urls_text(options.clients.listen_urls)}, {"peers", urls_text(options.peers.listen_urls)}});
   return daemon;
+}
+
+Status Daemon::open_audit_log() {
+  Result<LogSinks> outputs = log_.outputs();
+  if (!options_.log.audit.output.empty()) {
+    outputs = open_audit_output(options_.log.audit, options_.log.outputs);
+  }
+  QUORATE_TRY(outputs);
+  audit_log_ = std::make_unique<AuditLog>(std::move(*outputs));
+  return {};
+}
+
+void Daemon::tick_audit_log(std::uint64_t) {
+  audit_log_->tick();
+  (void)loop_.arm(loop_.now() + std::chrono::seconds(1), Callback<>::to<&Daemon::tick_audit_log>(this));
 }
 
 Status Daemon::open_node() {
@@ -330,6 +346,7 @@ Status Daemon::open_services() {
         [this](const Buffer& login, const service::OperatorCaller& caller, const service::OperatorCall::Done& done) {
           done(usage_report(caller, login.view()));
         };
+    calls[std::string(service::kUsageCall)].is_polled = true;
     calls[std::string(kCanStopCall)] = can_stop_call(*node_);
     add_compare_calls(*node_, calls);
     for (ServiceFrontend* front : frontends_) {
@@ -344,6 +361,8 @@ Status Daemon::open_services() {
                                .clients = options_.clients,
                                .resources = resources_,
                                .log = log_,
+                               .audit_log = *audit_log_,
+                               .is_audited = !options_.log.audit.output.empty(),
                                .client_memory = client_memory_,
                                .connections = connections_,
                                .scheduler = scheduler_,
@@ -405,6 +424,7 @@ void Daemon::close() {
 
 Status Daemon::run() {
   resource_monitor_ = std::make_unique<ResourceMonitor>(options_, loop_, node_->host(), client_memory_, connections_);
+  tick_audit_log(0);
   watch_for_stop(0);
   loop_.run();
   if (ended_) {
@@ -592,6 +612,11 @@ std::string Daemon::metrics_text() const {
                     static_cast<double>(check->comparisons()));
     metrics.counter("quorate_replica_mismatches_total", "Comparisons that confirmed a difference between replicas.",
                     static_cast<double>(check->mismatches()));
+  }
+  for (std::size_t reason = 0; reason < AuditLog::kDropReasons.size(); ++reason) {
+    metrics.counter("quorate_audit_dropped_records_total", "Records that are missing from the audit log.",
+                    static_cast<double>(audit_log_->dropped(reason)),
+                    {{"reason", std::string(AuditLog::kDropReasons[reason])}});
   }
   add_client_memory_metrics(metrics, client_memory_);
   metrics.gauge("quorate_client_queued_requests", "Client requests that wait in the fair queues.",

@@ -74,6 +74,8 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   // TraceSink
   void trace(const TraceEvent& event) override { traces_.count(event); }
 
+  [[nodiscard]] Status open_audit_log();
+  void tick_audit_log(std::uint64_t);
   [[nodiscard]] Status open_node();
   [[nodiscard]] Status open_records();
   Version record_cluster_version();
@@ -103,6 +105,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   const ClusterIdentity identity_;
   EventLog& log_;
   // The following members are constructed in this order, and destroyed in reverse order.
+  std::unique_ptr<AuditLog> audit_log_;
   NodeResources resources_;
   posix::EventLoop& loop_;
   CrashRecord crash_record_{resources_, log_};

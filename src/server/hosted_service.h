@@ -15,6 +15,7 @@
 #include "node/node.h"
 #include "server/config/options.h"
 #include "server/listen/connection_limit.h"
+#include "server/logging/audit_log.h"
 #include "server/logging/event_log.h"
 #include "server/metrics/load_report.h"
 #include "server/metrics/metrics.h"
@@ -34,6 +35,8 @@ struct ServiceContext {
   const ClientOptions& clients;
   NodeResources& resources;
   EventLog& log;
+  AuditLog& audit_log;  ///< writes to the server log, unless `is_audited`
+  bool is_audited;      ///< --audit-log-output is set
   rpc::ClientMemory& client_memory;
   ConnectionLimit& connections;
   service::ClientScheduler& scheduler;

@@ -23,7 +23,8 @@ void serve_operator_request(const OperatorCalls& calls, const Buffer& message, c
   } else if (call->second.check_and_serve) {
     call->second.check_and_serve(Buffer::copy_of(request), caller, std::move(done));
   } else if (call->second.needs_root && !caller.is_root) {
-    done(fail(ErrorCode::invalid, "the call " + call->first + " needs the method " + std::string(kCommandMethod)));
+    done(fail(ErrorCode::permission_denied,
+              "the call " + call->first + " needs the method " + std::string(kCommandMethod)));
   } else {
     call->second.serve(request.empty() ? Buffer() : message.slice_of(request), std::move(done));
   }

@@ -36,6 +36,9 @@ struct OperatorCall {
   std::function<void(Buffer request, Done done)> serve{};
   /// Replaces the fields above, for a call that checks rights itself.
   std::function<void(Buffer request, const OperatorCaller& caller, Done done)> check_and_serve{};
+  /// True for a call that transfers protected data, and that clients repeat continually. The audit log records it once
+  /// a minute per connection. Other calls are recorded if they use kCommandMethod, or are denied.
+  bool is_polled = false;
 };
 /// Keyed by name, such as "ranges/list".
 using OperatorCalls = std::map<std::string, OperatorCall, std::less<>>;

@@ -156,6 +156,7 @@ def test_an_audit_log_has_every_write(tmp_path, start):
         with pytest.raises(BadVersionError):
             link.delete("/kept", version=1)
         session = hex(link.client_id[0])
+    wait_for(lambda: "OnSessionCloseOrExpire" in server.log(), 60, "the audit log's thread has written the last record")
     lines = [json.loads(line) for line in server.log().splitlines() if '"msg":"audit"' in line]
     who = {"session": session, "user": "127.0.0.1,bob", "ip": "127.0.0.1"}
     written = [{name: value for name, value in line.items() if name not in ("level", "ts", "caller", "msg", "zxid")} for line in lines]

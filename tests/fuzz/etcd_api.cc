@@ -44,8 +44,12 @@ void run(ByteView input) {
   etcd::testing::FakeService service;
   BusyPasswords passwords;
   fakes::TestEntropy entropy(1);
-  etcd::Api api({.cluster = ClusterId(1), .self = NodeId(1), .passwords = &passwords, .entropy = &entropy}, service,
-                time, time);
+  etcd::Api api({.cluster = ClusterId(1),
+                 .self = NodeId(1),
+                 .passwords = &passwords,
+                 .entropy = &entropy,
+                 .on_audit = [](const json::Object&, bool) {}},
+                service, time, time);
   const auto rows = api.method_stats();
   const etcd::MethodStats& row = rows[tag_of(input) % rows.size()];
   const rpc::Method* method = api.find("/" + std::string(row.service) + "/" + std::string(row.method));

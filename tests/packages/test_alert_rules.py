@@ -43,6 +43,8 @@ CASES = {
     "QuorateReplicasDiffer": (15, N1, [("quorate_replica_mismatches_total", "", "0x12 1x3", "0x15")]),
     "QuorateResourceNearlyFull": (6, {**N1, "resource": "memory"}, [("quorate_resource_nearly_full", 'resource="memory"', "1x6", "0x3 1x2")]),
     "QuorateResourceFull": (2, {**N1, "resource": "inodes"}, [("quorate_resource_full", 'resource="inodes"', "1x2", "0 0 1")]),
+    "QuorateAuditRecordsDropped": (15, {**N1, "reason": "queue_full"}, [
+        ("quorate_audit_dropped_records_total", 'reason="queue_full"', "0x12 1x3", "0 1x15")]),
     "QuorateClientMemoryExhausted": (15, N1, [("quorate_client_memory_cut_offs_total", "", "0x12 1x3", "0 1x15")]),
     "QuorateEtcdQuotaNearlyFull": (11, {}, [
         ("etcd_mvcc_db_total_size_in_bytes", "", "81x11", "79x11"), ("etcd_server_quota_backend_bytes", "", "100x11", "100x11"),

@@ -190,7 +190,7 @@ function(sanitize name preset scope)
   endforeach()
 endfunction()
 sanitize(asan asan-debug gate system/hostile_bytes  system/websockets compat/python_etcd3 compat/kazoo compat/tikv_clients)
-sanitize(tsan tsan       all  system/client_threads system/websockets compat/python_etcd3 compat/kazoo compat/tikv_clients)
+sanitize(tsan tsan       all  system/audit system/client_threads system/websockets compat/python_etcd3 compat/kazoo compat/tikv_clients)
 
 foreach(protocol IN LISTS protocols)
   step(upgrade/last-release/${protocol} all NEEDS build/server build/etcd-client build/last-release RUN upgrade_from_last_release ${protocol})

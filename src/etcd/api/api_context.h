@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "codec/json.h"
 #include "env/clock.h"
 #include "env/entropy.h"
 #include "env/loop.h"
@@ -34,6 +35,7 @@ namespace quorate::etcd {
 
 class PasswordHasher;  // etcd/api/auth_interfaces.h
 class TokenSigner;     // etcd/api/auth_interfaces.h
+class Auditor;
 class Methods;
 class Requests;
 class Responder;
@@ -77,6 +79,8 @@ struct ApiConfig {
   Duration slow_call = Duration::max();           ///< unary calls that take longer are reported to `on_slow_call`
   std::function<void(const SlowCall&)> on_slow_call;
   std::function<void(const rpc::Call&, rpc::Code)> on_call_end;  ///< optional; called whenever a call ends
+  /// Empty if the audit log is disabled. Records that a client can cause without any permission are rate-limited.
+  std::function<void(const json::Object& record, bool is_rate_limited)> on_audit;
 };
 
 /// The key-value group that the API serves.
@@ -101,6 +105,7 @@ struct ApiContext {
   const Methods& methods;
   Responder& responder;
   Requests& requests;
+  Auditor* auditor = nullptr;    ///< null if the audit log is disabled
   Services* services = nullptr;  ///< used only by the method table in server/
 };
 

@@ -124,6 +124,9 @@ void authenticate_and_dispatch(Request& request, Authentication::Wait waited) {
                   });
     return;
   }
+  if (request.api.auditor != nullptr) {
+    request.api.auditor->on_request(request.call, authentication.client, request.message);
+  }
   if (authentication.refusal.code != rpc::Code::ok) {
     request.finish(authentication.refusal);
     return;

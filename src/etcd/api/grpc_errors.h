@@ -11,6 +11,8 @@ namespace quorate::etcd {
 struct RpcStatus {
   rpc::Code code = rpc::Code::ok;
   std::string_view text;  ///< not owned; usually a literal
+
+  friend bool operator==(const RpcStatus&, const RpcStatus&) = default;
 };
 
 inline constexpr RpcStatus kNoLeader = {rpc::Code::unavailable, "etcdserver: no leader"};

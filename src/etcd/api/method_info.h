@@ -11,6 +11,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "etcd/api/audit_subject.h"
 #include "etcd/api/call_latencies.h"
 #include "etcd/service/cost/request_estimate.h"
 #include "net/rpc/server.h"
@@ -72,6 +73,7 @@ struct MethodTraits {
 struct Method {
   std::string_view path;
   AuthPolicy auth_policy;
+  Audit audit;
   void (*handler)(Request&);  ///< ends the call, or passes it to an owner (rpc::Call::owner)
   MethodTraits traits = {};
 };

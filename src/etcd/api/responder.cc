@@ -4,6 +4,9 @@ namespace quorate::etcd {
 
 void Responder::send(rpc::Call& call, std::span<const Buffer> parts) {
   ++methods_.stats_of(call).sent;
+  if (auditor_ != nullptr) {
+    auditor_->on_send(call, parts);
+  }
   call.send(parts);
 }
 
@@ -13,7 +16,7 @@ void Responder::begin_message(rpc::Call& call, std::size_t size) {
 }
 
 void Responder::finish(rpc::Call& call, RpcStatus status, Duration took) {
-  count_end(call, status.code, call.method().server_streams ? age_of(call) : took);
+  count_end(call, status, call.method().server_streams ? age_of(call) : took);
   call.owner = nullptr;
   call.finish(status.code, status.text);
 }
@@ -38,7 +41,7 @@ void Responder::send_away(rpc::Call& call) {
   if (!is_explained && !call.metadata("client-api-version").empty()) {
     finish(call, kRetriedByGoClient);
   } else if (needs_refused_stream) {
-    count_end(call, rpc::Code::unavailable, {});
+    count_end(call, not_serving(), {});
     call.owner = nullptr;
     call.refuse(not_serving().text);
   } else {
@@ -75,6 +78,9 @@ RpcStatus Responder::status_for(const rpc::Call& call, const service::Response& 
 }
 
 void Responder::count_response(const rpc::Call& call, const service::Response& response) {
+  if (auditor_ != nullptr) {
+    auditor_->on_response(call, response);
+  }
   const Timing timing = methods_.of(call).traits.timing;
   const bool is_ok = response.outcome == service::Outcome::ok;
   (timing == Timing::txn && response.is_read ? times_.read_txns : methods_.stats_of(call).requests)
@@ -87,7 +93,11 @@ void Responder::count_response(const rpc::Call& call, const service::Response& r
   }
 }
 
-void Responder::count_end(const rpc::Call& call, rpc::Code code, Duration took) {
+void Responder::count_end(const rpc::Call& call, RpcStatus status, Duration took) {
+  if (auditor_ != nullptr) {
+    auditor_->on_end(call, status);
+  }
+  const rpc::Code code = status.code;
   MethodStats& stats = methods_.stats_of(call);
   ++stats.handled[static_cast<std::size_t>(code)];
   stats.times.add(took);

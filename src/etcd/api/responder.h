@@ -1,5 +1,6 @@
 #pragma once
-// Sends messages to clients and ends their calls. It counts both for the metrics, so all sends must go through it.
+// Sends messages to clients and ends their calls. The metrics and the audit log see both, so all sends must go through
+// it.
 //
 // Owned by the Api, on the loop.
 
@@ -7,6 +8,7 @@
 #include <string>
 
 #include "etcd/api/api_context.h"
+#include "etcd/api/auditor.h"
 #include "etcd/api/grpc_errors.h"
 #include "etcd/api/method_info.h"
 
@@ -14,8 +16,9 @@ namespace quorate::etcd {
 
 class Responder {
  public:
-  Responder(const ApiConfig& config, const env::Clock& clock, Methods& methods, const service::ServingState& serving)
-      : config_(config), clock_(clock), methods_(methods), serving_(serving) {}
+  Responder(const ApiConfig& config, const env::Clock& clock, Methods& methods, const service::ServingState& serving,
+            Auditor* auditor)
+      : config_(config), clock_(clock), methods_(methods), serving_(serving), auditor_(auditor) {}
 
   void send(rpc::Call& call, std::span<const Buffer> parts);
   void send(rpc::Call& call, const Buffer& message) { send(call, {&message, 1}); }
@@ -37,7 +40,7 @@ class Responder {
   void send_away(rpc::Call& call);
 
   void count_response(const rpc::Call& call, const service::Response& response);
-  void count_end(const rpc::Call& call, rpc::Code code, Duration took);
+  void count_end(const rpc::Call& call, RpcStatus status, Duration took);
   void report_if_slow(const rpc::Call& call, SlowCall report) const;
   [[nodiscard]] Duration age_of(const rpc::Call& call) const;
   [[nodiscard]] const CallLatencies& times() const { return times_; }
@@ -47,6 +50,7 @@ class Responder {
   const env::Clock& clock_;
   Methods& methods_;
   const service::ServingState& serving_;
+  Auditor* const auditor_;  ///< may be null
   mutable std::string not_serving_text_;
   CallLatencies times_;
 };

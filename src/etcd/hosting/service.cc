@@ -186,6 +186,15 @@ Result<ApiConfig> EtcdService::api_config() {
       std::make_unique<SlowRequests>(slow, loop, node_.host().put_stages(node::kFirstGroup), context_.log);
   config.slow_call = SlowRequests::min_threshold(slow);
   config.on_slow_call = [report = front_end_->slow_requests.get()](const SlowCall& call) { report->on_slow(call); };
+  if (context_.is_audited) {
+    config.on_audit = [&log = context_.audit_log](const json::Object& record, bool is_rate_limited) {
+      if (is_rate_limited) {
+        log.write_rate_limited(record);
+      } else {
+        log.write(record);
+      }
+    };
+  }
   if (options_.tracing.is_on) {
     front_end_->traces = std::make_unique<OtlpTraces>(options_.tracing, loop, context_.log);
     config.on_call_end = [traces = front_end_->traces.get()](const rpc::Call& call, rpc::Code code) {
@@ -290,6 +299,7 @@ void EtcdService::add_operator_calls(service::OperatorCalls& calls) {
   calls[std::string(kStandbyCall)].serve = [this](const Buffer& request, service::OperatorCall::Done done) {
     service_->serve_standby_call(request, std::move(done));
   };
+  calls[std::string(kStandbyCall)].is_polled = true;
   calls[std::string(kStandbySetupCall)].serve = [this](const Buffer&, const service::OperatorCall::Done& done) {
     done(encode_standby_setup(standby_setup_of(context_, *store_, options_.standby_urls, options_.quota_bytes())));
   };

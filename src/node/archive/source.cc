@@ -39,6 +39,7 @@ Source::Source(node::Node& node, std::string service, GroupId group, Authorize a
 
 void Source::add_to(service::OperatorCalls& calls) {
   calls[call_of(service_)].check_and_serve = std::bind_front(&Source::serve, this);
+  calls[call_of(service_)].is_polled = true;
 }
 
 Status Source::admit(const std::optional<Request>& request, const service::OperatorCaller& caller) const {

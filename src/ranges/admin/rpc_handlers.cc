@@ -48,6 +48,7 @@ void AdminRpcHandlers::add_to(service::OperatorCalls& calls) {
   add(kPlanCall, true, &AdminRpcHandlers::serve_plan);
   if (transactions_ == nullptr) {
     add(kDumpCall, true, &AdminRpcHandlers::serve_dump);
+    calls[call_name(kind(), kDumpCall)].is_polled = true;
     return;
   }
   add(kReportCall, false, &AdminRpcHandlers::serve_report);
@@ -55,6 +56,7 @@ void AdminRpcHandlers::add_to(service::OperatorCalls& calls) {
   add(kServiceSafePointCall, true, &AdminRpcHandlers::serve_service_safe_point);
   add(kGcCall, true, &AdminRpcHandlers::serve_gc);
   add(kPageCall, true, &AdminRpcHandlers::serve_backup_page);
+  calls[call_name(kind(), kPageCall)].is_polled = true;
 }
 
 std::unexpected<Error> AdminRpcHandlers::malformed() { return fail(ErrorCode::invalid, "the request is malformed"); }

@@ -1,7 +1,8 @@
 #pragma once
-// The values of --log-format and --log-rotation-config-json, following etcd's rules.
+// The values of --log-format and --log-rotation-config-json, following etcd's rules, and of the audit log's flags.
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "base/result.h"
@@ -17,6 +18,11 @@ struct LogRotation {
   std::uint32_t max_backups = 0;
   bool has_local_time = false;  ///< names of old files use local time, not UTC
   bool compresses = false;      ///< old files are compressed with gzip
+};
+
+struct AuditLogOptions {
+  std::string output{};  ///< "stdout", "stderr" or a file; empty if the audit log is disabled
+  LogRotation rotation{.max_backups = 9};
 };
 
 /// Parses {"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}; keys may be missing.

@@ -143,6 +143,7 @@ struct LogOptions {
   std::vector<std::string> outputs = {"default"};
   bool rotates = false;
   LogRotation rotation;
+  AuditLogOptions audit;
 };
 
 /// All option groups. Only the code that reads the configuration and starts the server takes the whole struct.

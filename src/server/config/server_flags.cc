@@ -262,6 +262,15 @@ Flags log_flags(LogOptions& options) {
            R"({"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false})",
            "log rotation settings: file size (megabytes), retention (days and count), time zone and compression",
            set_rotation},
+      flag("audit-log-output", "",
+           "record changes, backups, logins and denied requests in this file, or on stdout or stderr; Quorate only",
+           options.audit.output),
+      flag("audit-log-max-megabytes", "100", "size at which the audit log file is rotated; Quorate only",
+           options.audit.rotation.max_megabytes)
+          .at_least_one(),
+      flag("audit-log-max-backups", "9", "number of rotated audit log files that are kept; Quorate only",
+           options.audit.rotation.max_backups)
+          .at_least_one(),
   };
 }
 

@@ -51,6 +51,11 @@ std::string caller_of(const std::source_location& where) {
 
 }  // namespace
 
+std::string log_timestamp(std::chrono::system_clock::time_point at) {
+  const auto micros = std::chrono::duration_cast<std::chrono::microseconds>(at.time_since_epoch()).count() % 1'000'000;
+  return fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:06}Z", fmt::gmtime(std::chrono::system_clock::to_time_t(at)), micros);
+}
+
 struct EventLog::Lines {
   std::unique_ptr<spdlog::logger> logger;
   LogFormat format = LogFormat::json;  ///< the output format; `automatic` here selects the human-readable one
@@ -98,6 +103,8 @@ EventLog::EventLog(LogFormat format, std::string_view level, LogSinks outputs) :
 
 EventLog::~EventLog() = default;
 
+const LogSinks& EventLog::outputs() const { return lines_->logger->sinks(); }
+
 void EventLog::write_line(Level level, std::string_view message, std::span<const Field> fields,
                           std::source_location where) {
   if (!lines_->logger->should_log(spdlog_level(level))) {
@@ -135,7 +142,7 @@ void EventLog::write_line(Level level, std::string_view message, std::span<const
                         message, text);
     return;
   }
-  const std::string time = fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:06}Z", fmt::gmtime(seconds), micros);
+  const std::string time = log_timestamp(now);
   if (lines_->format == LogFormat::json) {
     lines_->logger->log(spdlog_level(level), R"({{"level":"{}","ts":"{}","caller":"{}","msg":{}{}}})",
                         level_name(level), time, caller_of(where), json::text(message), text);

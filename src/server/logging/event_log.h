@@ -5,6 +5,7 @@
 // An identical line is written at most once per minute; the next one reports how many were suppressed. Not thread-safe:
 // use it only on the loop.
 
+#include <chrono>
 #include <initializer_list>
 #include <memory>
 #include <source_location>
@@ -22,6 +23,9 @@ enum class Level : std::uint8_t { debug, info, warn, error, fatal };
 
 using Field = std::pair<std::string_view, std::string>;
 
+/// For example 2026-01-31T12:00:00.000000Z.
+[[nodiscard]] std::string log_timestamp(std::chrono::system_clock::time_point at);
+
 class EventLog {
  public:
   /// Lines below `level` are dropped. The level "panic" is treated as "fatal".
@@ -29,6 +33,8 @@ class EventLog {
   ~EventLog();
   EventLog(const EventLog&) = delete;
   EventLog& operator=(const EventLog&) = delete;
+
+  [[nodiscard]] const LogSinks& outputs() const;
 
   /// Like write(), for a set of fields that is built at run time.
   void write_line(Level level, std::string_view message, std::span<const Field> fields,

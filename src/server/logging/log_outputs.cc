@@ -1,9 +1,11 @@
 #include "server/logging/log_outputs.h"
 
 #include <algorithm>
+#include <filesystem>
 
 #include <spdlog/sinks/basic_file_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
+#include <unistd.h>
 
 #include "server/config/flag_values.h"
 #include "server/logging/rotating_log.h"
@@ -15,7 +17,7 @@ bool is_stream(std::string_view output) { return output == "default" || output =
 
 Result<std::shared_ptr<spdlog::sinks::sink>> open_file_sink(const std::string& path) {
   try {
-    return std::make_shared<spdlog::sinks::basic_file_sink_st>(path);
+    return std::make_shared<spdlog::sinks::basic_file_sink_mt>(path);
   } catch (const spdlog::spdlog_ex& error) {
     return fail(ErrorCode::invalid, format_flag("log-outputs", path) + ": " + error.what());
   }
@@ -37,9 +39,9 @@ Result<LogSinks> open_log_outputs(const std::vector<std::string>& outputs, const
   LogSinks sinks;
   for (const std::string& output : all) {
     if (output == "stdout") {
-      sinks.push_back(std::make_shared<spdlog::sinks::stdout_sink_st>());
+      sinks.push_back(std::make_shared<spdlog::sinks::stdout_sink_mt>());
     } else if (is_stream(output)) {
-      sinks.push_back(std::make_shared<spdlog::sinks::stderr_sink_st>());
+      sinks.push_back(std::make_shared<spdlog::sinks::stderr_sink_mt>());
     } else if (rotation) {
       Result<std::shared_ptr<RotatingLog>> opened = RotatingLog::open(output, *rotation);
       QUORATE_TRY(opened);
@@ -51,6 +53,35 @@ Result<LogSinks> open_log_outputs(const std::vector<std::string>& outputs, const
     }
   }
   return sinks;
+}
+
+Result<LogSinks> open_audit_output(const AuditLogOptions& options, const std::vector<std::string>& log_outputs) {
+  constexpr std::string_view kAuditFlag = "audit-log-output";
+  const std::string& output = options.output;
+  const bool is_shared = std::ranges::find(log_outputs, output) != log_outputs.end();
+  if (output == "stdout" && !is_shared) {
+    // spdlog has one lock for both streams, with which a blocked stdout would block the server log, and so the loop.
+    return LogSinks{std::make_shared<spdlog::sinks::stdout_sink_st>()};
+  }
+  if (is_stream(output)) {
+    return open_log_outputs({output}, std::nullopt);
+  }
+  if (is_shared) {
+    return bad_value(kAuditFlag, output, "must not be a file of --log-outputs");
+  }
+  std::error_code ignored;
+  const std::filesystem::file_status file = std::filesystem::symlink_status(output, ignored);
+  if (std::filesystem::exists(file) && !std::filesystem::is_regular_file(file)) {
+    return bad_value(kAuditFlag, output, "must be stdout, stderr or a regular file, which rotation can rename");
+  }
+  Result<std::shared_ptr<RotatingLog>> opened = RotatingLog::open(output, options.rotation);
+  if (!opened) {
+    return bad_value(kAuditFlag, output, opened.error().text);
+  }
+  if (::access(std::filesystem::absolute(output, ignored).parent_path().c_str(), W_OK) != 0) {
+    return bad_value(kAuditFlag, output, "must be in a writable directory, for rotation");
+  }
+  return LogSinks{std::move(*opened)};
 }
 
 }  // namespace quorate::server

@@ -18,8 +18,12 @@ namespace quorate::server {
 using LogSinks = std::vector<std::shared_ptr<spdlog::sinks::sink>>;
 
 /// Opens a sink for each output: "default" (stderr), "stderr", "stdout" or a file to append to. With `rotation`,
-/// exactly one output must be a file.
+/// exactly one output must be a file. The sinks are thread-safe, because the audit log may share them.
 [[nodiscard]] Result<LogSinks> open_log_outputs(const std::vector<std::string>& outputs,
                                                 const std::optional<LogRotation>& rotation);
+
+/// Opens --audit-log-output. `log_outputs` are those of the server log.
+[[nodiscard]] Result<LogSinks> open_audit_output(const AuditLogOptions& options,
+                                                 const std::vector<std::string>& log_outputs);
 
 }  // namespace quorate::server

@@ -10,6 +10,7 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include "server/logging/audit_log.h"
 #include "server/logging/event_log.h"
 #include "server/logging/rotating_log.h"
 
@@ -99,6 +100,22 @@ TEST_F(LogOutputsTest, RefusesWhatEtcdRefuses) {
   EXPECT_FALSE(open_log_outputs({"/proc/nothing/here"}, std::nullopt).has_value());
   EXPECT_FALSE(parse_log_rotation("{\"maxsize\": \"many\"}").has_value());
   EXPECT_FALSE(parse_log_rotation("[").has_value());
+}
+
+TEST_F(LogOutputsTest, the_audit_log_is_rotated_even_after_its_file_was_deleted) {
+  AuditLog log(open_audit_output({path("audit.log"), {.max_megabytes = 1, .max_backups = 1}}, {}).value());
+  fs::remove(path("audit.log"));
+  for (const char letter : {'a', 'b', 'c'}) {
+    log.write(json::Object().text("text", std::string(600'000, letter)));
+  }
+  log.drain();
+  EXPECT_EQ(names().size(), 2U);
+  EXPECT_LT(fs::file_size(path("audit.log")), 1U << 20);
+}
+
+TEST_F(LogOutputsTest, the_audit_log_refuses_a_file_that_it_cannot_rotate) {
+  EXPECT_FALSE(open_audit_output({"/dev/null"}, {}).has_value());
+  EXPECT_FALSE(open_audit_output({path("both.log")}, {path("both.log")}).has_value());
 }
 
 }  // namespace

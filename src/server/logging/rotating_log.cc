@@ -130,7 +130,9 @@ Status RotatingLog::open_file() {
 void RotatingLog::rotate() {
   const std::string backup =
       backup_of(path_, time_text(std::chrono::system_clock::now(), rotation_.has_local_time)).string();
-  if (::rename(path_.c_str(), backup.c_str()) != 0 || !open_file()) {
+  // If someone has moved or deleted the file, it must not keep growing unseen.
+  const bool is_path_free = ::rename(path_.c_str(), backup.c_str()) == 0 || errno == ENOENT;
+  if (!is_path_free || !open_file()) {
     size_ = 0;  // rotation failed; retry once the file has grown by the size limit again
     return;
   }
@@ -138,18 +140,23 @@ void RotatingLog::rotate() {
 }
 
 void RotatingLog::sink_it_(const spdlog::details::log_msg& line) {
-  const std::string text = std::string(line.payload.data(), line.payload.size()) + "\n";
+  const std::string text =
+      (ends_within_line_ ? "\n" : "") + std::string(line.payload.data(), line.payload.size()) + "\n";
   if (size_ > 0 && size_ + text.size() > rotation_.max_megabytes * kMegabyte) {
     rotate();
   }
   for (std::size_t done = 0; done < text.size();) {
     const ssize_t written = ::write(file_.get(), text.data() + done, text.size() - done);
     if (written < 0 && errno != EINTR) {
-      return;  // a full disk must not stop the node
+      const int error = errno;
+      spdlog::throw_spdlog_ex("cannot write to log file '" + path_ + "'", error);
     }
-    done += written > 0 ? static_cast<std::size_t>(written) : 0;
+    if (written > 0) {
+      done += static_cast<std::size_t>(written);
+      size_ += static_cast<std::size_t>(written);
+      ends_within_line_ = text[done - 1] != '\n';
+    }
   }
-  size_ += text.size();
 }
 
 }  // namespace quorate::server

@@ -6,12 +6,13 @@
 //   1. A line is never split over two files.
 //   2. Old files are removed and compressed on a background thread, so the caller waits only for its own write.
 //   3. If a new file cannot be created, logging continues in the old one.
-// Owned by the EventLog; written by one thread.
+//   4. A failed write throws, like those of spdlog's own sinks. The logger catches that, so the node continues.
+// Shared by the logs that write to it; thread-safe.
 
 #include <cstdint>
+#include <mutex>
 #include <string>
 
-#include <spdlog/details/null_mutex.h>
 #include <spdlog/sinks/base_sink.h>
 
 #include "env/posix/files.h"
@@ -20,7 +21,7 @@
 
 namespace quorate::server {
 
-class RotatingLog final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
+class RotatingLog final : public spdlog::sinks::base_sink<std::mutex> {
  public:
   [[nodiscard]] static Result<std::shared_ptr<RotatingLog>> open(const std::string& path, const LogRotation& rotation);
 
@@ -40,6 +41,7 @@ class RotatingLog final : public spdlog::sinks::base_sink<spdlog::details::null_
   const LogRotation rotation_;
   posix::Descriptor file_;
   std::uint64_t size_ = 0;
+  bool ends_within_line_ = false;  ///< the disk became full in the middle of a line
   posix::WorkerThread worker_{"log-rotation"};
 };
 

@@ -40,13 +40,18 @@ std::string_view type_of(const WriteRequest& request) {
   return request.is_create() && flags < kTypes.size() ? kTypes[flags] : std::string_view();
 }
 
+/// The scheme `auth` ignores its id, in which clients often pass a password.
+std::string_view shown_grantee_of(const tree::Identity& grantee) {
+  return grantee.scheme == "auth" ? std::string_view() : shown_name_of(grantee);
+}
+
 std::string text_of(ByteView acl) {
   constexpr std::array kLetters{std::pair(Permission::create, 'c'), std::pair(Permission::erase, 'd'),
                                 std::pair(Permission::read, 'r'), std::pair(Permission::write, 'w'),
                                 std::pair(Permission::admin, 'a')};
   std::string text;
   for (const tree::AclEntry& entry : tree::decode_acl(acl).value_or(tree::Acl())) {
-    text += entry.grantee.scheme + ":" + entry.grantee.id + ":";
+    text += entry.grantee.scheme + ":" + std::string(shown_grantee_of(entry.grantee)) + ":";
     for (const auto& [permission, letter] : kLetters) {
       if ((entry.permissions & std::to_underlying(permission)) != 0) {
         text += letter;

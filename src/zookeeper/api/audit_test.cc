@@ -48,15 +48,20 @@ TEST(audit, names_what_a_write_has_changed) {
 
   tree::JuteWriter acl;
   acl.string("/a");
-  acl.count(2);
+  acl.count(4);
   acl.int32(31);
   acl.string("world");
   acl.string("anyone");
   acl.int32(3);
   acl.string("sasl");
   acl.string("bob");
+  for (const char* scheme : {"digest", "auth"}) {
+    acl.int32(1);
+    acl.string(scheme);
+    acl.string("eve:secret");
+  }
   acl.int32(-1);
-  EXPECT_EQ(text_of(Operation::set_acl, acl), "setAcl /a  world:anyone:cdrwasasl:bob:rw\n");
+  EXPECT_EQ(text_of(Operation::set_acl, acl), "setAcl /a  world:anyone:cdrwasasl:bob:rwdigest:eve:rauth::r\n");
 
   tree::JuteWriter path;
   path.string("/a");

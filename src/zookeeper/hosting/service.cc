@@ -62,8 +62,8 @@ ZnodeConfig znode_config_of(const server::ServiceContext& context, const Zookeep
   config.lists_single_server = !settings.allows_standalone;
   // `data_dir` is set only by a zoo.cfg, whose server lines already provide the client addresses.
   config.announces_client_address = settings.data_dir.empty();
-  if (settings.writes_audit_log) {
-    config.on_ephemeral_deleted = [&log = context.log](std::int64_t session, std::int64_t zxid, ByteView path) {
+  if (settings.writes_audit_log || context.is_audited) {
+    config.on_ephemeral_deleted = [&log = context.audit_log](std::int64_t session, std::int64_t zxid, ByteView path) {
       write_audit_line(log, session, {}, zxid,
                        {.operation = "ephemeralZNodeDeletionOnSessionCloseOrExpire", .path = std::string(path)});
     };
@@ -216,9 +216,11 @@ Status ZookeeperService::listen() {
     context_.log.warn("a ZooKeeper client could not log in",
                       {{"client", std::string(client)}, {"error", std::string(reason)}});
   };
-  if (settings_.writes_audit_log) {
+  if (settings_.writes_audit_log || context_.is_audited) {
     config.on_change = [this](std::int64_t session, const std::vector<tree::Identity>& who, std::int64_t zxid,
-                              const AuditEvent& event) { write_audit_line(context_.log, session, who, zxid, event); };
+                              const AuditEvent& event) {
+      write_audit_line(context_.audit_log, session, who, zxid, event);
+    };
   }
   config.on_client_ahead = [this, lines = server::LogRateLimiter(1)](std::string_view client) mutable {
     if (const std::optional<std::uint64_t> suppressed = lines.admit(context_.resources.loop->now())) {

@@ -53,9 +53,10 @@ Api::Api(ApiConfig config, KvService& service, const env::Clock& clock, env::Loo
              .authorizer = std::make_unique<Authorizer>(service),
              .headers = Headers(config_.cluster, config_.self)},
       methods_(method_table()),
-      responder_(config_, clock, methods_, service.serving()),
+      auditor_(config_.on_audit ? std::make_unique<Auditor>(config_, clock, methods_, service) : nullptr),
+      responder_(config_, clock, methods_, service.serving(), auditor_.get()),
       requests_(config_, loop, clock),
-      context_{config_, clock, loop, methods_, responder_, requests_},
+      context_{config_, clock, loop, methods_, responder_, requests_, auditor_.get()},
       services_(std::make_unique<Services>(context_, *this)) {
   context_.services = services_.get();
   if (config_.client_memory != nullptr) {
@@ -174,7 +175,8 @@ void Api::on_half_close(rpc::Call& call) {
 }
 
 void Api::on_call_gone(rpc::Call& call) {
-  responder_.count_end(call, rpc::Code::cancelled, responder_.age_of(call));
+  responder_.count_end(call, {rpc::Code::cancelled, "the client has canceled, disconnected or timed out"},
+                       responder_.age_of(call));
   if (rpc::CallOwner* owner = std::exchange(call.owner, nullptr); owner != nullptr) {
     owner->on_call_gone(call);
   }

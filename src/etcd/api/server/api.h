@@ -70,6 +70,7 @@ class Api : public rpc::Handler {
   AccountGate watch_gate_{config_.client_memory, AccountGate::Account::responses};
   Methods methods_;
   ClientVersions client_versions_;
+  std::unique_ptr<Auditor> auditor_;  ///< null if the audit log is disabled
   Responder responder_;
   Requests requests_;
   ApiContext context_;

@@ -1,5 +1,5 @@
 #pragma once
-// The table of etcd's methods. Each row has the path, the AuthPolicy and the handler of one method.
+// The table of etcd's methods. Each row has the path, the AuthPolicy, the Audit and the handler of one method.
 //
 // Invariants:
 //   1. A method that is not in the table does not exist for clients.

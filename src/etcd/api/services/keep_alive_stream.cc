@@ -25,6 +25,9 @@ void KeepAliveStream::on_admitted(std::uint64_t, service::FairQueue::Permit perm
 
 void KeepAliveStream::renew(Buffer message, service::FairQueue::Permit permit) {
   const Authentication authentication = identify(api_, call_, group_);
+  if (api_.auditor != nullptr) {
+    api_.auditor->on_request(call_, authentication.client);
+  }
   if (authentication.refusal.code != rpc::Code::ok) {
     // A member that is behind may not know the token yet.
     api_.responder.sends_clients_away() ? send_client_away() : finish(authentication.refusal);

@@ -168,11 +168,17 @@ bool WatchStream::parse_create(ByteView message, CreateRequest& out) {
 
 void WatchStream::create(CreateRequest& request) {
   Authentication authentication = identify(api_, call_, group_);
+  if (api_.auditor != nullptr) {
+    api_.auditor->on_request(call_, authentication.client);
+  }
   request.spec.client = std::move(authentication.client);
   const RpcStatus denied = authentication.refusal.code != rpc::Code::ok
                                ? authentication.refusal
                                : status_of(group_.service->watches().check(request.spec));
   if (denied.code != rpc::Code::ok) {
+    if (api_.auditor != nullptr) {
+      api_.auditor->on_watcher_denied(call_, request.spec.key.view(), request.spec.range_end.view(), denied);
+    }
     const std::string reason = reason_of(denied);
     send_control(
         {.header_revision = revision(), .watch_id = kNoWatcher, .created = true, .canceled = true, .reason = reason});
@@ -298,6 +304,9 @@ void WatchStream::on_compacted(WatcherId watcher, std::int64_t compact_revision)
 }
 
 void WatchStream::on_refused(WatcherId watcher, auth::AuthError refusal) {
+  if (api_.auditor != nullptr) {
+    api_.auditor->on_watcher_denied(call_, by_hub_id_.at(watcher).key.view(), {}, status_of(refusal));
+  }
   const std::int64_t id = by_hub_id_.at(watcher).id;
   remove(by_hub_id_.at(watcher));
   const std::string reason = reason_of(status_of(refusal));

@@ -1,0 +1,103 @@
+"""The audit log of real clients, through every way into a member."""
+
+import json
+
+import grpc
+import pytest
+
+from backups import etcdctl
+from etcd_client import Client, pb
+from processes import Cluster, wait_for
+from test_auth import PASSWORD, add_user, enable, login, permit
+from test_backup_rights import quorate
+from test_websockets import ask, connect, encoded, post
+from zookeeper_tree import Tree
+
+FOR_EVERY_PROTOCOL = False
+VALUE = b"a-private-value"
+
+
+def test_who_did_what(tmp_path):
+    path = tmp_path / "audit.log"
+    with Cluster(tmp_path / "c", 1, [f"--audit-log-output={path}", "--log-level=error", "--bcrypt-cost=4"]) as cluster:
+        tree = Tree(cluster)
+        node = cluster.nodes[0].start()
+        wait_for(node.healthy, 60, "the member serves")  # at this level, it does not log that it is ready
+
+        def as_user(name, *words, check=True):
+            return etcdctl(f"--user={name}:{PASSWORD}", *words, endpoint=node.endpoint, check=check).stdout
+
+        with tree.client(auth_data=[("digest", f"bob:{PASSWORD}")]) as client:
+            client.create("/znode", VALUE)
+        post(node, "/v3/kv/put", {"key": encoded(b"gateway"), "value": encoded(VALUE)})
+        lease = int(post(node, "/v3/lease/grant", {"TTL": 600})["ID"])
+        post(node, "/v3/lock/lock", {"name": encoded(b"lock"), "lease": lease})
+        post(node, "/v3/election/campaign", {"name": encoded(b"election"), "lease": lease, "value": encoded(VALUE)})
+
+        root = enable(cluster)
+        add_user(root, "alice", "app")
+        permit(root, "app", b"/app/", b"/app0")
+        alice = login(node.endpoint, "alice")
+        revision = alice.put(b'/app/"\n\xff', VALUE).header.revision
+        alice.range(b"/app/only-read")
+        alice.txn(pb.TxnRequest(success=[{"request_range": {"key": b"/app/only-read"}}]))
+        alice.txn(pb.TxnRequest(compare=[{"key": b"/app/absent", "target": "VALUE", "value": VALUE}],
+                                success=[{"request_put": {"key": b"/app/not-taken"}}],
+                                failure=[{"request_put": {"key": b"/app/taken", "value": VALUE}}]))
+        as_user("alice", "del", "--prefix", "/app/")
+        as_user("alice", "get", "/billing", check=False)
+        for name in ("alice", PASSWORD):
+            with pytest.raises(grpc.RpcError):
+                login(node.endpoint, name, PASSWORD + "?")
+        with pytest.raises(grpc.RpcError):
+            Client(node.endpoint, [("token", "forged-token.1")]).put(b"forged", VALUE)
+        with connect(node, "/v3/watch") as socket:
+            assert ask(socket, {"create_request": {"key": encoded(b"watched")}})["result"]["canceled"]
+
+        root.lease_revoke(lease)
+        as_user("root", "snapshot", "save", tmp_path / "snapshot.db")
+        for name in ("alice", "root"):
+            said = quorate("backup", "create", tmp_path / name, "--services=etcd", f"--endpoints={node.endpoint}", f"--user={name}:{PASSWORD}")
+            assert ("created backup" if name == "root" else "permission denied") in said, said
+        request = pb.MemberAddRequest(peerURLs=["http://127.0.0.1:1"], isLearner=True)
+        member = root.call("Cluster", "MemberAdd", request, pb.MemberAddResponse, 60).member.ID
+        assert 'quorate_audit_dropped_records_total{reason="queue_full"} 0' in node.get("/metrics", 60)[1]
+        assert node.stop() == 0
+
+    text = path.read_text(encoding="ascii")
+    records = [json.loads(line) for line in text.splitlines()]
+
+    def expect(user, operation, result="success", **fields):
+        wanted = {"user": user, "operation": operation, "result": result, **fields}
+        assert wanted in [{name: record.get(name) for name in wanted} for record in records], text
+
+    expect("127.0.0.1,bob", "create", znode="/znode")
+    expect(None, "KV/Put", changes=[{"op": "put", "key": "gateway"}])
+    expect(None, "Lease/LeaseGrant", lease=f"{lease:x}", ttl=600)
+    for name in ("lock", "election"):
+        expect(None, "KV/Txn", changes=[{"op": "put", "key": f"{name}/{lease:x}", "lease": f"{lease:x}"}])
+    expect(None, "Auth/AuthEnable")
+    expect("root", "Auth/UserAdd", target_user="alice")
+    expect("root", "Auth/UserGrantRole", target_user="alice", role="app")
+    expect("root", "Auth/RoleGrantPermission", role="app", permission="readwrite", key="/app/", range_end="/app0")
+    expect("alice", "KV/Put", changes=[{"op": "put", "key": r'/app/"\x0a\xff'}], revision=revision)
+    expect("alice", "KV/Txn", changes=[{"op": "put", "key": "/app/taken"}])
+    expect("alice", "KV/DeleteRange", changes=[{"op": "delete", "key": "/app/", "range_end": "/app0", "deleted": 2}])
+    expect("alice", "KV/Range", "denied", key="/billing")
+    expect(None, "Auth/Authenticate", target_user="alice")
+    expect(None, "Auth/Authenticate", "denied", target_user="alice")
+    expect(None, "Auth/Authenticate", "denied", unknown_user=True)
+    expect(None, "KV/Put", "denied", error="etcdserver: invalid auth token")
+    expect(None, "Watch/Watch", "denied", key="watched")
+    expect("root", "Lease/LeaseRevoke", lease=f"{lease:x}")
+    expect("root", "Maintenance/Snapshot", "started")
+    expect("root", "Maintenance/Snapshot")
+    expect("alice", "Operator/Inspect", "denied", call="backup/etcd")
+    expect("root", "Operator/Inspect", call="backup/etcd")
+    expect("root", "Cluster/MemberAdd", member=f"{member:x}", peer_urls=["http://127.0.0.1:1"], learner=True)
+
+    assert all(record["remote"].startswith("127.0.0.1:") for record in records if "zxid" not in record)
+    for absent in (VALUE.decode(), PASSWORD, dict(alice.metadata)["token"], "forged-token", "only-read", "not-taken"):
+        assert absent not in text
+    assert sum(record["operation"] == "KV/Txn" and record.get("user") == "alice" for record in records) == 1
+    assert path.stat().st_mode & 0o777 == 0o600
