@@ -124,10 +124,10 @@ Status Server::start_member() {
   }
   MemberOwner& owner = *this;
   const group::Environment plain = environment(*records_);
-  member_ = std::make_unique<Member>(std::move(config),
-                                     group::Environment{plain.clock, plain.loop, plain.entropy, plain.files, ports_,
-                                                        plain.records, plain.traces, plain.compressor},
-                                     owner);
+  member_ = std::make_unique<Member>(
+      std::move(config),
+      group::Environment{plain.clock, plain.loop, plain.entropy, plain.files, ports_, plain.records, plain.traces},
+      owner);
   QUORATE_TRY(member_->start());
   if (recovers) {
     return {};
