@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/total_size.h"
 
 namespace quorate::group {
 namespace {
@@ -14,14 +15,6 @@ constexpr std::uint64_t kChunksPerSample = 16;
 /// A smaller saving is not worth the receiver's work.
 bool is_clearly_smaller(std::size_t compressed_bytes, std::size_t plain_bytes) {
   return compressed_bytes < plain_bytes - plain_bytes / 8;
-}
-
-std::size_t size_of_parts(const std::vector<Buffer>& parts) {
-  std::size_t bytes = 0;
-  for (const Buffer& part : parts) {
-    bytes += part.size();
-  }
-  return bytes;
 }
 
 }  // namespace
@@ -36,7 +29,7 @@ void SendWindow::compress_with(env::Compressor& compressor) {
 void SendWindow::add(const SnapshotChunk& chunk) {
   QUORATE_ASSERT(chunk.number == end(), "chunks are numbered without gaps", chunk.number, end());
   std::vector<Buffer> parts = encode_snapshot_message(chunk);
-  const std::size_t bytes = size_of_parts(parts);
+  const std::size_t bytes = total_size(parts);
   chunks_.push_back({.parts = std::move(parts), .plain_bytes = bytes, .wire_bytes = bytes});
   try_to_compress(chunk.number);
 }
@@ -70,7 +63,7 @@ void SendWindow::on_compressed(std::uint64_t number, Result<Buffer> compressed) 
   if (!is_incompressible_) {
     chunk.parts = encode_snapshot_message(CompressedChunk{
         .session = session_, .number = number, .plain_bytes = chunk.plain_bytes, .bytes = std::move(*compressed)});
-    chunk.wire_bytes = size_of_parts(chunk.parts);
+    chunk.wire_bytes = total_size(chunk.parts);
   }
   compression_ratio_ = std::max<std::size_t>(chunk.plain_bytes / chunk.wire_bytes, 1);
   on_ready_();

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/total_size.h"
 #include "net/peer/detours.h"
 #include "net/peer/heartbeat.h"
 
@@ -239,10 +240,7 @@ bool EstablishedLink::has_room(Channel channel, std::size_t bytes) const {
 }
 
 bool EstablishedLink::send(Channel channel, GroupId group, std::span<const Buffer> parts) {
-  std::size_t bytes = 0;
-  for (const Buffer& part : parts) {
-    bytes += part.size();
-  }
+  const std::size_t bytes = total_size(parts);
   if (!is_up() || bytes > context_.config.max_frame_bytes || !has_room(channel, bytes)) {
     ++status_.dropped_frames;
     trace(is_up() ? "peer.queue_full" : "peer.sent_while_down", bytes);

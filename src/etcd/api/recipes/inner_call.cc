@@ -3,18 +3,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/total_size.h"
+
 namespace quorate::etcd {
-namespace {
-
-std::size_t size_of(const std::vector<Buffer>& parts) {
-  std::size_t size = 0;
-  for (const Buffer& part : parts) {
-    size += part.size();
-  }
-  return size;
-}
-
-}  // namespace
 
 Caller::Caller(const rpc::Call& call) : common_name(call.peer_common_name()), remote(call.remote()) {
   for (std::size_t i = 0; i < kKeys.size(); ++i) {
@@ -53,7 +44,7 @@ std::string_view InnerCall::metadata(std::string_view key) const {
 
 void InnerCall::send(std::span<const Buffer> parts) {
   messages_.emplace_back(parts.begin(), parts.end());
-  waiting_bytes_ += size_of(messages_.back());
+  waiting_bytes_ += total_size(messages_.back());
   notify_later();
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/total_size.h"
 #include "net/rpc/http2/session.h"
 
 namespace quorate::rpc {
@@ -197,10 +198,7 @@ void ServerCall::add_part(Buffer bytes) {
 
 void ServerCall::send(std::span<const Buffer> parts) {
   QUORATE_ASSERT(!is_finished_ && missing_bytes_ == 0, "a finished call sends nothing", stream_, missing_bytes_);
-  std::size_t size = 0;
-  for (const Buffer& part : parts) {
-    size += part.size();
-  }
+  const std::size_t size = total_size(parts);
   Piece first;
   first.prefix = message_prefix(size);
   first.prefix_size = kMessagePrefixBytes;
