@@ -12,8 +12,9 @@ constexpr std::uint64_t kRequestsPerClockReading = 32;
 constexpr double kMinPacedRequestsPerSecond = 50;
 constexpr double kMaxPacedWrittenBytesPerSecond = 16U << 20;
 constexpr double kSentBytesPerWrittenByte = 4;
-/// Timers fire late. Transfers may make up for this much lost time.
-constexpr Duration kPacingSlack = std::chrono::milliseconds(2);
+/// Transfers may make up for this much lost time. It covers an iteration of a busy loop. Otherwise the larger slice
+/// that makes up for a delay would cause a pause of the same length, and halve the rate.
+constexpr Duration kPacingSlack = std::chrono::milliseconds(10);
 
 Duration time_to_send(std::size_t bytes, double bytes_per_second) {
   return Duration(static_cast<Duration::rep>(static_cast<double>(bytes) / bytes_per_second * 1e9));

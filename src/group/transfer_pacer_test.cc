@@ -92,7 +92,7 @@ TEST_P(PacedTransferTest, ASnapshotKeepsItsRateIfLoopIterationsAreLong) {
   cluster_.options.tail_entries = 10;
   leave_one_behind();
   iteration_time_ = 10ms;
-  EXPECT_LT(catch_up(), 3 * kPacedTime);
+  EXPECT_LT(catch_up(), kPacedTime * 5 / 4);
   EXPECT_EQ(cluster_.traces.counts["group.snapshot_adopted"], 1);
 }
 
