@@ -13,6 +13,9 @@ constexpr std::uint64_t kTicksOfATransfer = 2;
 constexpr std::uint64_t kTicksToPublishAChoice = 5;
 constexpr std::uint32_t kMinPauseTicks = 60;
 constexpr std::uint32_t kMaxPauseTicks = 64 * kMinPauseTicks;
+/// A snapshot that has run for fewer ticks is cheap to repeat.
+constexpr int kTicksOfALongSnapshot = 30;
+constexpr int kMaxTicksAwaitingSnapshot = 300;
 /// A voter that lacks at most this many committed entries is caught up. So is one that has all of the last tick's.
 constexpr std::uint64_t kEntriesOfCaughtUp = 256;
 /// Round-trip times are subtracted from this, because the quorum functions look for the highest value.
@@ -127,6 +130,9 @@ void LeaderMover::consider(GroupId group, ReplicaImpl& replica, const peer::Goss
   if (!move || status.is_changing_members || must_wait(*move, led)) {
     return;
   }
+  if (move->reason != MoveReason::links && awaits_snapshot(replica, led)) {
+    return;
+  }
   if (is_for_speed(move->reason) || conditions_.own().has_slow_disk) {
     begin_pause();
   }
@@ -181,6 +187,16 @@ bool LeaderMover::must_wait(const LeaderMove& move, const Led& led) const {
       (conditions_.own().move_pause.is_active && now_ > pause_began_ + kTicksOfAReason) ||
       std::ranges::any_of(conditions_.peers(), [](const auto& peer) { return peer.second.move_pause.is_active; });
   return led.reason_ticks < kTicksOfAReason * back_off || (is_paused && move.reason != MoveReason::links);
+}
+
+/// The next leader would start the snapshot again, and the snapshot itself may be what slows this node down.
+bool LeaderMover::awaits_snapshot(const ReplicaImpl& replica, const Led& led) const {
+  const NodeCondition& own = conditions_.own();
+  if (own.cannot_lead() || own.disk.pressure != DiskPressure::none) {
+    return false;  // waiting could stop the writes
+  }
+  const bool is_long = replica.snapshot_sending_time() >= kTicksOfALongSnapshot * config_.mesh.silence_limit;
+  return is_long && led.reason_ticks < kMaxTicksAwaitingSnapshot;
 }
 
 void LeaderMover::begin_pause() {

@@ -7,6 +7,7 @@
 // 2. After a transfer for speed, no member makes another for a minute. The wait doubles if one is needed again soon: a
 //    leader that is slow from its clients' load would only pass that load on.
 // 3. A leader that an operator chose stays until it is slow, cut off from members, or has trouble with its disk.
+// 4. While a leader that can still work sends a long snapshot, a reason must last for minutes.
 // Owned by the host, on the node's loop.
 
 #include <cstdint>
@@ -54,6 +55,7 @@ class LeaderMover {
   [[nodiscard]] std::optional<Candidate> candidate_of(NodeId node, const consensus::Membership& members,
                                                       const peer::Gossip& own) const;
   [[nodiscard]] bool must_wait(const LeaderMove& move, const Led& led) const;
+  [[nodiscard]] bool awaits_snapshot(const ReplicaImpl& replica, const Led& led) const;
   void begin_pause();
   void publish();
 

@@ -83,6 +83,8 @@ class ReplicaImpl final : public CoreDriver,
   /// Offers a snapshot that contains `index` to a replica that waits for payloads, unless one is already being sent to
   /// it.
   void offer_snapshot_for_payloads(NodeId to, LogIndex index) { offer_snapshot(to, index, true); }
+  /// See SnapshotSender::sending_time().
+  [[nodiscard]] Duration snapshot_sending_time() const { return sender_.sending_time(); }
   /// Sends bytes to this group on another node. False if not sent.
   bool send(NodeId to, peer::Channel channel, Buffer message);
   [[nodiscard]] GroupEvents& events() { return events_; }

@@ -96,6 +96,16 @@ std::optional<LogIndex> SnapshotSender::index_for(NodeId node) const {
   return found == sessions_.end() ? std::nullopt : std::optional((*found)->id.index);
 }
 
+Duration SnapshotSender::sending_time() const {
+  Duration longest{};
+  for (const auto& session : sessions_) {
+    if (session->has_response) {
+      longest = std::max(longest, node_.clock.now() - session->began);
+    }
+  }
+  return longest;
+}
+
 // ---- the session --------------------------------------------------------------------------------------------
 
 void SnapshotSender::offer(Session& session) {

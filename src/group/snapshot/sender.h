@@ -70,6 +70,8 @@ class SnapshotSender {
   [[nodiscard]] std::optional<LogIndex> oldest() const;
   /// The last index of the snapshot that is being sent to `node`; none if there is no such transfer.
   [[nodiscard]] std::optional<LogIndex> index_for(NodeId node) const;
+  /// The age of the oldest transfer that a receiver has accepted; zero if there is none.
+  [[nodiscard]] Duration sending_time() const;
 
  private:
   struct Session {
