@@ -11,7 +11,8 @@ namespace {
 
 using ComparisonOutcome = node::ComparisonReport::Outcome;
 
-/// After this time the member becomes ready, and the initial check goes on while it serves.
+/// After this time the member becomes ready, and the initial check goes on in the background. At full speed,
+/// a large store would slow down all members for many minutes.
 constexpr Duration kMaxInitialCheckWait = std::chrono::seconds(10);
 
 }  // namespace
@@ -29,7 +30,7 @@ CorruptionCheck::CorruptionCheck(const EtcdOptions& options, node::Node& node, K
     node.consistency()->listen(std::bind_front(&CorruptionCheck::on_verdict, this));
   }
   if (options.features.checks_at_start()) {
-    node.consistency()->compare(node::kFirstGroup, node::ConsistencyCheck::Speed::full,
+    node.consistency()->compare(node::kFirstGroup, kMaxInitialCheckWait,
                                 std::bind_front(&CorruptionCheck::on_initial_report, this));
   } else {
     std::exchange(ready_, {})();
@@ -68,7 +69,7 @@ void CorruptionCheck::compare_if_leader() {
       compared_compaction_ = compaction;
     }
   };
-  node_.consistency()->compare(node::kFirstGroup, node::ConsistencyCheck::Speed::background, on_report);
+  node_.consistency()->compare(node::kFirstGroup, node::ConsistencyCheck::kInBackground, on_report);
 }
 
 /// Every member raises the alarm, and retries, because the leader may be the one that differs and stops.

@@ -25,16 +25,24 @@ std::string printable_name(const StateSlice& slice, std::size_t position) {
 
 }  // namespace
 
-Comparison::Comparison(const NodeView& node, ComparisonChannel& channel, GroupId group, Duration pause,
+Comparison::Comparison(const NodeView& node, ComparisonChannel& channel, GroupId group, Speed speed,
                        std::uint64_t slice_records, OnReport on_report)
     : node_(node),
       channel_(channel),
-      pause_(pause),
+      speed_(speed),
+      began_(node.context().clock.now()),
       slice_records_(slice_records),
       on_report_(std::move(on_report)),
       report_{.group = group},
       timer_(node.context().loop, Callback<>::to<&Comparison::advance>(this)) {
-  wait(Stage::before_attempt, pause_);
+  wait(Stage::before_attempt, next_pause());
+}
+
+Duration Comparison::next_pause() const {
+  const bool is_at_full_speed = node_.context().clock.now() - began_ < speed_.full_speed_time;
+  // A member that has differed once keeps serving until the next attempt confirms it.
+  const bool confirms_urgently = !suspects_.empty() && speed_.full_speed_time > Duration::zero();
+  return is_at_full_speed || confirms_urgently ? Duration() : speed_.pause;
 }
 
 void Comparison::wait(Stage stage, Duration time) {
@@ -131,7 +139,7 @@ void Comparison::compare_slices() {
     node_.environment().traces.trace({"node.replicas_equal", report_.group.value(), report_.index.value()});
     end_attempt(Outcome::equal);
   } else {
-    wait(Stage::before_slice, pause_);
+    wait(Stage::before_slice, next_pause());
   }
 }
 

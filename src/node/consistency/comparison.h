@@ -24,9 +24,13 @@ class Comparison {
   /// Called from a timer: after each step with Outcome::running, and at last with the result.
   using OnReport = std::function<void(const ComparisonReport&)>;
 
-  /// `pause` is the time before each slice.
-  Comparison(const NodeView& node, ComparisonChannel& channel, GroupId group, Duration pause,
-             std::uint64_t slice_records, OnReport on_report);
+  struct Speed {
+    Duration full_speed_time;  ///< there are no pauses for this long
+    Duration pause;            ///< before each later slice
+  };
+
+  Comparison(const NodeView& node, ComparisonChannel& channel, GroupId group, Speed speed, std::uint64_t slice_records,
+             OnReport on_report);
 
   /// Ignores the responses to other comparisons.
   void on_response(NodeId from, const ComparisonMessage& response);
@@ -38,6 +42,7 @@ class Comparison {
   enum class Stage : std::uint8_t { before_attempt, before_slice, awaits_responses, ended };
 
   void advance(std::uint64_t);
+  [[nodiscard]] Duration next_pause() const;
   void wait(Stage stage, Duration time);
   void begin_attempt();
   void request(Kind kind);
@@ -50,7 +55,8 @@ class Comparison {
 
   const NodeView& node_;
   ComparisonChannel& channel_;
-  const Duration pause_;
+  const Speed speed_;
+  const Instant began_;
   const std::uint64_t slice_records_;
   const OnReport on_report_;
   Stage stage_ = Stage::before_attempt;

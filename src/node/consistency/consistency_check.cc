@@ -35,10 +35,10 @@ std::vector<GroupId> ConsistencyCheck::groups() const {
   return groups;
 }
 
-void ConsistencyCheck::compare(GroupId group, Speed speed, Comparison::OnReport on_report) {
+void ConsistencyCheck::compare(GroupId group, Duration full_speed_time, Comparison::OnReport on_report) {
   const Duration pause = std::min(config_.pause, channel_.timeout());
   coordinated_.remove_if([](const Comparison& one) { return one.has_ended(); });
-  coordinated_.emplace_back(node_, channel_, group, speed == Speed::full ? Duration() : pause, config_.slice_records,
+  coordinated_.emplace_back(node_, channel_, group, Comparison::Speed{full_speed_time, pause}, config_.slice_records,
                             std::move(on_report));
 }
 
@@ -55,7 +55,7 @@ void ConsistencyCheck::continue_pass(std::uint64_t) {
     schedule();
     return;
   }
-  compare(pass_.back(), Speed::background, [schedule](const ComparisonReport& report) {
+  compare(pass_.back(), kInBackground, [schedule](const ComparisonReport& report) {
     if (report.outcome != ComparisonReport::Outcome::running) {
       schedule();
     }

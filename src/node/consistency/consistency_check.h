@@ -20,7 +20,9 @@ namespace quorate::node {
 
 class ConsistencyCheck {
  public:
-  enum class Speed : std::uint8_t { background, full };
+  /// Values for the `full_speed_time` of compare().
+  static constexpr Duration kInBackground = Duration::zero();
+  static constexpr Duration kAtFullSpeed = Duration::max();
 
   /// Schedules the background passes. Each compares the groups that this node leads, one at a time.
   /// See ComparisonChannel for `carrier` and `last_attempt`.
@@ -28,8 +30,9 @@ class ConsistencyCheck {
 
   /// The local groups whose state machines can be compared, ascending.
   [[nodiscard]] std::vector<GroupId> groups() const;
-  /// Compares the replicas of a local group. This node need not lead it.
-  void compare(GroupId group, Speed speed, Comparison::OnReport on_report);
+  /// Compares the replicas of a local group. This node need not lead it. After `full_speed_time`, the comparison
+  /// slows down to the rate of a background pass.
+  void compare(GroupId group, Duration full_speed_time, Comparison::OnReport on_report);
   /// `listener` gets the result of each comparison in which this member has taken part.
   void listen(Comparison::OnReport listener) { listeners_.push_back(std::move(listener)); }
   void on_message(NodeId from, ByteView bytes) { channel_.on_message(from, bytes); }

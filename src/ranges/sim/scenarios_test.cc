@@ -144,13 +144,36 @@ TEST_F(RangeScenario, AComparisonDoesNotWakeAQuiescedRange) {
   put("a", "value");
   await("quiescence", is_quiesced);
   node::ComparisonReport report;
-  server(2).node().consistency()->compare(group_of(range("a").id), node::ConsistencyCheck::Speed::background,
+  server(2).node().consistency()->compare(group_of(range("a").id), node::ConsistencyCheck::kInBackground,
                                           [&](const node::ComparisonReport& latest) { report = latest; });
   await("the result", [&] { return !is_quiesced() || report.outcome != node::ComparisonReport::Outcome::running; });
   EXPECT_TRUE(is_quiesced());
   EXPECT_EQ(report.outcome, node::ComparisonReport::Outcome::equal) << report.detail;
   EXPECT_EQ(report.records, 1U);
   EXPECT_TRUE(report.absent.empty());
+}
+
+TEST_F(RangeScenario, AComparisonSlowsDownAfterItsTimeAtFullSpeed) {
+  for (int number = 0; number < 30; ++number) {  // two slices
+    put("a" + std::to_string(number), std::string(40'000, 'x'));
+  }
+  wait(1);
+  node::Node& coordinator = server(1).node();
+  const auto count_pauses = [&](Duration full_speed_time) {
+    const Instant began = coordinator.context().clock.now();
+    Duration took{};
+    node::ComparisonReport report;
+    coordinator.consistency()->compare(group_of(range("a").id), full_speed_time, [&](const auto& latest) {
+      report = latest;
+      took = coordinator.context().clock.now() - began;
+    });
+    await("the result", [&] { return report.outcome != node::ComparisonReport::Outcome::running; });
+    EXPECT_EQ(report.records, 30U) << report.detail;
+    return took / coordinator.options().comparison.pause;
+  };
+  EXPECT_EQ(count_pauses(node::ConsistencyCheck::kAtFullSpeed), 0);
+  EXPECT_EQ(count_pauses(Duration(1)), 1);
+  EXPECT_EQ(count_pauses(node::ConsistencyCheck::kInBackground), 2);
 }
 
 TEST_F(RangeScenario, AQuiescedRangeReplacesACrashedLeaderWithoutARequest) {

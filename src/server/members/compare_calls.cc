@@ -27,7 +27,7 @@ class RequestedComparisons {
       done(fail(ErrorCode::invalid, "the request is malformed"));
     } else {
       const auto job = jobs_[std::string(request)] = std::make_shared<Job>();
-      check.compare(GroupId(group), node::ConsistencyCheck::Speed::full, [job](const node::ComparisonReport& report) {
+      check.compare(GroupId(group), node::ConsistencyCheck::kAtFullSpeed, [job](const node::ComparisonReport& report) {
         job->report = report;
         job->respond();
       });
