@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Checks the paths in documents. Prints one line per violation; exit code 1 if there is any.
 
-Every path in backquotes in ARCHITECTURE.md exists.
-Its table of changes names at most three files a row, and the text to search for is in one of them. In all documents, a path in
+ARCHITECTURE.md is under 300 lines, and every path in backquotes in it exists. Its table
+of changes names at most three files a row, and the text to search for is in one of them. In all documents, a path in
 backquotes that begins with a folder of this repository exists, and so does the target of every relative link. The anchor
 of a link to a document is one of its headings. The documents and anchors that source files cite under docs/ exist too.
 """
@@ -13,6 +13,7 @@ import re
 import subprocess
 import sys
 
+MAX_LINES = {"ARCHITECTURE.md": 299}
 CHANGES = "| to change | open | search for |"  # the head of ARCHITECTURE.md's table of changes
 MAX_FILES = 3  # that a row of it may name
 CODE = re.compile(r"`([^`\n]+)`")
@@ -56,6 +57,9 @@ class Documents:
     def check(self):
         for name in self.names:
             text = (self.root / name).read_text()
+            lines = text.count("\n")
+            if lines > MAX_LINES.get(name, lines):
+                self.violations.append(f"{name}: {lines} lines, at most {MAX_LINES[name]}")
             if name == "ARCHITECTURE.md":
                 self.check_changes(text)
             text = FENCE.sub(lambda match: "\n" * match.group(0).count("\n"), text)
