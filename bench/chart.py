@@ -15,7 +15,7 @@ Mark = collections.namedtuple("Mark", "start end label")
 
 MARGIN, COLUMNS, PANEL_WIDTH, HEADING_HEIGHT = 20, 2, 420, 42
 NAME_WIDTH, BAR_WIDTH, BAR_HEIGHT, BAR_PITCH, SETTINGS_HEIGHT = 100, 190, 18, 24, 18
-AXIS_WIDTH, PLOT_WIDTH, PLOT_HEIGHT = 50, 280, 140
+AXIS_WIDTH, PLOT_WIDTH, PLOT_HEIGHT, LETTER_WIDTH = 50, 280, 140, 10
 COLORS = ("#2f81d6", "#e08a1e", "#2fa36b", "#8b95a5", "#b565c9")
 
 # The chart has its own background, because the theme of a page may differ from the browser's.
@@ -85,11 +85,13 @@ def draw_timeline(marks, panel, x, y):
     step = math.ceil(tick_distance((last - first) * 2 / 3))
     for time in range(step * math.ceil(first / step), int(last) + 1, step):
         yield text(x_of(time), bottom + 18, str(time), "note middle")
+    label_x = -math.inf
     for mark in (mark for mark in marks if first < mark.end and mark.start < last):
         start = x_of(mark.start)
         if mark.label:
             yield f'<path class="grid" d="M{start:.0f} {top}V{bottom}"/>'
-            yield f'<g transform="translate({start + 11:.0f} {top + 2}) rotate(-90)">{text(0, 0, mark.label, "note end")}</g>'
+            label_x = max(start + 2, label_x + LETTER_WIDTH)
+            yield text(label_x, top - 3, mark.label, "note")
         else:
             yield f'<rect class="shade" x="{start:.0f}" y="{top}" width="{max(2, x_of(mark.end) - start):.0f}" height="{PLOT_HEIGHT}"/>'
     for index, (name, points) in reversed(list(enumerate(panel.series.items()))):
@@ -105,6 +107,9 @@ def draw_timeline(marks, panel, x, y):
 def draw(panels, caption, draw_body, body_height):
     panel_height = HEADING_HEIGHT + body_height + MARGIN
     width, height = 2 * MARGIN + COLUMNS * PANEL_WIDTH, 2 * MARGIN + math.ceil(len(panels) / COLUMNS) * panel_height + 8
+    caption_lines = caption.split("\n")
+    caption_top = height - MARGIN
+    height += SETTINGS_HEIGHT * (len(caption_lines) - 1)
     parts = [f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" viewBox="0 0 {width} {height}" role="img">',
              "<title>Benchmark results</title>", f"<style>{STYLE}</style>",
              f'<rect class="card" x="0.5" y="0.5" width="{width - 1}" height="{height - 1}" rx="6"/>']
@@ -112,7 +117,8 @@ def draw(panels, caption, draw_body, body_height):
         x, y = MARGIN + index % COLUMNS * PANEL_WIDTH, MARGIN + index // COLUMNS * panel_height
         parts += [text(x, y + 12, panel.title, "title"), text(x, y + 30, panel.note, "note")]
         parts += draw_body(panel, x, y + HEADING_HEIGHT) if panel.series else [text(x, y + HEADING_HEIGHT + 14, "not measured")]
-    return "\n".join([*parts, text(MARGIN, height - MARGIN, caption, "note"), "</svg>\n"])
+    parts += [text(MARGIN, caption_top + SETTINGS_HEIGHT * index, line, "note") for index, line in enumerate(caption_lines)]
+    return "\n".join([*parts, "</svg>\n"])
 
 
 def bars(panels, caption):

@@ -1,6 +1,7 @@
 """Draws the saved time series of a trial."""
 
 import math
+import string
 
 import chart
 from figures import Window
@@ -43,5 +44,11 @@ def draw(run):
         panel("Disk, MB", "each member without its log; and the largest log", "MB", samples, {
             **of_members("stored_bytes"), "logical": lambda window: window.samples[-1]["logical_bytes"] / 1e6,
             "log": lambda window: window.member_peak("log_bytes") / 1e6})]
-    marks = [chart.Mark(span["time"] - span["seconds"], span["time"], span["name"] if "is_phase" in span else "") for span in run["spans"]]
-    return chart.timelines(panels, f"{run['title']}. Time in s. Shaded: lists, compactions.", marks)
+    phases = dict(zip(string.ascii_uppercase, (span for span in run["spans"] if "is_phase" in span)))
+    marks = [mark(span) for span in run["spans"] if "is_phase" not in span] + [mark(span, letter) for letter, span in phases.items()]
+    legend = "; ".join(f"{letter}: {span['name']}" for letter, span in phases.items())
+    return chart.timelines(panels, f"{run['title']}. Time in s. Shaded: lists, compactions.\n{legend}", marks)
+
+
+def mark(span, label=""):
+    return chart.Mark(span["time"] - span["seconds"], span["time"], label)
