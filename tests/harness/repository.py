@@ -96,10 +96,10 @@ class Repository:
         listed = self.run("list", "-w", "json", code=None)
         return [one for one in json.loads(listed)["windows"] if one["service"] == service] if listed.startswith("{") else []
 
-    def wait_until_archived(self, *services):
+    def wait_until_archived(self, *services, seconds=180):
         now = now_ms()
         for service in services or ["etcd"]:
-            wait_for(lambda: any(one["to_ms"] > now for one in self.windows(service)) or time.sleep(0.1), 180, f"{service} is archived")
+            wait_for(lambda: any(one["to_ms"] > now for one in self.windows(service)) or time.sleep(0.1), seconds, f"{service} is archived")
 
     def restore(self, cluster, *flags, code=0):
         """Restores each node, and returns the last output."""

@@ -4,7 +4,7 @@ import random
 
 import pytest
 
-from soak.trends import QUANTITIES, findings
+from soak.trends import QUANTITIES, findings, rate_finding
 
 FOR_EVERY_PROTOCOL = False
 
@@ -20,11 +20,11 @@ BOUNDED = {
 }
 
 
-def problems(quantity, curve, subject="n1", minutes=60):
+def problems(quantity, curve, subject="n1", minutes=60, gigabytes=0):
     """All other series are flat. A curve returns None for a missing value."""
     samples = [{"at": at, **{name: {"n1": 1} for name in (*QUANTITIES, "successes")},
                 quantity: {} if curve(at / 60) is None else {subject: curve(at / 60)}} for at in range(5, 60 * minutes + 1, 5)]
-    return [problem for _, problem in findings(samples, restarted=["n2"]) if problem]
+    return [problem for _, problem in findings(samples, restarted=["n2"], gigabytes=gigabytes) if problem]
 
 
 @pytest.mark.parametrize("shape", BOUNDED)
@@ -57,9 +57,27 @@ def test_of_a_restarted_member_only_the_disk_is_judged():
     assert problems("disk", lambda minute: minute, "n2")
 
 
+def test_the_disk_of_a_large_store_may_drift_but_not_leak():
+    assert not problems("disk", lambda minute: 2000 + 5 * minute, gigabytes=1)
+    assert problems("disk", lambda minute: 2000 + 20 * minute, gigabytes=1) == ["keeps growing"]
+
+
+def test_the_writers_must_make_up_for_a_stall():
+    def problem(rate_until):
+        return rate_finding([{"at": at, "rate": {"all": rate}} for at, rate in rate_until.items()], target=100)[1]
+
+    assert problem({5: 100, 15: 0, 20: 300}) is None
+    assert problem({5: 100, 15: 0, 20: 200}) == "is too low"
+
+
 def test_a_workload_may_pause_but_not_stop():
     assert not problems("successes", lambda minute: int(not 40 < minute < 45))
     assert problems("successes", lambda minute: int(minute < 45)) == ["made no progress"]
+
+
+def test_the_backup_may_have_no_gap_after_the_warm_up():
+    assert not problems("gaps", lambda minute: int(minute < 5))
+    assert problems("gaps", lambda minute: int(40 < minute < 45)) == ["was not continuous"]
 
 
 def test_missing_samples_do_not_pass():

@@ -1,5 +1,6 @@
 """The cluster of the soak test, with all services, TLS and authentication, and its mild faults."""
 
+import contextlib
 import os
 import pathlib
 import random
@@ -9,19 +10,20 @@ import time
 
 from backups import etcdctl
 from certificates import Authority
+from cgroups import MemoryCgroup
+from etcd_client import Client
 from faults import Fault, Pause, SlowDisk
 from field import Field
-from processes import BINARY, Cluster, free_ports
+from processes import BINARY, Cluster, free_ports, wait_for, whole_lines
 from ranges import RangeCluster, RawAndTxnNode
 from repository import Repository
 from znode_session import ZnodeSession
 
 MEMBERS = 4  # one more than a range has replicas, so that replicas can move
 USER, PASSWORD = "app", "secret"
-#: Caches fill within minutes, and work that is usually hours apart happens many times.
-FLAGS = [f"--memory-limit-bytes={256 << 20}", f"--log-segment-bytes={8 << 20}", "--snapshot-catchup-entries=1000",
-         "--auto-compaction-retention=20s", "--tikv-txn-retention=20s", "--compare-interval=2m", "--scrub-interval=5m",
-         "--auth-token-ttl=30", "--bcrypt-cost=4"]
+LONG_TIMEOUT_SECONDS = 900  # for a step that reads all data
+#: Work that is usually hours apart happens many times.
+FLAGS = [f"--log-segment-bytes={8 << 20}", "--auto-compaction-retention=20s", "--tikv-txn-retention=20s", "--auth-token-ttl=30", "--bcrypt-cost=4"]
 
 
 class SecureNode(RawAndTxnNode):
@@ -80,28 +82,49 @@ MILD_FAULTS = (Crash, Restart, Pause, SlowDisk)
 
 
 class Deployment(Field):
-    """The members and their continuous backup. Use as a context manager. `survivor` and `archiver` never restart."""
+    """The members and their continuous backup, each in a memory cgroup. Use as a context manager. `survivor` and `archiver` never restart.
 
-    def __init__(self, directory, has_ranges):
+    `cycle_seconds` is the time between two backups, and between two comparisons of the replicas.
+    """
+
+    def __init__(self, directory, has_ranges, data_bytes, memory_bytes, cycle_seconds):
         super().__init__(directory, BINARY, MEMBERS)
-        self.has_ranges = has_ranges
+        self.has_ranges, self.memory_bytes, self.cycle_seconds = has_ranges, memory_bytes, cycle_seconds
+        self.flags = [*FLAGS, f"--quota-backend-bytes={(2 << 30) + 4 * data_bytes}", f"--compare-interval={cycle_seconds}s",
+                      f"--scrub-interval={3 * cycle_seconds}s"]
+        self.cgroups = {}  # by the name of the process
+        self.cleanup = contextlib.ExitStack()
         self.authority = authority = Authority(directory / "certificates")
         for name in ("member", "root", USER):
             authority.issue(name, name)
         os.environ.update(zip(("ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_KEY"), self.tls_files("root")))  # also for `quorate`
-        tikv_flags = [flag for flag in authority.flags("member", "tikv-") if "-file=" in flag]
-        cluster_type, node_type = (RangeCluster, SecureNode) if has_ranges else (ClusterWithoutRanges, NodeWithoutRanges)
-        self.cluster = cluster_type(directory, MEMBERS, FLAGS, node_type,
-                                    tls_flags=[*authority.flags("member"), *authority.flags("member", "peer-"), *tikv_flags])
-        self.cluster.mixes_client_threads = True
+        self.cluster = self._new_cluster(directory, MEMBERS)
         self.survivor = self.nodes[0]
-        self.repository = Repository(directory / "backups")
-        self.archiver = self.repository.archiver(self.cluster, "--snapshot-interval=1m", "--keep=2")
+        self.repository = Repository(directory / "backups", {"TMPDIR": str(directory)})
+        self.archiver = self.repository.archiver(self.cluster, f"--snapshot-interval={cycle_seconds}s", "--keep=2")
         self._find_tracer()
+
+    def _new_cluster(self, directory, size):
+        authority = self.authority
+        tikv_flags = [flag for flag in authority.flags("member", "tikv-") if "-file=" in flag]
+        cluster_type, node_type = (RangeCluster, SecureNode) if self.has_ranges else (ClusterWithoutRanges, NodeWithoutRanges)
+        cluster = cluster_type(directory, size, self.flags, node_type,
+                               tls_flags=[*authority.flags("member"), *authority.flags("member", "peer-"), *tikv_flags])
+        cluster.mixes_client_threads = True
+        return cluster
+
+    def _new_cgroup(self, name):
+        """Returns the words that run a command in it. At the end, its processes are killed."""
+        self.cgroups[name] = self.cleanup.enter_context(MemoryCgroup(self.memory_bytes))
+        return self.cgroups[name].prefix
 
     def tls_files(self, user):
         """The paths of the certificate authority, the user's certificate and its key."""
         return [str(self.authority.path(name)) for name in ("ca", user, f"{user}-key")]
+
+    def etcd(self, node):
+        """A new etcd client, as a context manager."""
+        return contextlib.closing(Client(node.endpoint, credentials=self.authority.credentials(USER)))
 
     def session(self, node, timeout_ms=30_000):
         """A new ZooKeeper session."""
@@ -118,21 +141,56 @@ class Deployment(Field):
 
     def __enter__(self):
         try:
+            for node in self.nodes:
+                node.prefix = self._new_cgroup(node.name)
             self.cluster.start()
             for command in (f"user add root:{PASSWORD}", f"user add {USER}:{PASSWORD}", f"role add {USER}", f"user grant-role {USER} {USER}",
                             f"role grant-permission {USER} readwrite / --prefix", "auth enable"):
                 etcdctl(*command.split(), "--dial-timeout=60s", "--command-timeout=60s", endpoint=self.survivor.client_urls)
             with self.session(self.survivor) as session:
                 session.restrict("/")
-            self.archiver.start()
         except BaseException:
-            super().__exit__()
+            self.__exit__()
             raise
         return self
 
     def __exit__(self, *_):
-        self.archiver.kill()
         super().__exit__()
+        self.cleanup.close()
+
+    def start_backup(self):
+        """Returns when the first backup is complete."""
+        def has_backup():
+            self.check_backup()
+            return "created backup" in whole_lines(self.archiver.log_path)
+
+        self.archiver.command = [*self._new_cgroup("backup"), *self.archiver.command]
+        self.cleanup.enter_context(self.archiver)
+        wait_for(has_backup, LONG_TIMEOUT_SECONDS, "the first backup")
+
+    def _check_memory(self):
+        for name, cgroup in self.cgroups.items():
+            assert not cgroup.oom_kills(), f"the kernel has killed {name} at its memory limit of {self.memory_bytes >> 20} MiB"
+
+    def check_backup(self):
+        self._check_memory()
+        assert self.archiver.process.poll() is None, "the backup has exited; see archiver.log"
+
+    def check_members(self):
+        """All members must serve. Not to be called during a fault."""
+        self._check_memory()
+        self.recover(may_die=())
+
+    def restore(self):
+        """Returns a running cluster of one member, with the latest state in the repository."""
+        cluster = self._new_cluster(self.directory / "restored", 1)
+        print(self.repository.restore(cluster), end="")
+        (node,) = cluster.nodes
+        node.prefix = self._new_cgroup("the restored member")
+        node.start()
+        wait_for(lambda: node.ready() or not node.alive, LONG_TIMEOUT_SECONDS, "the restored member serves")
+        assert node.alive, f"the restored member has exited ({node.process.returncode}); see {node.log_path}"
+        return cluster.start()
 
     def suffer(self, strike):
         """Injects the first fault of a strike, and waits until all members serve again. Returns a text about it."""

@@ -4,28 +4,30 @@ Exit code 0: passed. 1: failed, or not finished. See docs/internals/soak.md.
 """
 
 import argparse
-import concurrent.futures
 import json
 import logging
 import pathlib
+import shutil
 import signal
-import subprocess
 import sys
 import time
+import traceback
 
 TESTS = pathlib.Path(__file__).resolve().parents[2]
 sys.path[1:1] = [str(TESTS / "harness"), str(TESTS / "system" / "nemesis")]
 
-from deployment import MILD_FAULTS, Deployment  # noqa: E402
+import phases  # noqa: E402
+from datasets import open_datasets  # noqa: E402
+from deployment import Deployment  # noqa: E402
 from plots import draw  # noqa: E402
-from processes import BINARY, ROOT, choose_consensus, consensus, wait_for, whole_lines  # noqa: E402
-from sampler import Sampler  # noqa: E402
-from schedule import strikes  # noqa: E402
-from trends import findings  # noqa: E402
-from workloads import Workloads  # noqa: E402
+from processes import ROOT, choose_consensus, consensus, whole_lines  # noqa: E402
+from trends import findings, rate_finding  # noqa: E402
 
-SAMPLE_SECONDS = 5
-SECONDS_BETWEEN_FAULTS = 45
+SHARE_OF_SUSTAINED_RATE = 1 / 3
+#: Backups in a run. Each period of the verdict has several, so their sawtooth does not move its floor.
+CYCLES, MIN_CYCLE_SECONDS = 18, 10
+#: An estimate for four members with their logs and garbage, the backups with their logs, and two restored copies.
+BASE_DISK_GB, DISK_GB_PER_GB = 5, 25
 
 
 def positive(text):
@@ -36,8 +38,10 @@ def positive(text):
 
 def parse():
     parser = argparse.ArgumentParser(prog="./dev check soak", description=__doc__.splitlines()[0])
-    parser.add_argument("--minutes", type=positive, default=60, help="duration of the load (60)")
-    parser.add_argument("--rate", type=positive, default=100, help="steady writes per second; watches, leases and sessions scale with it (100)")
+    parser.add_argument("--minutes", type=positive, default=90, help="duration of the steady load (90)")
+    parser.add_argument("--gigabytes", type=positive, default=1, help="size of the values in all services, before replication (1)")
+    parser.add_argument("--memory-mib", type=positive, default=1024, help="memory limit of each member, and of the backup (1024)")
+    parser.add_argument("--rate", type=positive, help="writes per second (a third of the sustained rate, which is measured first)")
     parser.add_argument("--seed", type=int, default=1, help="decides the faults (1)")
     parser.add_argument("--consensus", help="the protocol of the cluster, of those of `quorate protocol list`")
     parser.add_argument("--without-ranges", action="store_true", help="only etcd and ZooKeeper; the members then use blob files")
@@ -58,67 +62,68 @@ def parse():
     return options
 
 
-def soak(deployment, options):
-    """Writes samples until the time is up. Raises AssertionError if a process exits by itself, or the cluster does not recover."""
-    def inject():
-        for strike in strikes(options.seed, [kind for kind in MILD_FAULTS if kind.needs not in deployment.missing], deployment.names):
-            if workloads.is_over.wait(SECONDS_BETWEEN_FAULTS):
-                return
-            deployment.recover(may_die=())
-            print(f"minute {(time.monotonic() - began) / 60:5.1f}  {deployment.suffer(strike)}", flush=True)
-
-    with concurrent.futures.ThreadPoolExecutor() as pool, Workloads(deployment, options.rate) as workloads, \
-            open(options.output / "samples.jsonl", "w") as file:
-        sampler, began = Sampler(deployment, workloads), time.monotonic()
-        nemesis = pool.submit(inject)
-        while time.monotonic() < began + 60 * options.minutes and not nemesis.done():
-            time.sleep(SAMPLE_SECONDS)
-            assert deployment.archiver.process.poll() is None, "the backup has exited; see archiver.log"
-            print(json.dumps({"at": round(time.monotonic() - began, 1), **sampler.sample()}), file=file, flush=True)
-    nemesis.result()
+def check_free_space(options):
+    folder = next(parent for parent in options.output.resolve().parents if parent.exists())
+    free, needed = shutil.disk_usage(folder).free / 1e9, BASE_DISK_GB + DISK_GB_PER_GB * options.gigabytes
+    if free < needed:
+        sys.exit(f"{folder} has {free:.0f} GB free, but the run needs {needed:.0f} GB; delete earlier runs, or choose another --output")
 
 
-def check_data(deployment):
-    deployment.recover(may_die=())
-    compare = [BINARY, "replica", "compare", f"--endpoints={deployment.cluster.endpoints}"]
-    wait_for(lambda: subprocess.run(compare).returncode == 0, 120, "equal replicas")
-    deployment.archiver.kill()
-    deployment.repository.run("verify")
+def title_of(options, rate, sustained_rate):
+    parts = [f"Soak test: {consensus()}", f"{options.gigabytes:g} GB of data", f"{options.memory_mib:g} MiB per member", f"{rate:.0f} writes/s"]
+    if sustained_rate:
+        parts[-1] += f" (the machine sustains {sustained_rate:.0f})"
+    if options.without_ranges:
+        parts.append("without ranges")
+    if options.inject_leak:
+        parts.append("with an injected leak")
+    return ", ".join(parts)
 
 
 def run(options):
     """Leaves samples.jsonl and run.json in the output."""
-    def save(problem):
-        (options.output / "run.json").write_text(json.dumps({
-            "title": f"Soak test: {consensus()}, up to {options.rate:g} writes/s{', without ranges' * options.without_ranges}"
-                     f"{', with an injected leak' * options.inject_leak}",
-            "restarted": [node.name for node in deployment.others(deployment.survivor)], "problem": problem}))
+    def save(**facts):
+        about.update(facts)
+        (options.output / "run.json").write_text(json.dumps(about))
 
-    deployment = Deployment(options.output.resolve(), has_ranges=not options.without_ranges)
+    check_free_space(options)
+    about, data_bytes = {}, int(options.gigabytes * 1e9)
+    deployment = Deployment(options.output.resolve(), has_ranges=not options.without_ranges, data_bytes=data_bytes,
+                            memory_bytes=int(options.memory_mib) << 20, cycle_seconds=max(MIN_CYCLE_SECONDS, round(60 * options.minutes / CYCLES)))
     print(f"output: {options.output}", flush=True)
     logging.basicConfig(filename=options.output / "workloads.log", format="%(asctime)s %(threadName)s: %(message)s")
     if options.inject_leak:
         deployment.inject_leak()
-    save("has not finished")
+    save(problem="has not finished", gigabytes=options.gigabytes, restarted=[node.name for node in deployment.others(deployment.survivor)])
     try:
-        with deployment:
-            soak(deployment, options)
-            check_data(deployment)
-        save(None)
-    except AssertionError as error:
-        save(f"has stopped: {error}")
+        with deployment, open_datasets(deployment, data_bytes) as datasets:
+            phases.fill(deployment, datasets)
+            rate, sustained_rate = options.rate, None
+            if rate is None:
+                sustained_rate = phases.measure_rate(deployment, datasets)
+                rate = SHARE_OF_SUSTAINED_RATE * sustained_rate
+            save(rate=rate, title=title_of(options, rate, sustained_rate))
+            phases.soak(deployment, datasets, rate, options)
+            phases.finish_backup(deployment, datasets)
+            phases.check_replicas(deployment)
+            phases.check_restore(deployment, datasets)
+        save(problem=None)
+    except Exception as error:  # whatever has failed, the samples of a long run are still judged and plotted
+        traceback.print_exc()
+        save(problem=f"has stopped: {error}")
 
 
 def report(output, plot):
     """Prints the verdict and draws the plots. Returns the exit code."""
     about = json.loads((output / "run.json").read_text())
     samples = list(map(json.loads, whole_lines(output / "samples.jsonl").splitlines()))
-    found = list(findings(samples, about["restarted"]))
+    found = list(findings(samples, about["restarted"], about["gigabytes"]))
     if samples:
+        found.append(rate_finding(samples, about["rate"]))
         draw(samples, about["restarted"], about["title"], plot)
         print("floors and successes in the last three fifths of the run:", *(f"  {line}" for line, _ in found), f"plots: {plot}", sep="\n")
     problems = [f"FAILED: {line} {problem}" for line, problem in [*found, ("the run", about["problem"])] if problem]
-    print("\n".join(problems) or "passed: nothing keeps growing, and all workloads made progress")
+    print("\n".join(problems) or "passed: nothing keeps growing, all workloads made progress, and the restored data is equal")
     return 1 if problems else 0
 
 

@@ -19,24 +19,36 @@ METRICS = {
 
 
 class Sampler:
-    def __init__(self, deployment, workloads):
-        self.deployment, self.workloads = deployment, workloads
+    def __init__(self, deployment, writers, workloads):
+        self.deployment, self.writers, self.workloads = deployment, writers, workloads
+        self.last_time = time.monotonic()
         self.last_cpu = {}  # for each process, the time and its CPU seconds at the last sample
 
     def sample(self):
         """Returns {quantity: {subject: value}}, without what a fault hides."""
         sample, deployment = collections.defaultdict(dict), self.deployment
+        self._add_writes(sample)
         for node in deployment.nodes:
             self._add_process(sample, node.name, node.process, node.data_dir)
         self._add_process(sample, "backup", deployment.archiver.process, deployment.repository.location)
         self._add_metrics(sample)
         for name, results in self.workloads.take_results().items():
             sample["successes"][name] = len(results)
-            if latencies := sorted(filter(None, results)):
-                sample["p50"][name], sample["p99"][name] = (1000 * latencies[int(share * len(latencies))] for share in (0.5, 0.99))
         return {quantity: {subject: round(value, 2) for subject, value in values.items()} for quantity, values in sample.items()}
 
+    def _add_writes(self, sample):
+        then, self.last_time = self.last_time, time.monotonic()
+        for service, latencies in self.writers.take_latencies().items():
+            sample["successes"][f"writes to {service}"] = len(latencies)
+            sample["rate"][service] = len(latencies) / (self.last_time - then)
+            if latencies:
+                latencies.sort()
+                sample["p50"][service], sample["p99"][service] = (1000 * latencies[int(share * len(latencies))] for share in (0.5, 0.99))
+        sample["rate"]["all"] = sum(sample["rate"].values())
+
     def _add_process(self, sample, name, process, directory):
+        cgroup = self.deployment.cgroups[name]
+        sample["cgroup"][name] = (cgroup.used_bytes() + cgroup.cache_bytes()) / MIB
         sample["disk"][name] = disk_bytes(directory) / MIB
         with contextlib.suppress(OSError, KeyError):  # it has exited
             status = dict(re.findall(r"(\w+):\s+(\d+)", pathlib.Path(f"/proc/{process.pid}/status").read_text()))
@@ -51,6 +63,10 @@ class Sampler:
 
     def _add_metrics(self, sample):
         page = self.deployment.survivor.get("/metrics")[1]
+        for service, restorable in re.findall(r'\nquorate_backup_restorable_timestamp_seconds{service="(\w+)"} (\S+)', page):
+            if float(restorable) > 0:
+                sample["backup_age"][service] = time.time() - float(restorable)
+        sample["gaps"]["backup"] = int('task="window"} 1' in page)  # of quorate_backup_failing, for any service
         for quantity, (unit, metrics) in METRICS.items():
             for subject, metric in metrics.items():
                 if values := re.findall(rf"\n{metric}(?:{{.*}})? (\S+)", page):

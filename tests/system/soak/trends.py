@@ -10,6 +10,7 @@ import itertools
 
 PERIODS, WARM_UP_PERIODS = 5, 2
 MIN_SAMPLES = 5  # in a period
+MIN_SHARE_OF_RATE = 0.9  # that the writers must reach in spite of the faults
 
 
 @dataclasses.dataclass(frozen=True)
@@ -17,20 +18,22 @@ class Quantity:
     label: str
     tolerance: float  # from one period to the next
     relative_tolerance: float = 0
+    tolerance_per_gigabyte: float = 0  # of data: compactions and moving replicas shift the floors of a larger store further
     survives_restarts: bool = False
 
-    def keeps_growing(self, levels):
-        return all(after - before > self.tolerance + self.relative_tolerance * before for before, after in itertools.pairwise(levels))
+    def keeps_growing(self, levels, gigabytes):
+        tolerance = self.tolerance + self.tolerance_per_gigabyte * gigabytes
+        return all(after - before > tolerance + self.relative_tolerance * before for before, after in itertools.pairwise(levels))
 
 
 #: The workloads keep the data bounded. If it grows nevertheless, then compaction, expiry or garbage collection has failed.
 QUANTITIES = {
-    "memory": Quantity("memory (MiB)", 2),
-    "descriptors": Quantity("descriptors", 2),
+    "memory": Quantity("memory (MiB)", 2, tolerance_per_gigabyte=8),
+    "descriptors": Quantity("descriptors", 2, tolerance_per_gigabyte=8),
     "threads": Quantity("threads", 0),
-    "disk": Quantity("disk (MiB)", 10, survives_restarts=True),
+    "disk": Quantity("disk (MiB)", 10, tolerance_per_gigabyte=190, survives_restarts=True),
     "cpu": Quantity("CPU (% of a core)", 0.2, relative_tolerance=0.2),
-    "data": Quantity("data (MiB)", 8),  # the sizes of ranges are estimates
+    "data": Quantity("data (MiB)", 8, tolerance_per_gigabyte=42),  # the sizes of ranges are estimates
     "objects": Quantity("objects", 5),
 }
 
@@ -50,7 +53,15 @@ def periods(samples, quantity, subject):
     return [[value for at, value in points if period < at / end * PERIODS <= period + 1] for period in range(WARM_UP_PERIODS, PERIODS)]
 
 
-def findings(samples, restarted):
+def rate_finding(samples, target):
+    """A line about the mean rate of writes, and its problem or None."""
+    points = [(0, 0), *series(samples, "rate", "all")]
+    writes = sum(rate * (end - start) for (start, _), (end, rate) in itertools.pairwise(points))
+    mean = writes / samples[-1]["at"]
+    return f"writes per second over the whole run: {mean:.0f} of {target:.0f}", "is too low" if mean < MIN_SHARE_OF_RATE * target else None
+
+
+def findings(samples, restarted, gigabytes=0):
     """Yields a line about each series, and its problem or None. `restarted` names the members that faults may restart."""
     for name in (*QUANTITIES, "successes"):
         if not subjects(samples, name):
@@ -64,7 +75,10 @@ def findings(samples, restarted):
                 yield f"{quantity.label}, {subject}", "has too few samples"
                 continue
             floors = [sorted(part)[len(part) // 10] for part in parts]
-            yield f"{quantity.label}, {subject}: {floors}", "keeps growing" if quantity.keeps_growing(floors) else None
+            yield f"{quantity.label}, {subject}: {floors}", "keeps growing" if quantity.keeps_growing(floors, gigabytes) else None
     for workload in subjects(samples, "successes"):
         counts = list(map(sum, periods(samples, "successes", workload)))
         yield f"successes, {workload}: {counts}", None if all(counts) else "made no progress"
+    for subject in subjects(samples, "gaps"):
+        counts = list(map(sum, periods(samples, "gaps", subject)))
+        yield f"samples with a gap, {subject}: {counts}", "was not continuous" if any(counts) else None

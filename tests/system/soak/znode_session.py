@@ -4,7 +4,7 @@ import struct
 
 from zookeeper_wire import Link, acl, data, text
 
-CREATE, DELETE, EXISTS, SET_DATA, SET_ACL, AUTH = 1, 2, 3, 5, 7, 100
+CREATE, DELETE, EXISTS, GET_DATA, SET_DATA, SET_ACL, AUTH = 1, 2, 3, 4, 5, 7, 100
 ANY_VERSION = struct.pack(">i", -1)
 OWN_ACL = acl([(31, "auth", "")])
 
@@ -29,6 +29,12 @@ class ZnodeSession(Link):
 
     def exists(self, path, watches=False):
         return self.ask(EXISTS, text(path) + bytes([watches]), "")[2] == 0
+
+    def get(self, path):
+        """Returns the data, and the encoded Stat."""
+        _, _, error, values, stat = self.ask(GET_DATA, text(path) + b"\0", "b")
+        assert error == 0, f"reading {path} has failed with {error}"
+        return values[0], stat
 
     def create(self, path, is_ephemeral=False):
         self._require(CREATE, text(path) + data(b"") + OWN_ACL + struct.pack(">i", is_ephemeral))

@@ -36,7 +36,8 @@ var (
 	pause     = flag.Duration("pause", 0, "of each client after each put")
 	timeout   = flag.Duration("timeout", 30*time.Second, "of one put")
 	trace     = flag.String("trace", "", "a file for a line for each put: its key, its start and end in Unix nanoseconds, and its error")
-	live      = flag.Bool("live", false, "print the seconds of each successful put at once, instead of the summary and the trace")
+	serves    = flag.Bool("serve", false, "take the keys from another program (serve.go)")
+	digest    = flag.String("digest", "", "raw or txn: write nothing, and print the size and a hash of that key space")
 	caFile    = flag.String("ca", "", "the certificate authority, for TLS")
 	certFile  = flag.String("cert", "", "the client's certificate")
 	keyFile   = flag.String("key", "", "its key")
@@ -55,7 +56,15 @@ var left, failed atomic.Int64
 func main() {
 	flag.Parse()
 	connect.UseTLS(*caFile, *certFile, *keyFile)
+	if *digest != "" {
+		printDigest(*digest)
+		return
+	}
 	operate := operationNamed(*kind)
+	if *serves {
+		serve(operate)
+		return
+	}
 	left.Store(*total)
 	if *total == math.MaxInt64 {
 		go func() {
@@ -70,9 +79,6 @@ func main() {
 		group.Go(func() { puts[number] = work(operate) })
 	}
 	group.Wait()
-	if *live {
-		return
-	}
 	elapsed := time.Since(began)
 	all := slices.Concat(puts...)
 	if *trace != "" {
@@ -92,11 +98,7 @@ func work(operate operation) (puts []put) {
 		ctx, cancel := context.WithTimeout(context.Background(), *timeout)
 		timestamps, err := operate(ctx, key, value)
 		cancel()
-		if !*live {
-			puts = append(puts, put{key, began, time.Since(began) - timestamps, timestamps, err})
-		} else if err == nil {
-			fmt.Println(time.Since(began).Seconds())
-		}
+		puts = append(puts, put{key, began, time.Since(began) - timestamps, timestamps, err})
 		if err != nil && failed.Add(1) == 1 {
 			log.Print(err)
 		}
