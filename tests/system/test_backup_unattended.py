@@ -96,6 +96,18 @@ def test_a_wrong_clock_deletes_nothing_and_a_lost_parent_is_a_gap(tmp_path, repo
         assert 0 < RawClient(new.start()).ttl(b"key") <= 9001 and TxnClient(new).everything() == {b"key": b"2"}
 
 
+def test_the_expired_backups_after_a_kept_parent_are_no_gap(tmp_path, repository):
+    with RangeCluster(tmp_path / "c", 1, node_type=RawAndTxnNode) as cluster:
+        Tree(cluster)
+        TxnClient(cluster.start()).put(b"key", random.randbytes(10_000))
+        with repository.archiver(cluster, OFTEN, "--snapshot-interval=1s", "--keep=2") as archiver:
+            wait_for_more(archiver, "deleted backup")
+            wait_for_more(archiver, "deleted backup")
+            wait_for_more(archiver, "created backup")
+        assert repository.windows("transactions")[-1]["parent"]
+        assert "no backup has the log" not in archiver.log_path.read_text()
+
+
 def test_large_values_come_back_and_a_second_restore_needs_its_cluster_and_raises_the_revision(tmp_path, repository):
     def cluster(name):
         return Cluster(tmp_path / name, 1, [f"--max-request-bytes={20 << 20}"])

@@ -72,11 +72,19 @@ void list_recent_logs(ObjectStore& store, Catalog& own, std::int64_t since_ms, P
   }
 }
 
+/// Leaves out the intact windows that end before `begin_ms`, the start of a backup. That backup saves its services one
+/// after another. So after such a window, the time until a service's own snapshot would look like a gap.
+Catalog without_windows_before(Catalog catalog, std::int64_t begin_ms) {
+  std::erase_if(catalog.windows, [begin_ms](const Window& one) { return one.is_whole() && one.end_ms < begin_ms; });
+  return catalog;
+}
+
 /// `own` has only this command's backups.
 Status audit_window(SourceCluster& cluster, Catalog& own) {
   const BackupSettings& settings = cluster.settings;
   const std::int64_t audited_ms = begin_of_newest(own, kMaxAuditedBackups);
   list_recent_logs(cluster.store, own, audited_ms, {cluster.time_ms()});
+  std::int64_t first_backup_ms = audited_ms;
   std::int64_t since_ms = 0;
   std::vector<std::string> gaps;
   if (!settings.retention) {
@@ -85,9 +93,10 @@ Status audit_window(SourceCluster& cluster, Catalog& own) {
     since_ms = cluster.time_ms() - settings.period_ms();
     gaps = find_lost_beginnings(own, since_ms);
   } else {  // older backups are kept only as parents
-    since_ms = begin_of_newest(own, settings.retention->count);
+    first_backup_ms = std::max(audited_ms, begin_of_newest(own, settings.retention->count));
   }
-  std::ranges::move(find_gaps(own, std::max(since_ms, audited_ms)), std::back_inserter(gaps));
+  const Catalog recent = without_windows_before(own, first_backup_ms);
+  std::ranges::move(find_gaps(recent, std::max(since_ms, first_backup_ms)), std::back_inserter(gaps));
   for (const auto& [backup, error] : own.damaged) {
     gaps.push_back(error.text + "; repair it, or run `quorate backup prune --backup " + backup + "`");
   }
