@@ -3,6 +3,7 @@
 import collections
 import itertools
 import math
+import os
 import statistics
 
 BUCKETS_PER_DOUBLING = 16  # peers/kubeload/samples.go has the same
@@ -35,6 +36,10 @@ class Window:
 
     def idle_cores(self):
         return self.per_second(lambda sample: sample["idle_cpu_seconds"])
+
+    def other_cores(self):
+        """Taken by other programs or by the hypervisor."""
+        return max(0, os.cpu_count() - self.server_cores() - self.client_cores() - self.idle_cores())
 
     def histogram(self, kinds):
         counts = collections.Counter()
@@ -97,7 +102,7 @@ class Window:
     def summary(self, rates):
         return {"sustained": not self.shortfalls(rates), "offered_writes": write_rate(rates), "writes": self.rate(),
                 "server_cores": self.server_cores(), "client_cores": self.client_cores(), "idle_cores": self.idle_cores(),
-                "p50_ms": self.latency_ms(0.5), "get_p99_ms": self.latency_ms(0.99, ["gets"]), **self.delays()}
+                "other_cores": self.other_cores(), "p50_ms": self.latency_ms(0.5), "get_p99_ms": self.latency_ms(0.99, ["gets"]), **self.delays()}
 
     def lists(self, spans):
         """The figures of the full lists that began in this window."""
@@ -116,7 +121,7 @@ class Window:
                 "peak_disk_mb": self.member_peak("stored_bytes", "log_bytes") / 1e6}
 
     def progress(self):
-        parts = [f"cores: members {self.server_cores():.2f}, client {self.client_cores():.2f}",
+        parts = [f"cores: members {self.server_cores():.2f}, client {self.client_cores():.2f}, other {self.other_cores():.2f}",
                  f"MB: logical {self.samples[-1]['logical_bytes'] / 1e6:,.0f}, stored {self.member_peak('stored_bytes') / 1e6:,.0f}, "
                  f"log {self.member_peak('log_bytes') / 1e6:,.0f}, memory {self.member_peak('memory_bytes') / 1e6:,.0f}"]
         if self.rate():
