@@ -20,6 +20,7 @@ from ranges import GoClient, go_program
 
 VALUE_BYTES = 8192
 RANGE_BYTES, MIN_RANGES = 16 << 20, 5
+TAIL_SHARES = (1 / 16, 1 / 8)  # the least and the most that a split cuts off a range
 
 Digest = collections.namedtuple("Digest", "size_bytes hash")
 
@@ -104,9 +105,9 @@ class TikvKeys(Dataset):
     key_space = operation = None
 
     def __enter__(self):
-        self.max_ranges = max(MIN_RANGES, self.size_bytes // RANGE_BYTES)
-        bounds = {self.key_at(part / self.max_ranges) for part in range(1, self.max_ranges)}
-        self.deployment.cluster.split_at(sorted(bounds), key_space=self.key_space)
+        self.initial_ranges = max(MIN_RANGES, self.size_bytes // RANGE_BYTES)
+        self.initial_bounds = sorted({self.key_at(part / self.initial_ranges) for part in range(1, self.initial_ranges)})
+        self.deployment.cluster.split_at(self.initial_bounds, key_space=self.key_space)
         server = self.enter_context(self.client(self.deployment.cluster, f"-operation={self.operation}", "-serve"))
         port = server.process.stdout.readline()
         assert port, f"TiKV's client did not start; see {server.log_path}"
@@ -116,6 +117,15 @@ class TikvKeys(Dataset):
     def key_at(self, share):
         """The key that has this share of the data before it."""
         return int(share * self.keys).to_bytes(8, "big")
+
+    def random_tail_start(self):
+        """A key near the end of an initial range. A split there makes a *tail*, which stays far below the 8 MiB that a merge accepts."""
+        end = random.randint(1, self.initial_ranges)
+        return self.key_at((end - random.uniform(*TAIL_SHARES)) / self.initial_ranges)
+
+    def tails_among(self, ranges):
+        """`ranges` are those of `quorate range list`."""
+        return [one for one in ranges[1:] if bytes.fromhex(one["start_hex"]) not in self.initial_bounds]
 
     def client(self, cluster, *flags):
         ca, certificate, key = self.deployment.tls_files(USER)

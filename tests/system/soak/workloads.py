@@ -17,7 +17,7 @@ from ranges import figures_of
 from repository import now_ms
 
 VISIT_SECONDS = 0.5  # between two watches, leases or sessions of a workload
-MAX_MERGED_RANGES = 4  # a key space has at most this many ranges fewer than at the start
+MAX_TAILS = 4  # a key space has at most this many ranges more than at the start
 TIMEOUT_SECONDS = 20
 
 
@@ -141,14 +141,14 @@ class Workloads:
 
     def splits(self):
         for dataset, flag, ranges in self._key_spaces():
-            if len(ranges) < dataset.max_ranges:
-                self.cluster.range("split", flag, "--hex", dataset.key_at(random.random()).hex())
+            if len(dataset.tails_among(ranges)) < MAX_TAILS:
+                self.cluster.range("split", flag, "--hex", dataset.random_tail_start().hex())
                 yield
 
     def merges(self):
         for dataset, flag, ranges in self._key_spaces():
-            if len(ranges) > dataset.max_ranges - MAX_MERGED_RANGES:
-                self.cluster.range("merge", flag, random.choice(ranges[1:])["id"], f"--wait={TIMEOUT_SECONDS}")
+            if tails := dataset.tails_among(ranges):
+                self.cluster.range("merge", flag, random.choice(tails)["id"], f"--wait={TIMEOUT_SECONDS}")
                 yield
 
     def moves(self):
