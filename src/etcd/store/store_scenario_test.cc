@@ -242,6 +242,23 @@ TEST(StoreScenario, recent_values_of_other_keys_do_not_fill_a_page_of_history) {
   EXPECT_EQ(world.store->history({.from = {2, 0}, .key = "pod", .max_bytes = 200}, {}).events.size(), 2U);
 }
 
+// A watcher waits between two pages, for prev_kv or for its client. Meanwhile the first missing record arrives.
+TEST(StoreScenario, history_on_disk_is_read_in_large_pages_even_if_none_is_pending) {
+  World world;
+  for (int i = 0; i < 300; ++i) {
+    world.put("pod", std::string(10'000, 'p'));
+  }
+  world.collect_all();
+  world.start();
+  world.records.pending_percent = 100;
+  int pages = 0;
+  for (std::int64_t next = 2; next <= world.store->revision(); ++pages) {
+    next = world.store->history({.from = {next, 0}, .key = "pod"}, {}).next_revision;
+    world.records.arrive();
+  }
+  EXPECT_LT(pages, 10);
+}
+
 // W-02: a compaction exactly at a deletion keeps the deletion for a watch that starts there.
 TEST(StoreScenario, a_deletion_at_the_compacted_revision_is_still_in_the_history) {
   World world;

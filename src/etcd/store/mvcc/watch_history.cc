@@ -11,7 +11,8 @@ namespace {
 constexpr std::int64_t kRecordsAPage = 4096;  ///< maximum records that one call checks; a revision can be very large
 /// If a read of a revision must wait after this many records, it returns them instead of reading them again.
 constexpr std::int64_t kRecordsOfPart = 256;
-constexpr std::size_t kReadAheadBytes = 256U << 10;
+constexpr std::size_t kReadAheadBytes = 256U << 10;  ///< small, because several watchers may wait at once
+constexpr std::size_t kPrefetchBytes = 1U << 20;
 
 struct SubRevisions {
   std::int64_t first = 0;
@@ -47,6 +48,7 @@ struct HistoryWalk {
   const KeyRange range = key_range(query.key, query.end);
   std::int64_t records = 0;
   std::size_t bytes = 0;
+  std::size_t last_record_bytes = 0;
 
   [[nodiscard]] bool is_full() const { return records >= kRecordsAPage || bytes >= query.max_bytes; }
 
@@ -71,6 +73,7 @@ struct HistoryWalk {
                        at.sub);
         continue;
       }
+      last_record_bytes = record.size();
       const RecordView view = view_of(record);
       const bool is_event = range.contains(view.kv.key) && mvcc.is_kept(view.kv.key, at, compacted);
       // Skipping a recent record copies nothing. If its size counted, a watcher of a few small objects would catch up
@@ -153,6 +156,10 @@ HistoryPage Reads::history(const HistoryQuery& query, Callback<> ready) {
   page.pending = !reader().complete() && page.events.empty() && !is_part;
   if (page.pending) {
     reader().read_ahead({at.main, at.sub + 1}, {last + 1, 0}, kReadAheadBytes);
+  } else if (!reader().complete() && reader().can_cache(walk.last_record_bytes)) {
+    // The missing record tends to arrive while the caller sends these events. So the next page would not be pending
+    // either, and each page would end with one block of the engine.
+    reader().prefetch({at.main, at.sub + 1}, {last + 1, 0}, std::min(query.max_bytes, kPrefetchBytes));
   }
   (void)reader().finish(page.pending ? ready : Callback<>());
   return page;

@@ -77,26 +77,50 @@ void RecordReader::release_used() {
 }
 
 void RecordReader::read_ahead(Revision from, Revision to, std::size_t max_bytes) {
+  const auto done = Callback<Result<env::RecordPage>>::to<&RecordReader::on_read_ahead>(this, round_);
+  if (start_scan(from, to, max_bytes, done)) {
+    ++rounds_.at(round_).outstanding;
+  }
+}
+
+void RecordReader::prefetch(Revision from, Revision to, std::size_t max_bytes) {
+  if (!is_prefetching_) {
+    const auto done = Callback<Result<env::RecordPage>>::to<&RecordReader::on_prefetched>(this);
+    is_prefetching_ = start_scan(from, to, max_bytes, done);
+  }
+}
+
+bool RecordReader::start_scan(Revision from, Revision to, std::size_t max_bytes,
+                              Callback<Result<env::RecordPage>> done) {
   if (Buffer next; cache_.find(from, next) || (from.sub == 1 && cache_.find({from.main + 1, 0}, next))) {
-    return;  // the cache has lost only one record of the last read-ahead
+    return false;  // the cache has lost only one record of the last scan
   }
   const RevisionKey first = keys_.revision(from);
   const RevisionKey end = keys_.revision(to);
-  ++rounds_.at(round_).outstanding;
-  records_.read_page_for_client(records_.scan({first.data(), first.size()}, {end.data(), end.size()}), max_bytes,
-                                Callback<Result<env::RecordPage>>::to<&RecordReader::on_read_ahead>(this, round_));
+  records_.read_page_for_client(records_.scan({first.data(), first.size()}, {end.data(), end.size()}), max_bytes, done);
+  return true;
 }
 
-/// An error is ignored here. The engine reports it when the record itself is read.
-void RecordReader::on_read_ahead(std::uint64_t round, Result<env::RecordPage> page) {
-  if (page) {
-    ByteView rest = page->bytes;
-    for (const auto [key, value] : page->sizes) {
-      cache_.insert(RecordKeys::revision_in(rest), Buffer::copy_of(rest.substr(key, value)));
-      rest.remove_prefix(key + value);
-    }
+/// An error is ignored here, because the engine reports it to the node.
+void RecordReader::cache_page(const Result<env::RecordPage>& page) {
+  if (!page) {
+    return;
   }
+  ByteView rest = page->bytes;
+  for (const auto [key, value] : page->sizes) {
+    cache_.insert(RecordKeys::revision_in(rest), Buffer::copy_of(rest.substr(key, value)));
+    rest.remove_prefix(key + value);
+  }
+}
+
+void RecordReader::on_read_ahead(std::uint64_t round, Result<env::RecordPage> page) {
+  cache_page(page);
   on_arrived(round);
+}
+
+void RecordReader::on_prefetched(std::uint64_t, Result<env::RecordPage> page) {
+  cache_page(page);
+  is_prefetching_ = false;
 }
 
 void RecordReader::on_arrived(std::uint64_t number) {

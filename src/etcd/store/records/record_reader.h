@@ -43,6 +43,10 @@ class RecordReader {
   [[nodiscard]] bool is_recent(Revision at) const { return recent_.find(at) != nullptr; }
   /// Makes an incomplete attempt also load about `max_bytes` of the records in [from, to) into the cache.
   void read_ahead(Revision from, Revision to, std::size_t max_bytes);
+  /// False if records of this size are too large for the cache, so that prefetching them is useless.
+  [[nodiscard]] bool can_cache(std::size_t record_bytes) const { return cache_.admits(record_bytes); }
+  /// Like read_ahead(), but no attempt waits for it. Does nothing while an earlier prefetch is running.
+  void prefetch(Revision from, Revision to, std::size_t max_bytes);
   /// Declares that the next attempt will not need the records that this one has read so far.
   void release_used();
   /// True if no read() since begin() has returned `pending`.
@@ -61,8 +65,12 @@ class RecordReader {
     std::uint64_t round = 0;
   };
 
+  /// Starts to read a page of [from, to), unless its beginning is cached. Returns true if `done` will be called.
+  bool start_scan(Revision from, Revision to, std::size_t max_bytes, Callback<Result<env::RecordPage>> done);
+  void cache_page(const Result<env::RecordPage>& page);
   void on_arrived(std::uint64_t round);
   void on_read_ahead(std::uint64_t round, Result<env::RecordPage> page);
+  void on_prefetched(std::uint64_t, Result<env::RecordPage> page);
   void on_late(std::uint64_t) {}
   void hold(Revision at, Held held);
   void drop_old(std::uint64_t newest_round);
@@ -81,6 +89,7 @@ class RecordReader {
   std::vector<Revision> used_;  ///< the fetched records that the caller has read since begin()
   std::size_t missed_ = 0;
   bool keep_all_ = false;
+  bool is_prefetching_ = false;
 };
 
 }  // namespace quorate::etcd::store

@@ -110,6 +110,18 @@ TEST(ValueCache, is_bounded_and_forgets_the_oldest) {
   EXPECT_EQ(cache.bytes(), 0U);
 }
 
+TEST(ValueCache, a_full_cache_keeps_all_records_of_a_read_ahead) {
+  ValueCache cache(1U << 20);  // for about 870 values
+  const Buffer value = Buffer::copy_of(std::string(1000, 'v'));
+  for (std::int64_t i = 1; i <= 5000; ++i) {
+    cache.insert({i, 0}, value);
+  }
+  Buffer found;
+  for (std::int64_t i = 4800; i <= 5000; ++i) {
+    EXPECT_TRUE(cache.find({i, 0}, found)) << i;
+  }
+}
+
 TEST(RecentRecords, keeps_uncollected_records_and_a_bounded_rest) {
   RecentRecords recent(2, 450);
   const auto block = [](int i) { return Buffer::copy_of(std::string(100, static_cast<char>('a' + i))); };

@@ -23,7 +23,7 @@ bool ValueCache::find(Revision at, Buffer& value) const {
 }
 
 void ValueCache::insert(Revision at, const Buffer& value) {
-  if (value.size() > max_bytes_ / 64) {
+  if (!admits(value.size())) {
     return;
   }
   if (slots_.empty() || (filled_ > slots_.size() / 2 && slots_.size() < kMaxSlots)) {
@@ -46,7 +46,9 @@ void ValueCache::insert(Revision at, const Buffer& value) {
   bytes_ += value.size();
   while (bytes_ + (filled_ - 1) * kOverheadBytes > max_bytes_) {
     hand_ = hand_ + 1 < slots_.size() ? hand_ + 1 : 0;
-    if (&slots_[hand_] != oldest) {
+    // A record that was read ahead is needed soon. Each one that is lost costs another wait for the engine.
+    const bool is_new = time_ - slots_[hand_].used < (filled_ + 1) / 2;
+    if (!is_new) {
       evict(slots_[hand_]);
     }
   }

@@ -1,6 +1,6 @@
 #pragma once
 // A cache of records read from the engine, limited in bytes. It is four-way set associative, and evicts the oldest
-// entry of a set.
+// entry of a set. To stay within the limit, it also evicts entries that are not among the newest.
 //
 // Records never change, so an entry is never stale. Compacted records are never read. The cache starts without memory
 // and grows on demand. Owned by the store.
@@ -18,7 +18,9 @@ class ValueCache {
   explicit ValueCache(std::size_t max_bytes) : max_bytes_(max_bytes) {}
 
   [[nodiscard]] bool find(Revision at, Buffer& value) const;
-  /// Caches the value, unless it is larger than 1/64 of `max_bytes`.
+  /// False for a value that would evict too many others.
+  [[nodiscard]] bool admits(std::size_t value_bytes) const { return value_bytes <= max_bytes_ / 64; }
+  /// Caches the value, if it is admitted.
   void insert(Revision at, const Buffer& value);
   void clear();
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
