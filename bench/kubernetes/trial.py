@@ -19,13 +19,16 @@ STALL_SECONDS = 180  # without any response, after which a run is given up
 RETURN_SECONDS = 3600
 QUIET_CORES = 0.15
 MAX_QUIET_WAIT_SECONDS = 30
+# Real API servers have their own CPUs. Without priority, the client's one thread gets as much as each of the members' many threads,
+# and reads its watches too slowly. Only root may raise a priority.
+CLIENT_PRIORITY = ["nice", "-n", "-10"] if os.geteuid() == 0 else []
 
 
 class Kubeload:
     """A process of peers/kubeload. A thread passes each line of its output to `handle`."""
 
     def __init__(self, mode, settings, handle):
-        self.process = subprocess.Popen([os.environ["QUORATE_PEER_KUBELOAD"], mode, json.dumps(settings)],
+        self.process = subprocess.Popen([*CLIENT_PRIORITY, os.environ["QUORATE_PEER_KUBELOAD"], mode, json.dumps(settings)],
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.reader = threading.Thread(target=self.read, args=[handle], daemon=True)
         self.reader.start()
