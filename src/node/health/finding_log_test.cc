@@ -112,6 +112,17 @@ TEST_F(ConditionsTest, a_member_lags_when_it_lacks_what_was_committed_long_ago) 
   EXPECT_EQ(run_until(50), "40: member_behind of 3 over since 0");
 }
 
+TEST_F(ConditionsTest, a_member_that_stays_half_a_minute_behind_has_not_caught_up) {
+  tree_.commit = LogIndex(1000);
+  std::string text;
+  for (int i = 0; i < 100; ++i) {
+    tree_.commit = LogIndex(tree_.commit.value() + 10);
+    tree_.progress = {{NodeId(3), LogIndex(tree_.commit.value() - 300)}};
+    text += run_until(i);
+  }
+  EXPECT_EQ(text, "15: member_behind of 3 since 0");
+}
+
 TEST_F(ConditionsTest, a_former_leader_does_not_report_slow_members) {
   tree_.progress = {{NodeId(3), LogIndex(1)}};
   EXPECT_EQ(run_until(20), "15: member_behind of 3 since 0");

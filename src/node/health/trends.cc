@@ -71,7 +71,7 @@ void Trends::complete_disk(Instant now, DiskReport& disk) {
 /// Marks the members that are behind. Lag is measured in time rather than in entries, which detects both a slow member
 /// and one that has stopped.
 void Trends::complete_progress(Instant now, NodeReport& report) {
-  const auto before = std::exchange(targets_, {});
+  auto before = std::exchange(targets_, {});
   for (ServiceReport& service : report.services) {
     for (Progress& progress : service.progress) {
       const PeerReport* peer = report.find_peer(progress.node);
@@ -79,10 +79,15 @@ void Trends::complete_progress(Instant now, NodeReport& report) {
         continue;
       }
       const std::pair key(service.first_group, progress.node);
-      const auto known = before.find(key);
-      const bool is_open = known != before.end() && progress.match < known->second.match;
-      const Target target = targets_[key] = is_open ? known->second : Target{service.commit, now};
-      progress.is_behind = now - target.since >= kBehind;
+      std::deque<Target>& targets = targets_[key] = std::move(before[key]);
+      std::erase_if(targets, [&progress](const Target& target) { return progress.match >= target.match; });
+      if (targets.empty() || now - targets.back().since >= std::chrono::seconds(1)) {
+        targets.push_back({service.commit, now});
+      }
+      while (targets.size() > 1 && now - targets[1].since >= kBehind) {
+        targets.pop_front();  // the newest overdue target decides
+      }
+      progress.is_behind = now - targets.front().since >= kBehind;
     }
   }
 }

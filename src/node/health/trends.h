@@ -38,7 +38,7 @@ class Trends {
   void complete(Instant now, NodeReport& report);
 
  private:
-  /// The index that a member must reach to count as up to date.
+  /// A sample of the commit index, which a member must reach within kBehind.
   struct Target {
     LogIndex match;
     Instant since;
@@ -51,7 +51,7 @@ class Trends {
   void complete_restarts(Instant now, NodeReport& report);
 
   const Duration election_timeout_;
-  std::map<std::pair<GroupId, NodeId>, Target> targets_;
+  std::map<std::pair<GroupId, NodeId>, std::deque<Target>> targets_;  ///< those not reached yet, oldest first
   std::map<NodeId, Instant> clocks_apart_;  ///< since when each node's clock has differed from ours
   std::optional<Instant> slow_sync_;        ///< when the last slow sync happened
   /// When each incarnation of a peer was first seen. The first entry is the baseline for counting restarts.
