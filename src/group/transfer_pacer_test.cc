@@ -96,6 +96,13 @@ TEST_P(PacedTransferTest, ASnapshotKeepsItsRateIfLoopIterationsAreLong) {
   EXPECT_EQ(cluster_.traces.counts["group.snapshot_adopted"], 1);
 }
 
+TEST_P(PacedTransferTest, EntriesKeepMostOfTheirRateIfLoopIterationsAreLong) {
+  leave_one_behind();
+  iteration_time_ = 80ms;  // one message per iteration would be 12.5 MiB/s
+  EXPECT_LT(catch_up(), kPacedTime * 7 / 4);
+  EXPECT_LT(sent_bytes(), kEntries * kEntryBytes * 5 / 4);
+}
+
 TEST_P(PacedTransferTest, EntriesArePacedUnderLoad) {
   leave_one_behind();
   expect_paced_catch_up();

@@ -66,11 +66,13 @@ void Follower::on_decided(LogIndex decided) {
 }
 
 void Follower::on_send_dropped(LogIndex first, LogIndex last) {
+  bool was_shortened = false;
   in_flight_.erase_if([&](Range& range) {
     if (range.last < first || range.first > last) {
       return false;
     }
     if (range.first < first) {
+      was_shortened = true;
       entries_in_flight_ -= slots_of(first, range.last);
       range.last = first.previous();
       return false;
@@ -79,6 +81,9 @@ void Follower::on_send_dropped(LogIndex first, LogIndex last) {
     entries_in_flight_ -= slots_of(range.first, range.last);
     return true;
   });
+  if (was_shortened) {
+    paused_ = false;  // the first part of a message was sent, so the link works
+  }
   next_ = std::min(next_, first);
 }
 

@@ -55,6 +55,14 @@ TEST(multipaxos_follower, unsent_slots_are_sent_again) {
   EXPECT_FALSE(follower.has_in_flight());
 }
 
+TEST(multipaxos_follower, a_shortened_message_does_not_pause_the_rest_of_its_window) {
+  Follower follower(NodeId(2), at(1));
+  follower.on_sent(at(1), at(2));
+  follower.on_sent(at(3), at(4));
+  follower.on_send_dropped(at(2), at(4));
+  EXPECT_TRUE(follower.may_send(at(2), kWindow));
+}
+
 TEST(multipaxos_follower, lost_responses_are_noticed_after_two_heartbeats) {
   Follower follower(NodeId(2), at(1));
   follower.on_sent(at(1), at(2));

@@ -12,6 +12,14 @@ namespace quorate::group {
 using consensus::Attach;
 using consensus::Send;
 
+namespace {
+
+/// One disk read loads up to this many shortened messages, which are then sent in one loop iteration. A busy leader has
+/// few iterations. With one message per read, it would send large old entries no faster than new ones arrive.
+constexpr std::size_t kMessagesPerFetch = 4;
+
+}  // namespace
+
 void Outbox::send(Send message) {
   if (stopped_) {
     return;
@@ -62,10 +70,8 @@ Outbox::Attempt Outbox::attempt(const Send& message, LogIndex& missing) {
       node_.traces.trace({"group.send_backed_off", group_.value(), message.to.value()});
       return Attempt::finished;
     }
-    const bool is_paced =
-        node_.pacer.is_pacing() && owner_.is_catch_up(attach.first) && !owner_.is_urgent(message.to, attach.first);
-    const Attempt outcome = is_paced ? collect_paced(queue_of(message.to), attach, missing)
-                                     : collect(attach, limits_.max_attached_bytes, missing);
+    const Attempt outcome = is_paced(message.to, attach) ? collect_paced(queue_of(message.to), attach, missing)
+                                                         : collect(attach, limits_.max_attached_bytes, missing);
     if (outcome != Attempt::finished) {
       return outcome;
     }
@@ -105,19 +111,35 @@ bool Outbox::extend_dropped(NodeId to, const Attach& attach) {
   return false;
 }
 
+bool Outbox::is_paced(NodeId to, const Attach& attach) const {
+  return node_.pacer.is_pacing() && owner_.is_catch_up(attach.first) && !owner_.is_urgent(to, attach.first);
+}
+
+std::size_t Outbox::slice_bytes(const PeerQueue& queue) const {
+  if (queue.rest_of_slice > 0) {
+    return queue.rest_of_slice;
+  }
+  // A new transfer has no lost time to make up for, and should not begin with a burst.
+  const bool is_new = queue.resume_at == Instant() || node_.clock.now() - queue.resume_at > std::chrono::seconds(1);
+  const std::size_t messages = is_new ? 1 : kMessagesPerFetch;
+  return std::min(node_.pacer.slice_bytes(queue.resume_at), messages * limits_.max_attached_bytes);
+}
+
 Outbox::Attempt Outbox::collect_paced(PeerQueue& queue, const Attach& attach, LogIndex& missing) {
-  if (queue.resume_at > node_.clock.now()) {
+  if (queue.rest_of_slice == 0 && queue.resume_at > node_.clock.now()) {
     pause_timer_.arm_no_later_than(queue.resume_at);
     return Attempt::paused;
   }
-  const std::size_t max_bytes = std::min(node_.pacer.slice_bytes(queue.resume_at), limits_.max_attached_bytes);
-  if (collect(attach, max_bytes, missing) == Attempt::needs_disk) {
+  const std::size_t slice = slice_bytes(queue);
+  if (collect(attach, std::min(slice, limits_.max_attached_bytes), missing) == Attempt::needs_disk) {
     return Attempt::needs_disk;
   }
   std::size_t bytes = 0;
   for (const wal::LogEntry& entry : node_.message.entries) {
     bytes += entry.payload.size();
   }
+  const bool has_more_messages = slice > std::max(bytes, limits_.max_attached_bytes);
+  queue.rest_of_slice = has_more_messages ? slice - bytes : 0;
   queue.resume_at = node_.pacer.on_slice_sent(bytes);
   return Attempt::finished;
 }
@@ -180,8 +202,12 @@ void Outbox::fetch(PeerQueue& queue, LogIndex missing) {
       std::find_if(queues_.begin(), queues_.end(), [&queue](const PeerQueue& other) { return &other == &queue; }) -
       queues_.begin());
   const Attach& attach = *queue.parked.front().attach;
-  node_.log.fetch(group_, missing, attach.last, limits_.max_attached_bytes,
-                  Callback<Status>::to<&Outbox::on_fetched>(this, index));
+  std::size_t max_bytes = kMessagesPerFetch * limits_.max_attached_bytes;
+  if (is_paced(queue.to, attach)) {
+    // Entries that wait for many pauses may be evicted from a small cache before they are sent.
+    max_bytes = std::max(slice_bytes(queue), limits_.max_attached_bytes);
+  }
+  node_.log.fetch(group_, missing, attach.last, max_bytes, Callback<Status>::to<&Outbox::on_fetched>(this, index));
 }
 
 void Outbox::on_fetched(std::uint64_t index, Status fetched) {
@@ -195,6 +221,10 @@ void Outbox::on_fetched(std::uint64_t index, Status fetched) {
   PeerQueue& queue = queues_[static_cast<std::size_t>(index)];
   queue.fetching = false;
   send_parked(queue);
+  // Each report makes the core send the rest of a shortened message. The last one starts the next read.
+  for (std::size_t i = 0; i < kMessagesPerFetch && !dropped_.empty() && !stopped_; ++i) {
+    wake_();
+  }
 }
 
 void Outbox::on_pause_ended(std::uint64_t) {
@@ -222,8 +252,20 @@ void Outbox::drop(NodeId to, LogIndex first, LogIndex last) {
   }
 }
 
+/// Overlapping ranges are reported as one. A core answers each report with a whole window of messages. So a window that
+/// it has once sent twice would otherwise be sent twice for the rest of a catch-up.
 void Outbox::take_dropped(std::vector<consensus::SendDropped>& out) {
-  out.insert(out.end(), dropped_.begin(), dropped_.end());
+  for (const consensus::SendDropped& gap : dropped_) {
+    const auto overlaps = [&gap](const consensus::SendDropped& other) {
+      return other.to == gap.to && other.first <= gap.last && gap.first <= other.last;
+    };
+    if (const auto known = std::ranges::find_if(out, overlaps); known != out.end()) {
+      known->first = std::min(known->first, gap.first);
+      known->last = std::max(known->last, gap.last);
+    } else {
+      out.push_back(gap);
+    }
+  }
   dropped_.clear();
 }
 

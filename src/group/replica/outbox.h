@@ -7,7 +7,7 @@
 // 2. A message carries exactly the entries that the core named, or a prefix of them if they are too large. If they are
 //    missing, nothing is sent.
 // 3. Attached entries that were not sent are reported by take_dropped(), in a later loop iteration than the send. So a
-//    core that sends again at once cannot loop forever.
+//    core that sends again at once cannot loop forever. Only after a disk read are a few reports made at once.
 // 4. A node that drops entries gets them at a low rate. Unlike in 3, the other messages with entries are simply lost.
 // Owned by the replica's runtime, on the node's loop. `wake` is called when take_dropped() has something to return.
 
@@ -34,6 +34,7 @@ class Outbox {
         limits_(limits),
         owner_(owner),
         lineage_(lineage),
+        wake_(wake),
         next_iteration_(node.loop, wake) {}
 
   void send(consensus::Send message);
@@ -49,8 +50,9 @@ class Outbox {
   struct PeerQueue {
     NodeId to;
     bool fetching = false;
-    Instant resume_at{};        ///< the end of the pause after the last paced message
-    Instant backs_off_until{};  ///< applies only while the node drops entries
+    Instant resume_at{};            ///< the end of the pause after the last paced message
+    std::size_t rest_of_slice = 0;  ///< bytes that may be sent before that pause, if a slice has several messages
+    Instant backs_off_until{};      ///< applies only while the node drops entries
     Fifo<consensus::Send> parked;
   };
   enum class Attempt : std::uint8_t { finished, needs_disk, paused };
@@ -62,6 +64,9 @@ class Outbox {
   /// Charges the collected entries to the rate limit of a node that drops entries.
   void back_off(PeerQueue& queue);
   [[nodiscard]] bool extend_dropped(NodeId to, const consensus::Attach& attach);
+  [[nodiscard]] bool is_paced(NodeId to, const consensus::Attach& attach) const;
+  /// The bytes that a paced transfer may send before its next pause.
+  [[nodiscard]] std::size_t slice_bytes(const PeerQueue& queue) const;
   [[nodiscard]] Attempt collect_paced(PeerQueue& queue, const consensus::Attach& attach, LogIndex& missing);
   /// Collects the attached entries into the node's buffer: up to `max_bytes`, but at least one.
   [[nodiscard]] Attempt collect(const consensus::Attach& attach, std::size_t max_bytes, LogIndex& missing);
@@ -80,6 +85,7 @@ class Outbox {
   LineageExchange& lineage_;
   std::vector<PeerQueue> queues_;  ///< one per node whose messages ever had to wait
   std::vector<consensus::SendDropped> dropped_;
+  Callback<> wake_;
   env::Timer next_iteration_;
   env::Timer pause_timer_{node_.loop, Callback<>::to<&Outbox::on_pause_ended>(this)};
   bool stopped_ = false;

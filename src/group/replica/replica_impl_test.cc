@@ -391,6 +391,41 @@ TEST_F(ReplicaImplTest, OnlyTheBeginningOfATooLargeAttachmentIsSent) {
   EXPECT_EQ(reported(), (Events{"dropped 3-5"}));
 }
 
+TEST_F(ReplicaImplTest, OverlappingUnsentEntriesAreReportedOnce) {
+  for (std::uint64_t i = 1; i <= 6; ++i) {
+    log_.put(i, 1, std::string(15, 'x'));
+  }
+  start();
+  effects([](FakeCore::Script& core) {
+    core.emit(Send{NodeId(2), Buffer::copy_of("m"), Attach{LogIndex(2), LogIndex(6), Term(1)}, WriteSeq()});
+    core.emit(Send{NodeId(3), Buffer::copy_of("m"), Attach{LogIndex(2), LogIndex(6), Term(1)}, WriteSeq()});
+    core.emit(Send{NodeId(2), Buffer::copy_of("m"), Attach{LogIndex(1), LogIndex(5), Term(1)}, WriteSeq()});
+  });
+  (void)reported();
+  loop_.pass(1ms);
+  EXPECT_EQ(reported(), (Events{"dropped 3-6", "dropped 4-6"}));
+}
+
+TEST_F(ReplicaImplTest, ADiskReadIsFollowedByAFewMessagesInTheSameIteration) {
+  for (std::uint64_t i = 1; i <= 50; ++i) {
+    log_.put(i, 1, std::string(15, 'x'));
+  }
+  log_.memory_from = LogIndex(51);
+  start();
+  const auto send_from = [](LogIndex first, FakeCore::Script& core) {
+    core.emit(Send{NodeId(2), Buffer::copy_of("m"), Attach{first, LogIndex(50), Term(1)}, WriteSeq()});
+  };
+  effects([&](FakeCore::Script& core) { send_from(LogIndex(1), core); });
+  EXPECT_EQ(happened(), (Events{"fetch 1-50"}));
+  core_.on_input = [send_from](const Input& input, FakeCore::Script& core) {
+    if (const auto* const dropped = std::get_if<SendDropped>(&input)) {
+      send_from(dropped->first, core);
+    }
+  };
+  log_.finish_fetch();
+  EXPECT_EQ(happened(), Events(5, "send 2 m +2"));
+}
+
 //
 TEST_F(ReplicaImplTest, ProposalsAreRefusedWhenTooManyBytesWait) {
   start();
