@@ -79,15 +79,21 @@ template <std::integral Number>
   return number ? Status() : bad_number(flag, value, std::numeric_limits<Number>::max());
 }
 
+template <class Option>
+[[nodiscard]] constexpr FlagType flag_type_of() {
+  if (std::is_same_v<Option, bool>) {
+    return FlagType::boolean;
+  }
+  return std::is_same_v<Option, std::chrono::nanoseconds> ? FlagType::duration : FlagType::text;
+}
+
 /// A flag that sets `option`, which must outlive it.
 template <class Option>
 [[nodiscard]] Flag flag(std::string_view name, std::string_view default_text, std::string_view description,
                         Option& option) {
   return {std::string(name), std::string(default_text), std::string(description),
           [&option](std::string_view own, std::string_view value) { return read_value(own, value, option); },
-          std::is_same_v<Option, bool>                       ? FlagType::boolean
-          : std::is_same_v<Option, std::chrono::nanoseconds> ? FlagType::duration
-                                                             : FlagType::text};
+          flag_type_of<Option>()};
 }
 
 /// Finds a flag by name, or by its former name with the prefix `experimental-`. Returns null if there is no such flag.
