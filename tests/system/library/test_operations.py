@@ -201,7 +201,9 @@ def test_a_member_with_a_full_disk_is_not_ready_and_shows_no_frozen_state(member
         session = Session(other)
         for _ in range(200):
             session.submit(other, "add " + "x" * 50_000)
-        wait_for(lambda: full.call("ready", NODE) == "no", 30, "the member is not ready")
+        # Readiness is about all groups, and another one may lag first: the full disk has given it a new leader.
+        wait_for(lambda: 'other members service="group 1"' in full.log_path.read_text(), 30, "group 1 is behind")
+        assert full.call("ready", NODE) == "no"
         code, text = full.attempt("read_local")
         assert code == "not_done" and "its disk is full" in text
         assert full.call("read_stale") != other.call("read")
