@@ -1,6 +1,7 @@
 #include "node/health/finding_log.h"
 
 #include <algorithm>
+#include <string_view>
 #include <utility>
 
 #include "node/health/evaluation.h"
@@ -20,6 +21,16 @@ bool can_decide(const NodeReport& report, const Finding& finding) {
     return false;
   }
   return service == report.services.end() || service->leader == report.self;
+}
+
+/// True if `finding` is about a nearly full resource, and has only disappeared because the resource is now full.
+bool has_worsened(const Finding& finding, const std::vector<Finding>& findings) {
+  constexpr std::string_view kNearlyFull = "_nearly_full";
+  if (!finding.kind.ends_with(kNearlyFull)) {
+    return false;
+  }
+  const std::string resource = finding.kind.substr(0, finding.kind.size() - kNearlyFull.size());
+  return std::ranges::count(findings, resource + "_full", &Finding::kind) != 0;
 }
 
 /// How long a problem has already lasted when its finding first appears. Not always zero, because Trends reports some
@@ -46,7 +57,8 @@ std::vector<ConditionEvent> FindingLog::observe(Instant now, const NodeReport& r
   std::vector<ConditionEvent> events;
   for (auto& [resolved_message, state] : states_) {
     if (std::ranges::find(findings, resolved_message, &Finding::resolved_message) == findings.end()) {
-      if (std::exchange(state.is_reported, false) && can_decide(report, state.finding)) {
+      const bool was_reported = std::exchange(state.is_reported, false);
+      if (was_reported && can_decide(report, state.finding) && !has_worsened(state.finding, findings)) {
         events.push_back({.finding = state.finding, .is_over = true, .since = *state.since});
       }
       state.since.reset();

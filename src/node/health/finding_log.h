@@ -6,7 +6,7 @@
 //   1. There is one event when a condition begins and one when it ends, and none between.
 //   2. The same condition begins at most once a minute, however often it changes.
 //   3. If a report no longer has the information to evaluate a condition, the condition ends without an event. For
-//      example, only the leader knows which members are behind.
+//      example, only the leader knows which members are behind. So does "nearly full", if it turns into "full".
 // Pure: the caller has the clock. Owned by the node.
 
 #include <map>

@@ -169,6 +169,13 @@ TEST_F(ConditionsTest, a_full_disk_is_reported_at_the_lower_limit_and_ends_above
   EXPECT_EQ(run_until(600), "");
 }
 
+TEST_F(ConditionsTest, a_disk_that_becomes_full_has_not_recovered) {
+  report_.disk = {.free_bytes = 1ULL << 20, .total_bytes = 10ULL << 30};
+  EXPECT_EQ(run_until(10), "0: disk_nearly_full of 1 since 0");
+  report_.disk.is_below_reserve = true;
+  EXPECT_EQ(run_until(20), "11: disk_full of 1 since 11");
+}
+
 TEST_F(ConditionsTest, a_small_disk_has_a_lower_limit) {
   report_.disk = {.free_bytes = 1ULL << 30, .total_bytes = 10ULL << 30};
   EXPECT_EQ(run_until(100), "");
