@@ -191,7 +191,9 @@ Status show_changes(archive::ObjectStore& store, const Options& options) {
     if (options.format == "json") {
       print_line(json::Object().text("change", kind).text("key", key).text("time", time).text("user", user).done());
     } else {
-      print_line(kind + " " + key + (time.empty() ? "" : " at " + time) + (user.empty() ? "" : " by " + user));
+      const std::string at_time = time.empty() ? "" : " at " + time;
+      const std::string by_user = user.empty() ? "" : " by " + user;
+      print_line(kind + " " + key + at_time + by_user);
     }
     return Status();
   });
