@@ -625,6 +625,29 @@ TEST_P(SnapshotTest, EndsIfTheReceiversEngineHangs) {
   EXPECT_TRUE(cluster_.run_until([this] { return count("group.snapshot_refused") > 0; }, 20s)) << history();
 }
 
+TEST_P(SnapshotTest, IsDroppedAtOnceIfItDoesNotFitAndIsTriedAgainLater) {
+  cluster_.options.snapshot_bytes_per_second = 20'000;
+  cluster_.options.configure = [](HostConfig& config) {
+    config.disk_reserve_bytes = 16'000;
+    config.mesh.gossips = true;
+  };
+  start_all();
+  env::DiskSpace& space = cluster_.process(leave_one_behind(2000)).files.reported_space;
+  ASSERT_TRUE(cluster_.run_until([this] { return count("group.snapshot_begun") == 3; }));
+  cluster_.run(1s);
+
+  const Duration stall_timeout = cluster_.options.snapshots.stall_timeout;
+  space = {.free_bytes = 0, .total_bytes = 1U << 30};
+  cluster_.run(stall_timeout / 2);
+  EXPECT_EQ(count("group.snapshot_refused"), 3) << history();
+
+  space.free_bytes = space.total_bytes;
+  cluster_.run(2 * stall_timeout);
+  EXPECT_EQ(count("group.snapshot_begun"), 3);
+  EXPECT_TRUE(cluster_.run_until([this] { return count("group.snapshot_installed") == 3; }, 60s)) << history();
+  expect_all_there();
+}
+
 TEST_P(SnapshotTest, TheSnapshotIsNoFasterThanAllowed) {
   cluster_.options.snapshot_bytes_per_second = 10'000;
   start_all();

@@ -18,7 +18,7 @@ from network import Network, Unavailable
 from processes import BINARY, Cluster, free_ports, wait_for
 from ranges import RangeCluster
 from raw_client import decode
-from small_disks import small_disks
+from small_disks import fill, small_disks
 from test_tikv_port import call, context_of, field
 from zookeeper_wire import Link, acl, data, text
 
@@ -27,6 +27,7 @@ pytestmark = pytest.mark.fixed_timeout
 FOR_EVERY_PROTOCOL = False
 QUICK = ["--election-timeout=500", "--heartbeat-interval=50"]
 DISK_FULL = 15  # the field of errorpb.Error
+REPLICA_READ = 12  # the field of kvrpcpb.Context
 QUOTA_EXCEEDED = -125
 
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="mounting a small file system needs root")
@@ -147,6 +148,17 @@ class RawKeys:
         """False if the disks are full."""
         return not self.send("RawPut", field(2, key) + field(3, os.urandom(200_000)))[1]
 
+    def is_current_on(self, node):
+        """True if a replica read succeeds. The node has then applied all acknowledged writes."""
+        context = field(1, decode(context_of(self.range))[1][0] + field(REPLICA_READ, 1))
+        return not decode(call(node, "RawGet", context + field(2, b"absent")))[1]
+
+    def put_everywhere(self, key):
+        """Like put(), but waits for all nodes. On a small disk, one that lags by a second needs a snapshot."""
+        is_written = self.put(key)
+        wait_for(lambda: all(map(self.is_current_on, self.cluster.nodes)), 60, "all nodes have the key")
+        return is_written
+
 
 @needs_root
 def test_full_disks_stop_only_writes(tmp_path):  # F-D9
@@ -172,7 +184,7 @@ def test_full_disks_stop_only_writes(tmp_path):  # F-D9
             return False
 
         assert create("/first") == 0
-        written = next(number for number in range(1000) if not raw.put(b"r%04d" % number))
+        written = next(number for number in range(1000) if not raw.put_everywhere(b"r%04d" % number))
         assert written > 300, "60 MB fit"
         assert "the disk is full" in wait_for(lambda: "disk is full" in (said := doctor(cluster)) and said, 60, "the doctor says so")
         wait_for(lambda: not is_etcd_refused(b"e"), 60, "ranges have left some space for etcd's store")
@@ -217,3 +229,36 @@ def test_one_full_member_stops_no_write(tmp_path):
         subprocess.run(["mount", "-o", "remount,size=400m", small.parent], check=True)
         wait_for(lambda: succeeds(lambda: Client(full.endpoint).range(b"299")), 120, "it catches up on a larger disk")
         assert other.alive
+
+
+@needs_root
+def test_a_snapshot_that_does_not_fit_leaves_the_space_to_other_groups(tmp_path):
+    flags = [*QUICK, "--range-max-bytes=1000000000", "--snapshot-catchup-entries=10"]
+    with small_disks(tmp_path, [400, 400, 150]) as disks, RangeCluster(tmp_path / "c", extra_flags=flags, data_dirs=disks) as cluster:
+        raw, small = RawKeys(cluster.start()), cluster.nodes[2]
+        assert raw.put_everywhere(b"first")
+        small.kill()
+        cluster.nodes.remove(small)  # so that RawKeys does not restart it
+        wait_for(lambda: cluster.ranges()[0]["leader"] in ("n1", "n2"), 60, "another node leads the range")
+        raw = RawKeys(cluster)
+        assert all(raw.put(b"r%04d" % number) for number in range(350))
+        filler = fill(disks[2], 50)
+        cluster.nodes.append(small)
+        small.start()
+
+        def keeps_its_reserve():
+            for _ in range(5):
+                time.sleep(1)
+                if shutil.disk_usage(disks[2]).free < 38 << 20:
+                    return False
+            return True
+
+        wait_for(lambda: small.metric('quorate_trace_total{trace_point="group.snapshot_refused"}'), 60, "the node drops the snapshot")
+        wait_for(keeps_its_reserve, 60, "the space stays free")
+        etcd = Client(small.endpoint)
+        values = (os.urandom(200_000) for _ in itertools.count())
+        wait_for(lambda: all(succeeds(lambda: etcd.put(b"e", next(values))) for _ in range(15)), 60, "its etcd takes 3 MB")
+        assert not raw.is_current_on(small)
+
+        filler.unlink()
+        wait_for(lambda: raw.is_current_on(small), 120, "the next snapshot fits")

@@ -111,9 +111,9 @@ void ConditionMonitor::measure_space() {
   const env::DiskSpace data_space = files_.space("");
   const env::DiskSpace log_space = files_.space(config_.log_directory);
   const std::uint64_t released_bytes = release_log_if_low(state_of(log_space, 0));
-  const DiskState data = state_of(data_space, data_space.total_bytes == log_space.total_bytes ? released_bytes : 0);
+  data_disk_ = state_of(data_space, data_space.total_bytes == log_space.total_bytes ? released_bytes : 0);
   const DiskState log = state_of(log_space, released_bytes);
-  own_.disk = log.total_bytes != 0 && urgency(log) > urgency(data) ? log : data;
+  own_.disk = log.total_bytes != 0 && urgency(log) > urgency(data_disk_) ? log : data_disk_;
   disk_pressure_ = own_.disk.pressure;
   measure_inodes();
   own_.disk.pressure = std::max({disk_pressure_, inodes_.pressure, data_memory_.pressure});
@@ -435,6 +435,13 @@ bool ConditionMonitor::admit_data(GroupId group, const consensus::Membership& me
     node_.traces.trace({"group.data_dropped_for_space", group.value(), bytes});
   }
   return is_taken;
+}
+
+/// A snapshot may take half of the reserve. The engine needs the rest to flush the last chunks, and then to free them.
+/// Small snapshots are exempt: after a deletion, one may replace a much larger state.
+bool ConditionMonitor::lacks_space_for_snapshot(std::uint64_t bytes) const {
+  const bool is_small = bytes <= data_disk_.reserve_bytes / 8;
+  return !is_small && data_disk_.free_bytes < data_disk_.reserve_bytes / 2;
 }
 
 }  // namespace quorate::group

@@ -112,6 +112,8 @@ class ConditionMonitor {
   [[nodiscard]] bool is_log_overrun() const { return node_.log.unsynced_bytes() / 2 > config_.max_unsynced_bytes; }
   /// False if this node must drop a message with `bytes` of entries or of a snapshot.
   [[nodiscard]] bool admit_data(GroupId group, const consensus::Membership& members, std::size_t bytes);
+  /// True if this node must drop a partial snapshot, of which it has stored `bytes`, to get its space back.
+  [[nodiscard]] bool lacks_space_for_snapshot(std::uint64_t bytes) const;
 
  private:
   void measure_space();
@@ -135,6 +137,7 @@ class ConditionMonitor {
   NodeCondition own_;
   std::map<NodeId, NodeCondition> peers_;
   DiskPressure disk_pressure_ = DiskPressure::none;
+  DiskState data_disk_;  ///< `own_.disk` may describe the disk of the log instead
   Occupancy data_memory_;
   std::uint64_t lent_memory_bytes_ = 0;
   Occupancy inodes_;

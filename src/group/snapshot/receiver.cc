@@ -15,6 +15,9 @@ namespace {
 constexpr Duration kEnginePollInterval = std::chrono::milliseconds(5);
 /// A long compaction must not waste a large transfer. But the sender cannot keep its log for an engine that hangs.
 constexpr int kTimeoutsForOwnEngine = 6;
+/// The pause after a snapshot that did not fit. Its size on disk is not known in advance, so only another attempt can
+/// tell whether it fits now.
+constexpr int kTimeoutsAfterNoSpace = 3;
 
 }  // namespace
 
@@ -38,6 +41,9 @@ void SnapshotReceiver::on_offer(NodeId from, const SnapshotOffer& offer) {
   if (!owner_.wants(from, offer)) {
     send(from, SnapshotEnd{.session = offer.session, .outcome = SnapshotEnd::Outcome::succeeded});
     return;
+  }
+  if (node_.clock.now() < ignores_offers_until_) {
+    return;  // after a refusal, the sender would make a new offer at once
   }
   if (incoming_) {
     node_.traces.trace({"group.snapshot_replaced_by_newer", group_.value(), from.value()});
@@ -191,6 +197,8 @@ void SnapshotReceiver::store_ready_chunks(std::uint64_t) {
     }
     if (chunk.whole.has_value()) {
       settle(chunk);
+    } else if (lacks_space()) {
+      refuse_for_space();
     } else {
       want(false);
     }
@@ -343,6 +351,10 @@ void SnapshotReceiver::on_timer(std::uint64_t generation) {
     notify(SnapshotEvent::What::receiving);
   }
   if (incoming_->stage == Stage::arriving) {
+    if (lacks_space()) {  // the node may be dropping the chunks before they get here
+      refuse_for_space();
+      return;
+    }
     if (has_timed_out(now)) {
       refuse(incoming_->engine_poll.is_armed() ? "the storage engine takes no more records" : "no more chunks arrived");
       return;
@@ -364,6 +376,15 @@ void SnapshotReceiver::cancel() {
     QUORATE_ASSERT(incoming_->stage != Stage::adopted, "an adopted snapshot stays", group_);
     refuse("it is no longer needed");
   }
+}
+
+bool SnapshotReceiver::lacks_space() const {
+  return node_.conditions != nullptr && node_.conditions->lacks_space_for_snapshot(incoming_->bytes);
+}
+
+void SnapshotReceiver::refuse_for_space() {
+  ignores_offers_until_ = node_.clock.now() + kTimeoutsAfterNoSpace * limits_.stall_timeout;
+  refuse("the disk has no room for it beside the current state");
 }
 
 void SnapshotReceiver::refuse(std::string_view reason) {

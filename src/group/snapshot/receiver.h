@@ -17,6 +17,8 @@
 // 4. An incarnation never uses a generation twice. If a crash leaves a part of a generation, the next start drops it.
 // 5. A range holds a snapshot slot while its chunks arrive. While it waits for a slot, it responds to offers with an
 //    empty window.
+// 6. A snapshot is dropped before it exhausts the disk, because the node's other groups need that space. Offers are
+//    then ignored for a while.
 // Owned by the replica's runtime, on the node's loop.
 
 #include <memory>
@@ -139,6 +141,8 @@ class SnapshotReceiver {
   void on_durable(std::uint64_t generation, Status flushed);
   void adopt_if_allowed();
   void on_timer(std::uint64_t generation);
+  [[nodiscard]] bool lacks_space() const;
+  void refuse_for_space();
   void refuse(std::string_view reason);
   /// Drops the partially received snapshot, and notifies the sender.
   void give_up(SnapshotEnd::Outcome outcome);
@@ -159,6 +163,7 @@ class SnapshotReceiver {
   std::unique_ptr<Incoming> incoming_;
   std::unique_ptr<Waiting> waiting_;  ///< the latest offer, while it waits for `slot_` to be granted
   std::unique_ptr<SnapshotSlots::Claim> slot_;
+  Instant ignores_offers_until_{};
   bool stopped_ = false;
 };
 
