@@ -132,7 +132,14 @@ class RawKeys:
 
     def __init__(self, cluster):
         self.cluster = cluster
-        self.range = cluster.ranges()[0]
+        self.range = self.await_leader()
+
+    def await_leader(self):
+        """The first range, from a listing in which a running node leads it."""
+        def led_range():
+            first = self.cluster.ranges()[0]
+            return first if first["leader"] in [node.name for node in self.cluster.running] else None
+        return wait_for(led_range, 60, "a leader of the first range")
 
     def send(self, name, fields):
         """The fields of the response. Its field 1 is a region error; only DiskFull is not retried."""
@@ -140,7 +147,7 @@ class RawKeys:
             response = decode(call(self.cluster.node(self.range["leader"]), name, context_of(self.range) + fields))
             if not response[1] or decode(response[1][0])[DISK_FULL]:
                 return [response]
-            self.range = self.cluster.start().ranges()[0]
+            self.range = self.await_leader()
             return None
         return wait_for(attempt, 60, name)[0]
 
@@ -151,7 +158,8 @@ class RawKeys:
     def is_current_on(self, node):
         """True if a replica read succeeds. The node has then applied all acknowledged writes."""
         context = field(1, decode(context_of(self.range))[1][0] + field(REPLICA_READ, 1))
-        return not decode(call(node, "RawGet", context + field(2, b"absent")))[1]
+        response = decode(call(node, "RawGet", context + field(2, b"absent")))
+        return not response[1] and not response[2]  # a region error, or another error
 
     def put_everywhere(self, key):
         """Like put(), but waits for all nodes. On a small disk, one that lags by a second needs a snapshot."""
@@ -238,12 +246,9 @@ def test_a_snapshot_that_does_not_fit_leaves_the_space_to_other_groups(tmp_path)
         raw, small = RawKeys(cluster.start()), cluster.nodes[2]
         assert raw.put_everywhere(b"first")
         small.kill()
-        cluster.nodes.remove(small)  # so that RawKeys does not restart it
-        wait_for(lambda: cluster.ranges()[0]["leader"] in ("n1", "n2"), 60, "another node leads the range")
         raw = RawKeys(cluster)
         assert all(raw.put(b"r%04d" % number) for number in range(350))
         filler = fill(disks[2], 50)
-        cluster.nodes.append(small)
         small.start()
 
         def keeps_its_reserve():

@@ -197,12 +197,13 @@ def test_a_member_with_a_full_disk_is_not_ready_and_shows_no_frozen_state(member
         start(members, timeout_ms=2000, save_after_bytes=64 << 20, **QUICK)
         wait_until_ready(full)
         other.call("transfer b")
+        earlier_log = full.log_path.read_text()
         filler = fill(disk, 8)
         session = Session(other)
         for _ in range(200):
             session.submit(other, "add " + "x" * 50_000)
         # Readiness is about all groups, and another one may lag first: the full disk has given it a new leader.
-        wait_for(lambda: 'other members service="group 1"' in full.log_path.read_text(), 30, "group 1 is behind")
+        wait_for(lambda: 'other members service="group 1"' in full.log_path.read_text().removeprefix(earlier_log), 30, "group 1 is behind")
         assert full.call("ready", NODE) == "no"
         code, text = full.attempt("read_local")
         assert code == "not_done" and "its disk is full" in text
