@@ -648,6 +648,22 @@ TEST_P(SnapshotTest, IsDroppedAtOnceIfItDoesNotFitAndIsTriedAgainLater) {
   expect_all_there();
 }
 
+TEST_P(SnapshotTest, MayTakeMoreOfTheReserveIfTheQuorumNeedsItsReceiver) {
+  cluster_.options.snapshot_bytes_per_second = 20'000;
+  cluster_.options.configure = [](HostConfig& config) {
+    config.disk_reserve_bytes = 16'000;
+    config.mesh.gossips = true;
+  };
+  start_all();
+  const std::uint64_t receiver = leave_one_behind(2000);
+  cluster_.process(receiver).files.reported_space = {.free_bytes = 7'500, .total_bytes = 1U << 30};
+  ASSERT_TRUE(cluster_.run_until([this] { return count("group.snapshot_refused") >= 3; }, 60s)) << history();
+  EXPECT_EQ(count("group.snapshot_installed"), 0);
+
+  cluster_.kill(receiver % 3 + 1);
+  EXPECT_TRUE(cluster_.run_until([this] { return count("group.snapshot_installed") == 3; }, 60s)) << history();
+}
+
 TEST_P(SnapshotTest, TheSnapshotIsNoFasterThanAllowed) {
   cluster_.options.snapshot_bytes_per_second = 10'000;
   start_all();

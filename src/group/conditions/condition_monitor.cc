@@ -333,9 +333,12 @@ void ConditionMonitor::update_pressure() {
   }
 }
 
-bool ConditionMonitor::has_quorum_within(GroupId group, const consensus::Membership& members,
-                                         DiskPressure pressure) const {
+bool ConditionMonitor::has_quorum_within(GroupId group, const consensus::Membership& members, DiskPressure pressure,
+                                         std::optional<NodeId> without) const {
   const auto counts = [&](NodeId voter) {
+    if (voter == without) {
+      return false;
+    }
     const NodeCondition* const condition = find(voter);
     return condition != nullptr ? condition->disk.pressure <= pressure
                                 : node_.mesh != nullptr && node_.mesh->is_up(voter);
@@ -438,10 +441,16 @@ bool ConditionMonitor::admit_data(GroupId group, const consensus::Membership& me
 }
 
 /// A snapshot may take half of the reserve. The engine needs the rest to flush the last chunks, and then to free them.
+/// If the group has no quorum without this node, it cannot even delete data, so only the engine's last fifth is kept.
 /// Small snapshots are exempt: after a deletion, one may replace a much larger state.
-bool ConditionMonitor::lacks_space_for_snapshot(std::uint64_t bytes) const {
+bool ConditionMonitor::lacks_space_for_snapshot(GroupId group, const consensus::Membership& members,
+                                                std::uint64_t bytes) const {
   const bool is_small = bytes <= data_disk_.reserve_bytes / 8;
-  return !is_small && data_disk_.free_bytes < data_disk_.reserve_bytes / 2;
+  if (is_small || data_disk_.free_bytes >= data_disk_.reserve_bytes / 2) {
+    return false;
+  }
+  const bool others_have_quorum = has_quorum_within(group, members, DiskPressure::full, /*without=*/config_.mesh.self);
+  return others_have_quorum || data_disk_.free_bytes < data_disk_.reserve_bytes / 5;
 }
 
 }  // namespace quorate::group

@@ -113,7 +113,8 @@ class ConditionMonitor {
   /// False if this node must drop a message with `bytes` of entries or of a snapshot.
   [[nodiscard]] bool admit_data(GroupId group, const consensus::Membership& members, std::size_t bytes);
   /// True if this node must drop a partial snapshot, of which it has stored `bytes`, to get its space back.
-  [[nodiscard]] bool lacks_space_for_snapshot(std::uint64_t bytes) const;
+  [[nodiscard]] bool lacks_space_for_snapshot(GroupId group, const consensus::Membership& members,
+                                              std::uint64_t bytes) const;
 
  private:
   void measure_space();
@@ -125,9 +126,9 @@ class ConditionMonitor {
   [[nodiscard]] Duration engine_stall() const;
   [[nodiscard]] Duration stall_limit() const;
   [[nodiscard]] bool responds_slowly() const;
-  /// True if a quorum of `members` is connected and has at most this pressure.
-  [[nodiscard]] bool has_quorum_within(GroupId group, const consensus::Membership& members,
-                                       DiskPressure pressure) const;
+  /// True if a quorum of `members` is connected and has at most this pressure. `without` does not count.
+  [[nodiscard]] bool has_quorum_within(GroupId group, const consensus::Membership& members, DiskPressure pressure,
+                                       std::optional<NodeId> without = std::nullopt) const;
   void update_pressure();
   void publish(bool is_urgent);
 

@@ -379,7 +379,8 @@ void SnapshotReceiver::cancel() {
 }
 
 bool SnapshotReceiver::lacks_space() const {
-  return node_.conditions != nullptr && node_.conditions->lacks_space_for_snapshot(incoming_->bytes);
+  return node_.conditions != nullptr &&
+         node_.conditions->lacks_space_for_snapshot(group_, incoming_->offer.membership, incoming_->bytes);
 }
 
 void SnapshotReceiver::refuse_for_space() {
