@@ -1,5 +1,6 @@
 """`quorate import etcd` takes over what a real etcd has acknowledged, also what only its log has."""
 
+import contextlib
 import json
 import os
 import re
@@ -9,6 +10,7 @@ import urllib.request
 import pytest
 
 from etcd_client import Client, pb
+from etcd_move import Move
 from processes import BINARY, Cluster, free_ports, wait_for
 
 FOR_EVERY_PROTOCOL = False
@@ -129,6 +131,54 @@ def test_users_and_their_requests_in_the_log(tmp_path, start_etcd):
             status = Client(node.endpoint).call("Auth", "AuthStatus", pb.AuthStatusRequest(), pb.AuthStatusResponse)
             assert (status.enabled, status.authRevision) == (True, revision)
         etcdctl(cluster.nodes[0].endpoint, "--user=ann:new", "put", "x", "5")
+
+
+@pytest.mark.parametrize("snapshot_count", [2, 1000])
+def test_needs_the_directories_of_a_majority(tmp_path, start_etcd, snapshot_count):
+    """etcd keeps its members in a snapshot, and in the log after it."""
+    def directories(*nodes):
+        return [*(f"--etcd-wal-dir={tmp_path / node.name}.wal" for node in nodes), *(node.data_dir for node in nodes)]
+
+    def imported_value(name, *words):
+        with Cluster(tmp_path / name, size=1) as cluster:
+            node = cluster.nodes[0]
+            run_import(*words, f"--name={node.name}", f"--data-dir={node.data_dir}", f"--initial-cluster={cluster.initial_cluster()}",
+                       f"--initial-cluster-token={cluster.token}")
+            cluster.start()
+            return etcdctl(node.endpoint, "get", "key", "--print-value-only").strip()
+
+    move = Move(tmp_path, flags=[f"--snapshot-count={snapshot_count}"])
+    behind, current, _ = move.etcd.nodes
+    for node in move.etcd.nodes:
+        node.extra_flags = [f"--wal-dir={tmp_path / node.name}.wal"]
+    with move:
+        etcdctl(behind.endpoint, "put", "key", "old")
+        behind.kill()
+        wait_for(lambda: "OK\n" in move.run("etcdctl", "put", "key", "new", endpoints=current.endpoint, code=None), 60, "a write succeeds")
+    start_etcd(tmp_path / "other", free_ports(1)[0], f"--wal-dir={tmp_path / 'other.wal'}")
+    start_etcd.kill()
+
+    target = f"--data-dir={tmp_path / 'refused'}"
+    for nodes in ([behind], [current], [behind, behind]):
+        assert "only 1 of etcd's 3 voters" in run_import(*directories(*nodes), target, code=1)
+    assert "belongs to cluster" in run_import(*directories(behind, current), f"--etcd-wal-dir={tmp_path / 'other.wal'}", tmp_path / "other",
+                                              target, code=1)
+    assert "one --etcd-wal-dir for each" in run_import(*directories(behind), current.data_dir, target, code=2)
+    assert not (tmp_path / "refused").exists()
+
+    assert imported_value("majority", *directories(behind, current)) == "new"
+    assert imported_value("minority", "--accept", "lost-writes", *directories(behind)) == "old"
+
+
+def test_the_last_term_is_known_although_the_newest_wal_file_has_no_entry(tmp_path, start_etcd):
+    """Otherwise a lagging member would look more up-to-date."""
+    endpoint = start_etcd(tmp_path / "etcd", free_ports(1)[0], "--backend-batch-limit=1")
+    with contextlib.closing(Client(endpoint)) as client:
+        while len(list((tmp_path / "etcd/member/wal").glob("*.wal"))) == 1:
+            client.put(b"key", bytes(1_000_000))
+    etcdctl(endpoint, "defrag")  # commits the database, and logs nothing
+    start_etcd.kill()
+    assert "and term 2" in run_import(tmp_path / "etcd", f"--data-dir={tmp_path / 'new'}")
 
 
 def test_a_watch_goes_on_through_the_move(tmp_path, start_etcd):

@@ -113,7 +113,7 @@ def member_flags(cluster, node):
 
 
 def test_the_newest_server_of_an_ensemble_is_taken(tmp_path):
-    """One server has missed an acknowledged write. A member that imports only this one does not become part of the cluster."""
+    """One server has missed an acknowledged write. A member that insists on only this one does not become part of the cluster."""
     old = ensemble(tmp_path)
     with running(*old):
         behind = next(server for server in old if "Mode: follower" in server.ask("srvr"))
@@ -127,7 +127,9 @@ def test_the_newest_server_of_an_ensemble_is_taken(tmp_path):
         *good, bad = cluster.nodes
         for node, servers in zip(good, ([behind, *others], [*others, behind])):
             run_import(*(server.data for server in servers), *member_flags(cluster, node), *tree.protocol)
-        run_import(behind.data, *member_flags(cluster, bad), *tree.protocol)
+        for alone in ([behind.data], [behind.data, f"{behind.data}/"]):
+            assert "fewer than 2 of its voters" in run_import(*alone, *member_flags(cluster, bad), *tree.protocol, code=1)
+        run_import("--accept", "lost-writes", behind.data, *member_flags(cluster, bad), *tree.protocol)
         for node in cluster.nodes:
             node.start()
         with tree.client(0, 1) as client:
@@ -173,7 +175,7 @@ def test_sessions_of_server_255_are_refused(tmp_path):
         assert "server.255" in start_migration(f"--from=127.0.0.1:{old[0].port}", f"--data-dir={tmp_path / 'new'}", code=1)
         link = Link(old[1].port)
     link.socket.close()
-    assert "1 sessions were created on server.255" in run_import(old[1].data, f"--data-dir={tmp_path / 'new'}", code=1)
+    assert "1 sessions were created on server.255" in run_import(*(server.data for server in old), f"--data-dir={tmp_path / 'new'}", code=1)
 
 
 def test_a_member_tries_its_directories_before_it_follows(tmp_path):

@@ -1,5 +1,6 @@
 #include "data/import_command.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <iostream>
@@ -24,16 +25,25 @@ namespace {
 
 struct ImportOptions {
   std::vector<std::string> directories;
-  std::string etcd_wal_dir;       ///< etcd's WAL; --wal-dir names the WAL of the new member
-  std::string zookeeper_log_dir;  ///< dataLogDir
-  std::string accepted;
+  std::vector<std::string> etcd_wal_dirs;  ///< none, or one for each directory; --wal-dir is the new member's
+  std::string zookeeper_log_dir;           ///< dataLogDir
+  std::vector<std::string> accepted;
   server::ServerOptions server;  ///< parsed from zoo.cfg; only its member options are used
   zookeeper::ZookeeperSettings zookeeper;
+
+  [[nodiscard]] bool accepts(std::string_view loss) const { return std::ranges::count(accepted, loss) > 0; }
 };
 
 int refuse_import(const Error& error, int code) {
   std::cerr << "quorate import: " << error.text << '\n';
   return code;
+}
+
+int refuse_minority(const Error& reason) {
+  return refuse_import(
+      {reason.code,
+       reason.text + ". List copies of all members' directories. If there are no others, add --accept lost-writes"},
+      1);
 }
 
 int import_seed(const ImportOptions& options, etcd::RestoreOptions seed) {
@@ -50,9 +60,25 @@ int import_seed(const ImportOptions& options, etcd::RestoreOptions seed) {
   return 0;
 }
 
+/// Reads all directories, and prints where each log ends.
+Result<std::vector<etcd::EtcdDirectory>> read_etcd_directories(const ImportOptions& options) {
+  std::vector<etcd::EtcdDirectory> directories;
+  for (std::size_t i = 0; i < options.directories.size(); ++i) {
+    const std::string wal_dir = options.etcd_wal_dirs.empty() ? "" : options.etcd_wal_dirs[i];
+    Result<etcd::EtcdDirectory> directory = etcd::read_etcd_directory(options.directories[i], wal_dir);
+    QUORATE_TRY(directory);
+    std::printf("%s: the last log entry has index %llu and term %llu\n", directory->path.c_str(),
+                static_cast<unsigned long long>(directory->last_index),
+                static_cast<unsigned long long>(directory->last_term));
+    directories.push_back(std::move(*directory));
+  }
+  QUORATE_TRY(etcd::check_same_cluster(directories));
+  return directories;
+}
+
 int import_etcd(ImportOptions& options) {
-  if (!options.etcd_wal_dir.empty() && options.directories.size() > 1) {
-    return refuse_import({ErrorCode::invalid, "--etcd-wal-dir can be used with only one data directory"}, 2);
+  if (!options.etcd_wal_dirs.empty() && options.etcd_wal_dirs.size() != options.directories.size()) {
+    return refuse_import({ErrorCode::invalid, "give one --etcd-wal-dir for each data directory, in the same order"}, 2);
   }
   if (const Status completed = complete_member(options.server.member); !completed) {
     return refuse_import(completed.error(), 2);
@@ -60,19 +86,15 @@ int import_etcd(ImportOptions& options) {
   if (const auto seed = follow::read_seed(options.directories.front()); !seed || *seed) {
     return seed ? import_seed(options, **seed) : refuse_import(seed.error(), 1);
   }
-  std::vector<etcd::EtcdDirectory> directories;
-  for (const std::string& path : options.directories) {
-    Result<etcd::EtcdDirectory> directory = etcd::read_etcd_directory(path, options.etcd_wal_dir);
-    if (!directory) {
-      return refuse_import(directory.error(), 1);
-    }
-    std::printf("%s: the last log entry has index %llu and term %llu\n", path.c_str(),
-                static_cast<unsigned long long>(directory->last_index),
-                static_cast<unsigned long long>(directory->last_term));
-    directories.push_back(std::move(*directory));
+  const Result<std::vector<etcd::EtcdDirectory>> directories = read_etcd_directories(options);
+  if (!directories) {
+    return refuse_import(directories.error(), 1);
   }
-  const etcd::EtcdDirectory& source = most_up_to_date(directories);
-  if (source.has_v2_keys && options.accepted.empty()) {
+  if (const Status majority = check_majority(*directories); !majority && !options.accepts("lost-writes")) {
+    return refuse_minority(majority.error());
+  }
+  const etcd::EtcdDirectory& source = most_up_to_date(*directories);
+  if (source.has_v2_keys && !options.accepts("v2-data")) {
     return refuse_import({ErrorCode::invalid,
                           "clients have written keys of the v2 API, which Quorate neither imports nor serves. To drop "
                           "them, add --accept v2-data"},
@@ -94,7 +116,7 @@ int import_etcd(ImportOptions& options) {
       "etcd's files are unchanged, and will lack Quorate's writes. To go back to etcd with those, see "
       "docs/etcd/moving-from-etcd.md#migrating-back-to-etcd");
   if (const std::size_t members = options.server.member.initial_cluster.size(); members > 1) {
-    std::printf("Import the same directory on each of the %zu members, with the same --initial-cluster.\n", members);
+    std::printf("Import the same directories on each of the %zu members, with the same --initial-cluster.\n", members);
   }
   return 0;
 }
@@ -156,6 +178,9 @@ int import_zookeeper(ImportOptions& options) {
   if (const Status same = check_equally_new(source, directories); !same) {
     return refuse_import(same.error(), 1);
   }
+  if (const Status majority = check_majority(directories); !majority && !options.accepts("lost-writes")) {
+    return refuse_minority(majority.error());
+  }
   if (const Status made = zookeeper::make_zookeeper_directories(options.zookeeper); !made) {
     return refuse_import(made.error(), 1);
   }
@@ -181,8 +206,12 @@ void add_zookeeper(CLI::App& app, ImportOptions& options) {
                                             "their ephemeral znodes");
   zookeeper.add_option("DIR", options.directories,
                        "ZooKeeper's dataDir (default: from --zookeeper-config), or a directory containing a copy of a "
-                       "snapshot. If several are given, the one with the latest transaction is used, since only that "
+                       "snapshot. For an ensemble, give that of each server, or of a majority of the voters. The one "
+                       "with the latest transaction is used, since only that "
                        "one is guaranteed to contain every acknowledged write");
+  zookeeper.add_option("--accept", options.accepted, "import although the directories are not those of a majority")
+      ->allow_extra_args(false)
+      ->check(CLI::IsMember({"lost-writes"}));
   zookeeper.add_option("--zookeeper-log-dir", options.zookeeper_log_dir, "ZooKeeper's dataLogDir, if it was set");
   add_zookeeper_flags(zookeeper, options.server, options.zookeeper);
   add_member_flags(zookeeper, options.server.member);
@@ -198,13 +227,20 @@ int import_command(std::span<const std::string> args) {
                                        "create a member's data directory from a stopped etcd or from a seed, importing "
                                        "keys with their history, leases, users and roles");
   etcd.add_option("DIR", options.directories,
-                  "the seed of `quorate migrate etcd`, or etcd's --data-dir. If several are given, the one with the "
-                  "most up-to-date log is used, "
-                  "since only that one is guaranteed to contain every acknowledged write")
+                  "the seed of `quorate migrate etcd`, or the --data-dir of each etcd member, or of a majority. The "
+                  "one with the most up-to-date log is used, since only that one is guaranteed to contain every "
+                  "acknowledged write")
       ->required();
-  etcd.add_option("--accept", options.accepted, "import although keys of the v2 API are dropped")
-      ->check(CLI::IsMember({"v2-data"}));
-  etcd.add_option("--etcd-wal-dir", options.etcd_wal_dir, "etcd's --wal-dir, if it was set");
+  etcd.add_option("--accept", options.accepted,
+                  "import despite these losses: lost-writes (the directories are not those of a majority), v2-data "
+                  "(keys of the v2 API are dropped)")
+      ->type_name("NAMES")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->check(CLI::IsMember({"lost-writes", "v2-data"}).description(""));
+  etcd.add_option("--etcd-wal-dir", options.etcd_wal_dirs,
+                  "etcd's --wal-dir, if it was set; repeat the flag for each DIR, in the same order")
+      ->allow_extra_args(false);
   add_member_flags(etcd, options.server.member);
   add_zookeeper(app, options);
   if (const std::optional<int> ended = parse_command_line(app, args)) {

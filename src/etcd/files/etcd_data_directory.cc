@@ -220,12 +220,18 @@ Result<EtcdDirectory> read_etcd_directory(const std::string& path, const std::st
       directory.commands_to_replay.push_back(std::move(**command));
     }
   }
+  directory.cluster = ClusterId(log->cluster_id());
+  directory.member = NodeId(log->member_id());
   directory.last_index = log->last_index();
-  directory.last_term = log->last_term();
   directory.is_corrupt = commands.is_corrupt();
   const Result<backup::EtcdWal> whole = scan_whole_log(wal);
-  const backup::EtcdWal& readable = whole ? *whole : *log;  // damage in an old file must not prevent the import
-  directory.has_v2_keys = readable.has_v2_keys(read_snapshot_file(member, readable));
+  const backup::EtcdWal& readable = whole ? *whole : *log;  // the import needs no entry of a damaged old file
+  directory.last_term = readable.last_term();               // `log` may consist of a new file that has no entry yet
+  const std::string snapshot = read_snapshot_file(member, readable);
+  directory.has_v2_keys = readable.has_v2_keys(snapshot);
+  if (whole) {
+    directory.voters = whole->members(snapshot).value_or(backup::EtcdMembers{}).voters;
+  }
   return directory;
 }
 
@@ -234,15 +240,48 @@ Result<EtcdDirectory> read_etcd_directory(const std::string& path, const std::st
 Result<EtcdMembership> read_etcd_membership(const std::string& member, const std::string& wal_dir) {
   const Result<backup::EtcdWal> log = scan_whole_log(wal_dir);
   QUORATE_TRY(log);
+  const backup::EtcdMembers alone{.voters = {log->member_id()}, .learners = {}};
   return EtcdMembership{.cluster = ClusterId(log->cluster_id()),
                         .self = NodeId(log->member_id()),
-                        .is_alone = log->members(read_snapshot_file(member, *log)) == std::set{log->member_id()},
+                        .is_alone = log->members(read_snapshot_file(member, *log)) == alone,
                         .began_with_restore = log->began_with_restore()};
 }
 
 const EtcdDirectory& most_up_to_date(const std::vector<EtcdDirectory>& directories) {
   return *std::ranges::max_element(
       directories, {}, [](const EtcdDirectory& each) { return std::tuple(each.last_term, each.last_index); });
+}
+
+Status check_same_cluster(const std::vector<EtcdDirectory>& directories) {
+  const EtcdDirectory& first = directories.front();
+  for (const EtcdDirectory& other : directories) {
+    if (other.cluster != first.cluster) {
+      return fail(ErrorCode::foreign, "'" + first.path + "' belongs to cluster " + hex(first.cluster.value()) +
+                                          ", but '" + other.path + "' to cluster " + hex(other.cluster.value()));
+    }
+  }
+  return {};
+}
+
+Status check_majority(const std::vector<EtcdDirectory>& directories) {
+  const EtcdDirectory& newest = most_up_to_date(directories);
+  if (newest.voters.empty()) {
+    return fail(ErrorCode::invalid, "an old WAL file or the snapshot file of '" + newest.path +
+                                        "' is damaged or missing, so etcd's members are unknown, and these directories "
+                                        "may lack acknowledged writes");
+  }
+  std::set<std::uint64_t> missing = newest.voters;
+  for (const EtcdDirectory& directory : directories) {
+    missing.erase(directory.member.value());
+  }
+  const std::size_t present = newest.voters.size() - missing.size();
+  if (present > missing.size()) {
+    return {};
+  }
+  return fail(ErrorCode::invalid, "these are the directories of only " + std::to_string(present) + " of etcd's " +
+                                      std::to_string(newest.voters.size()) +
+                                      " voters, so they may lack acknowledged writes. Missing members: " +
+                                      join(missing, ", ", [](std::uint64_t id) { return hex(id); }));
 }
 
 }  // namespace quorate::etcd

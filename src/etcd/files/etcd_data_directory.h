@@ -5,6 +5,7 @@
 // Reading never changes the directory. The calls block. Used by `quorate import etcd` and by member_folder_import.h.
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,9 @@ namespace quorate::etcd {
 struct EtcdDirectory {
   std::string path;                        ///< the directory's path, as given by the user
   std::string database;                    ///< path of member/snap/db
+  ClusterId cluster;                       ///< etcd's cluster id
+  NodeId member;                           ///< etcd's id of the directory's member
+  std::set<std::uint64_t> voters;          ///< their ids at the end of the log; empty if they are unknown
   std::vector<Buffer> commands_to_replay;  ///< commands to apply on top of the database, in order
   std::uint64_t last_index = 0;            ///< the index of the last entry in etcd's log
   std::uint64_t last_term = 0;             ///< the term of that entry
@@ -36,6 +40,13 @@ struct EtcdDirectory {
 /// Returns the directory with the most up-to-date log. Only that directory is sure to contain every acknowledged write,
 /// because etcd acknowledges a write once it is in the logs of a majority.
 [[nodiscard]] const EtcdDirectory& most_up_to_date(const std::vector<EtcdDirectory>& directories);
+
+/// Fails with `foreign` if the directories belong to several clusters.
+[[nodiscard]] Status check_same_cluster(const std::vector<EtcdDirectory>& directories);
+
+/// Fails with `invalid` unless the directories are those of a majority of the voters. Otherwise even the most
+/// up-to-date one may lack acknowledged writes.
+[[nodiscard]] Status check_majority(const std::vector<EtcdDirectory>& directories);
 
 /// The identity and membership of a stopped etcd member.
 struct EtcdMembership {

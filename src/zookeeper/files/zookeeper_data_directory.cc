@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -116,7 +117,10 @@ class Reader {
     if (!result_.has_log) {
       include_later_changes();
     }
-    std::ifstream(folder_ + "/currentEpoch") >> result_.epoch;
+    if (std::ifstream epoch_file(folder_ + "/currentEpoch"); epoch_file) {
+      epoch_file >> result_.epoch;
+      result_.is_of_ensemble = true;
+    }
     result_.epoch = std::max(result_.epoch, result_.state->zxid >> kEpochShift);
     // Clients may have seen the zxid with which this epoch began, although no log contains it. Do not go below it.
     result_.state->zxid = std::max(result_.state->zxid, result_.epoch << kEpochShift);
@@ -233,6 +237,16 @@ class Reader {
   std::string new_epoch_;
 };
 
+/// Counts the voters in /zookeeper/config. Servers write that znode outside the log, so an early snapshot may lack its
+/// data. Then the smallest ensemble that survives a failure is assumed.
+std::size_t count_voters(const tree::Tree& tree) {
+  constexpr std::size_t kAssumedVoters = 3;
+  const std::string config = tree.image(tree.nodes().find(tree::kConfigPath)).data.value_or("");
+  const auto is_voter = [](std::string_view line) { return line.contains(":participant"); };
+  const auto voters = static_cast<std::size_t>(std::ranges::count_if(split(config, '\n'), is_voter));
+  return voters == 0 ? kAssumedVoters : voters;
+}
+
 }  // namespace
 
 Result<ZookeeperDirectory> read_zookeeper_directory(const std::string& path, const std::string& log_dir) {
@@ -272,6 +286,24 @@ Status check_equally_new(const ZookeeperDirectory& chosen, const std::vector<Zoo
     }
   }
   return {};
+}
+
+Status check_majority(const std::vector<ZookeeperDirectory>& directories) {
+  const ZookeeperDirectory& newest = most_up_to_date(directories);
+  if (!newest.is_of_ensemble) {
+    return {};
+  }
+  std::set<fs::path> paths;
+  for (const ZookeeperDirectory& directory : directories) {
+    std::error_code error;
+    paths.insert(fs::canonical(directory.path, error));
+  }
+  const std::size_t majority = count_voters(newest.state->tree) / 2 + 1;
+  if (paths.size() >= majority) {
+    return {};
+  }
+  return fail(ErrorCode::invalid, "'" + newest.path + "' belongs to an ensemble. The directories of fewer than " +
+                                      std::to_string(majority) + " of its voters may lack acknowledged writes");
 }
 
 }  // namespace quorate::zookeeper

@@ -20,6 +20,7 @@ struct ZookeeperDirectory {
   std::unique_ptr<files::ServerState> state;  ///< the state after the last transaction
   std::string snapshot;                       ///< path of the snapshot that was used; empty: only the log was replayed
   bool has_log = true;                        ///< false for a backup, which has only a snapshot
+  bool is_of_ensemble = false;                ///< false for a standalone server and for a backup
   bool is_fenced = false;                     ///< Quorate has taken the directory over, and may have later writes
   std::int64_t epoch = 0;                     ///< the server's last epoch
   std::int64_t digest = 0;                    ///< see files::digest_of()
@@ -38,5 +39,8 @@ struct ZookeeperDirectory {
 /// of the two is missing a log file.
 [[nodiscard]] Status check_equally_new(const ZookeeperDirectory& chosen,
                                        const std::vector<ZookeeperDirectory>& directories);
+/// Fails with `invalid` if there are too few directories for a majority of the ensemble's voters. Then even the most
+/// up-to-date one may lack acknowledged writes. Copies do not name their server, so this only counts different paths.
+[[nodiscard]] Status check_majority(const std::vector<ZookeeperDirectory>& directories);
 
 }  // namespace quorate::zookeeper

@@ -62,6 +62,19 @@ bool has_empty_sector(ByteView file, std::size_t offset, std::size_t size) {
 
 std::unexpected<Error> damaged_log(const std::string& what) { return fail(ErrorCode::corrupt, "etcd's log: " + what); }
 
+/// Parses a raftpb.ConfState. Its lists 3 and 4 are the outgoing voters of a joint configuration.
+EtcdMembers parse_conf_state(ByteView state) {
+  EtcdMembers members;
+  for (codec::FieldReader fields(state); fields.next();) {
+    if (fields.is_varint(2)) {
+      members.learners.insert(fields.value());
+    } else if (fields.is_varint(1) || fields.is_varint(3) || fields.is_varint(4)) {
+      members.voters.insert(fields.value());
+    }
+  }
+  return members;
+}
+
 }  // namespace
 
 Status EtcdWal::add_file(ByteView bytes, bool is_last) {
@@ -141,25 +154,30 @@ bool EtcdWal::is_only_restored() const {
          std::ranges::all_of(entries_, &EtcdEntry::changes_members);
 }
 
-std::optional<std::set<std::uint64_t>> EtcdWal::members(ByteView snapshot_file) const {
-  constexpr std::uint64_t kRemoveNode = 1;
-  constexpr std::uint32_t kLastListOfIds = 4;
+std::optional<EtcdMembers> EtcdWal::members(ByteView snapshot_file) const {
+  constexpr std::uint64_t kAddVoter = 0;  // also promotes a learner
+  constexpr std::uint64_t kRemoveMember = 1;
+  constexpr std::uint64_t kAddLearner = 3;
   const ByteView state =
       snapshot_members_.empty() ? bytes_in(bytes_in(bytes_in(snapshot_file, 2), 2), 1) : ByteView(snapshot_members_);
-  std::set<std::uint64_t> members;
-  for (codec::FieldReader fields(state); fields.next();) {
-    if (fields.number() <= kLastListOfIds && fields.is_varint(fields.number())) {
-      members.insert(fields.value());
-    }
-  }
-  if (members.empty() && snapshot_index_ != 0) {
+  EtcdMembers members = parse_conf_state(state);
+  if (members.voters.empty() && snapshot_index_ != 0) {
     return std::nullopt;
   }
   for (const auto& [index, change] : member_changes_) {
-    if (index > snapshot_index_ && number_in(change, 2) != kRemoveNode) {
-      members.insert(number_in(change, 3));
-    } else if (index > snapshot_index_ && index <= commit_) {
-      members.erase(number_in(change, 3));
+    if (index <= snapshot_index_) {
+      continue;
+    }
+    const std::uint64_t type = number_in(change, 2);
+    const std::uint64_t id = number_in(change, 3);
+    if (type == kAddVoter) {
+      members.voters.insert(id);
+      members.learners.erase(id);
+    } else if (type == kAddLearner && !members.voters.contains(id)) {
+      members.learners.insert(id);
+    } else if (type == kRemoveMember && index <= commit_) {
+      members.voters.erase(id);
+      members.learners.erase(id);
     }
   }
   return members;

@@ -26,6 +26,14 @@ struct EtcdEntry {
   std::string data;  ///< an encoded etcdserverpb.InternalRaftRequest, unless it changes members; may be empty
 };
 
+/// The ids of an etcd cluster's members.
+struct EtcdMembers {
+  std::set<std::uint64_t> voters;
+  std::set<std::uint64_t> learners;
+
+  bool operator==(const EtcdMembers&) const = default;
+};
+
 class EtcdWal {
  public:
   /// Entries up to index `applied` are skipped.
@@ -52,7 +60,7 @@ class EtcdWal {
   /// Returns the voters and learners at the end of the log, or nullopt if they are unknown. All WAL files must have
   /// been added. An uncommitted addition is taken into account, but an uncommitted removal is not. `snapshot_file` is
   /// the content of the latest snapshot file, where etcd 3.4 stores its members.
-  [[nodiscard]] std::optional<std::set<std::uint64_t>> members(ByteView snapshot_file) const;
+  [[nodiscard]] std::optional<EtcdMembers> members(ByteView snapshot_file) const;
   /// True if the v2 API has keys of clients in `snapshot_file`, or has written one since. All WAL files must have been
   /// added.
   [[nodiscard]] bool has_v2_keys(ByteView snapshot_file) const;

@@ -29,7 +29,7 @@ class LogFile {
   LogFile& entry(std::uint64_t index, std::uint64_t term, const std::string& data) {
     return append(2, varint_field(1, 0) + varint_field(2, term) + varint_field(3, index) + bytes_field(4, data));
   }
-  enum class Change : std::uint8_t { add, remove };
+  enum class Change : std::uint8_t { add, remove, update, add_learner };
   LogFile& member_change(std::uint64_t index, Change change, std::uint64_t member) {
     const std::string data = varint_field(2, std::to_underlying(change)) + varint_field(3, member);
     return append(2, varint_field(1, 1) + varint_field(2, 1) + varint_field(3, index) + bytes_field(4, data));
@@ -91,8 +91,18 @@ TEST(EtcdWal, AMemberIsRemovedOnceItsRemovalIsCommitted) {
     EXPECT_TRUE(log.add_file(file.commit(index).bytes, true).has_value());
     return log.members({});
   };
-  EXPECT_EQ(members_after_commit(2), (std::set<std::uint64_t>{7, 8}));
-  EXPECT_EQ(members_after_commit(3), (std::set<std::uint64_t>{7}));
+  EXPECT_EQ(members_after_commit(2), (EtcdMembers{.voters = {7, 8}, .learners = {}}));
+  EXPECT_EQ(members_after_commit(3), (EtcdMembers{.voters = {7}, .learners = {}}));
+}
+
+TEST(EtcdWal, ALearnerIsNoVoterUntilItIsPromoted) {
+  using enum LogFile::Change;
+  LogFile file;
+  file.member_change(1, add, 7).member_change(2, add_learner, 8).member_change(3, add_learner, 9);
+  file.member_change(4, update, 8).member_change(5, add, 9);
+  EtcdWal log(0);
+  ASSERT_TRUE(log.add_file(file.bytes, true).has_value());
+  EXPECT_EQ(log.members({}), (EtcdMembers{.voters = {7, 9}, .learners = {8}}));
 }
 
 TEST(EtcdWal, AMissingEntryIsAnError) {
