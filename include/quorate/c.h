@@ -46,8 +46,8 @@ typedef struct quorate_pending quorate_pending;
 /// Blocks until the call completes or times out. Inside a state machine or a callback, it fails instead of blocking.
 quorate_code quorate_wait(quorate_pending* pending, quorate_result* result);
 
-/// Calls `callback` exactly once, on the same thread as quorate::Pending::then would. The library frees the result. A
-/// null callback discards it.
+/// Calls `callback` once, on the same thread as quorate::Pending::then would. The library frees the result. A null
+/// callback discards it. A callback that still retries a second after the node has stopped is dropped.
 typedef void (*quorate_callback)(void* context, quorate_code code, const quorate_result* result);
 void quorate_then(quorate_pending* pending, quorate_callback callback, void* context);
 

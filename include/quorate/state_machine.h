@@ -58,6 +58,7 @@ namespace quorate::v1 {
 using Path = std::filesystem::path;
 
 /// Command metadata that is identical on all members. Use it instead of clocks and random number generators.
+/// A restore or a recovery that loses commands also takes `index` and `time` back.
 struct Step {
   /// Identifies the command within its group. Indexes are positive and strictly increasing, but may have gaps.
   std::uint64_t index = 0;
