@@ -10,6 +10,7 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import time
 import urllib.request
 
@@ -358,6 +359,9 @@ class Cluster:
     def __enter__(self):
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, error_type=None, *_):
         self.kill_all()
+        if error_type is not None:  # the test's output is all that remains of a failure in CI
+            for log in sorted(self.directory.glob("*.log")):
+                print(f"---- the end of {log}", *whole_lines(log).splitlines()[-20:], sep="\n", file=sys.stderr)
         shutil.rmtree(self.directory, ignore_errors=True)
