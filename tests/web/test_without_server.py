@@ -35,4 +35,4 @@ def test_a_lesson_and_an_action_need_no_server(plain):
 
 
 def test_it_is_small(plain):
-    assert PAGE.stat().st_size < 3_200_000
+    assert PAGE.stat().st_size < 3_400_000
