@@ -106,6 +106,10 @@ void EngineWriter::arm_flush() {
 }
 
 void EngineWriter::on_write_due(std::uint64_t) {
+  if (records_.is_saturated()) {
+    arm_write(config_.write_interval);
+    return;
+  }
   write();
   if (log_.stats().bytes_written - log_bytes_at_flush_ >= config_.flush_after_log_bytes ||
       entries_since_flush_ >= config_.flush_after_entries) {

@@ -164,6 +164,24 @@ def test_a_backlog_of_expired_keys_is_visible_and_is_erased_without_pauses(tmp_p
         wait_for(lambda: client.put(next(keys), b"", ttl=1) or backlog() > 0, 60, "the metric shows a backlog")
 
 
+def fill_with_transactions(client, count):
+    """Writes until the disks are full. Returns the keys of each transaction."""
+    batches = []
+    client.raises_if_full = True
+    with pytest.raises(DiskFull):
+        for number in itertools.count():
+            keys = batch(number, count)
+            commit(client, keys, prewrite(client, keys, PUT, 1000))
+            batches.append(keys)
+    return batches
+
+
+def delete_with_transactions(client, batches):
+    client.raises_if_full = False  # like client-go, it retries
+    with ThreadPoolExecutor(8) as pool:
+        list(pool.map(lambda keys: commit(client, keys, prewrite(client, keys, DELETE)), batches))
+
+
 @needs_root
 def test_transactions_delete_their_way_out_of_full_disks(tmp_path):
     megabytes, count = (200, 500) if FULL_SIZE else (32, 250)
@@ -171,22 +189,37 @@ def test_transactions_delete_their_way_out_of_full_disks(tmp_path):
             RangeCluster(tmp_path / "c", 3, FLAGS, node_type=TxnNode, data_dirs=disks) as cluster:
         client = TxnClient(started(cluster))
         to_commit, to_roll_back = prewrite(client, [b"a"], PUT, 1000), prewrite(client, [b"b"], PUT, 1000)
-        client.raises_if_full = True
-        with pytest.raises(DiskFull):
-            for written in itertools.count():
-                commit(client, batch(written, count), prewrite(client, batch(written, count), PUT, 1000))
+        batches = fill_with_transactions(client, count)
         commit(client, [b"a"], to_commit)
         assert not client.send("KvBatchRollback", b"b", (2, to_roll_back), (3, b"b"))
 
-        client.raises_if_full = False  # like client-go, it retries
-        with ThreadPoolExecutor(8) as pool:
-            batches = [batch(number, count) for number in range(written)]
-            list(pool.map(lambda keys: commit(client, keys, prewrite(client, keys, DELETE)), batches))
+        delete_with_transactions(client, batches)
         state = json.loads(cluster.range("gc", "--keep=0", "--wait=300", "-w", "json"))
         assert (state["gc_backlog_ranges"], state["standstill"]) == (0, ""), "the retention still applies"
         wait_for(lambda: all(shutil.disk_usage(disk).free > megabytes << 19 for disk in disks), 120, "half of each disk is free")
         client.put(b"again", b"")
         assert set(client.everything()) == {b"a", b"again"}
+        assert cluster.running == cluster.nodes
+
+
+@needs_root
+def test_a_member_catches_up_with_deletions_on_a_full_disk(tmp_path):
+    """Each short entry makes the engine store 250 values again. No leader slows these entries down, because they are committed."""
+    with small_disks(tmp_path, [32] * 3) as disks, \
+            RangeCluster(tmp_path / "c", 3, FLAGS, node_type=TxnNode, data_dirs=disks) as cluster:
+        client = TxnClient(started(cluster))
+        batches = fill_with_transactions(client, 250)
+        absent = cluster.nodes[2]
+        absent.stop()
+        delete_with_transactions(client, batches[:30])
+        absent.start()
+
+        cluster.nodes[0].stop()  # now no write succeeds until the member has taken all entries
+        delete_with_transactions(client, batches[30:31])
+        cluster.nodes[0].start()
+        delete_with_transactions(client, batches[31:])
+        cluster.range("gc", "--keep=0", "--wait=300")
+        wait_for(lambda: all(shutil.disk_usage(disk).free > 16 << 20 for disk in disks), 120, "half of each disk is free")
         assert cluster.running == cluster.nodes
 
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <ctime>
+#include <optional>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -29,9 +30,11 @@ constexpr std::size_t kMaxDictionaries = 32;
 
 }  // namespace
 
-SpaceReclaimer::SpaceReclaimer(rocksdb::DB& db, ValueCodec& codec, std::uint64_t min_garbage_bytes, Post post)
+SpaceReclaimer::SpaceReclaimer(rocksdb::DB& db, ValueCodec& codec, StepwiseCompaction& steps,
+                               std::uint64_t min_garbage_bytes, Post post)
     : db_(db),
       codec_(codec),
+      steps_(steps),
       min_garbage_bytes_(min_garbage_bytes),
       post_(std::move(post)),
       training_period_bytes_(kFirstTrainingPeriodBytes) {}
@@ -89,12 +92,12 @@ void SpaceReclaimer::reclaim(FreeSpace free) {
     idle_checks_ = 0;  // garbage that was tolerated so far may be worth freeing now
   }
   const bool is_due = free != FreeSpace::ample && has_erased_;
-  if (is_compacting_ || (free != FreeSpace::critical && std::chrono::steady_clock::now() < next_compaction_.load()) ||
+  if (is_reclaiming_ || (free != FreeSpace::critical && std::chrono::steady_clock::now() < next_compaction_.load()) ||
       (!is_due && idle_checks_ >= kMaxIdleChecks)) {
     return;
   }
   ++idle_checks_;
-  is_compacting_ = true;
+  is_reclaiming_ = true;
   // Files that are newer than the last check do not count: under load, RocksDB soon compacts them by itself.
   const std::uint64_t before = std::exchange(checked_unix_s_, static_cast<std::uint64_t>(std::time(nullptr)));
   thread_.add([this, free, is_due, before] {
@@ -112,8 +115,13 @@ void SpaceReclaimer::reclaim(FreeSpace free) {
     next_compaction_ = began + kReclaimPeriod * (std::chrono::steady_clock::now() - began);
     // This work does not lengthen the pause, because it must keep up with the writes.
     compact_blob_files(min_garbage_bytes_, kMaxBlobGarbageShare);
-    is_compacting_ = false;
+    is_reclaiming_ = false;
   });
+}
+
+void SpaceReclaimer::take_over_compaction() {
+  has_erased_ = true;
+  reclaim(FreeSpace::critical);
 }
 
 void SpaceReclaimer::defragment(std::function<void(const Status&)> done) {
@@ -161,28 +169,39 @@ void SpaceReclaimer::finish_defragmentation(const Status& tables) {
 /// in one job, whose output does not fit on a full disk.
 Status SpaceReclaimer::compact_tables(LastLevel last_level) {
   constexpr std::size_t kFilesOfASlice = 4;
-  rocksdb::CompactRangeOptions options;
-  options.exclusive_manual_compaction = false;
-  options.allow_write_stall = true;
-  options.canceled = &is_closing_;
-  options.bottommost_level_compaction = last_level;
   has_erased_ = false;
   static_cast<void>(flush_memtables(db_));  // the store reports a failure
   std::vector<rocksdb::LiveFileMetaData> files;
   db_.GetLiveFilesMetaData(&files);
   std::ranges::sort(files, {}, &rocksdb::LiveFileMetaData::largestkey);
   Status result;
-  rocksdb::Slice from;
+  KeySpan slice;
   for (std::size_t end = kFilesOfASlice; end <= files.size() + kFilesOfASlice && !is_closing_; end += kFilesOfASlice) {
-    const bool is_last = end > files.size();
-    const rocksdb::Slice to = is_last ? rocksdb::Slice() : rocksdb::Slice(files[end - 1].largestkey);
-    if (const rocksdb::Status status = db_.CompactRange(options, &from, is_last ? nullptr : &to); !status.ok()) {
+    slice.first = slice.last.value_or("");
+    slice.last = end <= files.size() ? std::optional(files[end - 1].largestkey) : std::nullopt;
+    if (const rocksdb::Status status = compact_slice(slice, last_level); !status.ok()) {
       has_erased_ = true;
       result = std::unexpected(engine_error("compact", status));  // the other slices may still free space
     }
-    from = to;
   }
   return result;
+}
+
+rocksdb::Status SpaceReclaimer::compact_slice(const KeySpan& keys, LastLevel last_level) {
+  rocksdb::CompactRangeOptions options;
+  options.exclusive_manual_compaction = false;
+  options.allow_write_stall = true;
+  options.canceled = &is_closing_;
+  options.bottommost_level_compaction = last_level;
+  const rocksdb::Slice first = keys.first;
+  const rocksdb::Slice last = keys.last ? rocksdb::Slice(*keys.last) : rocksdb::Slice();
+  const rocksdb::Status at_once = db_.CompactRange(options, &first, keys.last ? &last : nullptr);
+  if (!at_once.IsNoSpace()) {
+    return at_once;
+  }
+  const rocksdb::Status in_steps = steps_.run(db_, keys, is_closing_);
+  // The steps free the garbage, but do not rewrite all files of the last level.
+  return last_level == LastLevel::kSkip ? in_steps : at_once;
 }
 
 rocksdb::Status SpaceReclaimer::compact_blob_files(std::uint64_t max_garbage_bytes, double max_garbage_share) {

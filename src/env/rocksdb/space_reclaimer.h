@@ -17,6 +17,7 @@
 #include "env/posix/worker_thread.h"
 #include "env/record_store.h"
 #include "env/rocksdb/dictionary.h"
+#include "env/rocksdb/stepwise_compaction.h"
 #include "env/rocksdb/value_codec.h"
 
 namespace quorate::env {
@@ -26,8 +27,9 @@ class SpaceReclaimer {
   /// Runs work on the loop. Called on any thread.
   using Post = std::function<void(std::function<void()>)>;
 
-  /// `db` and `codec` must outlive this object. Less garbage than `min_garbage_bytes` is left to defragment().
-  SpaceReclaimer(rocksdb::DB& db, ValueCodec& codec, std::uint64_t min_garbage_bytes, Post post);
+  /// The first three must outlive this object. Less garbage than `min_garbage_bytes` is left to defragment().
+  SpaceReclaimer(rocksdb::DB& db, ValueCodec& codec, StepwiseCompaction& steps, std::uint64_t min_garbage_bytes,
+                 Post post);
   /// Cancels the work and its callbacks.
   ~SpaceReclaimer();
   SpaceReclaimer(const SpaceReclaimer&) = delete;
@@ -39,6 +41,10 @@ class SpaceReclaimer {
   void learn_from(const RecordBatch& batch);
   /// See RecordStore::reclaim_space().
   void reclaim(FreeSpace free);
+  /// Like reclaim(), but the next round runs even if nothing was erased: a compaction has not fitted on the disk.
+  void take_over_compaction();
+  /// True during a round of reclaim().
+  [[nodiscard]] bool is_reclaiming() const { return is_reclaiming_; }
   /// See RecordStore::defragment(). It waits while scans pin so many obsolete files that more work would only take
   /// space. Fails with `busy` if 16 calls are pending.
   void defragment(std::function<void(const Status&)> done);
@@ -51,10 +57,12 @@ class SpaceReclaimer {
   [[nodiscard]] Status train_dictionary(const ValueSample& sample);
   [[nodiscard]] Status renew_dictionaries();
   [[nodiscard]] Status compact_tables(LastLevel last_level = LastLevel::kSkip);
+  rocksdb::Status compact_slice(const KeySpan& keys, LastLevel last_level);
   rocksdb::Status compact_blob_files(std::uint64_t max_garbage_bytes, double max_garbage_share);
 
   rocksdb::DB& db_;
   ValueCodec& codec_;
+  StepwiseCompaction& steps_;
   const std::uint64_t min_garbage_bytes_;
   const Post post_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< false after destruction; loop thread only
@@ -67,7 +75,7 @@ class SpaceReclaimer {
   std::uint64_t checked_unix_s_ = 0;         ///< when reclaim() last looked for garbage
   int idle_checks_ = 0;                      ///< how often it has done so since the last write
   std::atomic<bool> has_erased_ = true;      ///< records may have been erased since the last compact_tables()
-  std::atomic<bool> is_compacting_ = false;
+  std::atomic<bool> is_reclaiming_ = false;
   std::atomic<std::chrono::steady_clock::time_point> next_compaction_{};
   std::atomic<bool> is_closing_ = false;
   posix::WorkerThread thread_{"engine-compact"};  ///< last, because its jobs use the other members

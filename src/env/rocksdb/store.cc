@@ -33,7 +33,9 @@
 #include "env/rocksdb/options.h"
 #include "env/rocksdb/space_guard.h"
 #include "env/rocksdb/space_reclaimer.h"
+#include "env/rocksdb/stepwise_compaction.h"
 #include "env/rocksdb/value_codec.h"
+#include "env/rocksdb/write_ration.h"
 
 namespace quorate::env {
 namespace {
@@ -54,6 +56,8 @@ constexpr std::size_t kKeysOfAPrefetch = 16;
 /// memtable is flushed after this many range deletions.
 constexpr std::size_t kMaxErasedRanges = 256;
 constexpr std::size_t kMaxKeptBatchBytes = 8U << 20;
+/// The free space that compactions leave for flushes, in memtables: those that wait, the active one, and one to spare.
+constexpr std::uint64_t kMemtablesKeptForFlushes = kBackpressureMemtables + 2;
 /// Earlier versions can read blob files, but would not count, verify or reclaim them.
 constexpr Version kFirstVersionWithBlobFiles = 4;
 /// Earlier versions would take compressed values for damaged records.
@@ -78,6 +82,7 @@ class Watcher final : public rocksdb::EventListener {
   void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* status) override {
     if (reason == rocksdb::BackgroundErrorReason::kCompaction && status->IsNoSpace()) {
       *status = rocksdb::Status::OK();  // nothing is lost: RocksDB deletes the output, and retries after a second
+      has_lacked_space_ = true;
     } else {
       failed_(engine_error("continue", *status));
     }
@@ -99,12 +104,15 @@ class Watcher final : public rocksdb::EventListener {
   }
   [[nodiscard]] Backlog backlog() const { return {.sealed_memtables = sealed_, .level0_files = level0_files_}; }
   [[nodiscard]] std::uint64_t file_bytes() const { return file_bytes_; }
+  /// True if a compaction has failed for lack of space since the last call.
+  [[nodiscard]] bool poll_lacked_space() { return has_lacked_space_.exchange(false); }
 
  private:
   const std::function<void(Error)> failed_;
   std::atomic<int> sealed_{0};
   std::atomic<int> level0_files_{0};
   std::atomic<std::uint64_t> file_bytes_{0};
+  std::atomic<bool> has_lacked_space_{false};
 };
 
 /// Creates the engine's directory and syncs its parent. The directory must survive a crash, because log entries are
@@ -182,7 +190,10 @@ struct SharedRead {
 
 class RocksDbStore final : public RecordStore {
  public:
-  explicit RocksDbStore(EngineHooks hooks) : hooks_(std::move(hooks)) {
+  RocksDbStore(const EngineOptions& options, EngineHooks hooks)
+      : options_(options),
+        hooks_(std::move(hooks)),
+        ration_(options.memtable_bytes / 2, [this] { return is_space_short(); }) {
     write_options_.disableWAL = true;
     cached_only_.read_tier = rocksdb::kBlockCacheTier;
     rocksdb::SetPerfLevel(rocksdb::PerfLevel::kDisable);  // for this thread; by default it counts every key comparison
@@ -202,11 +213,11 @@ class RocksDbStore final : public RecordStore {
   RocksDbStore(const RocksDbStore&) = delete;
   RocksDbStore& operator=(const RocksDbStore&) = delete;
 
-  [[nodiscard]] Status open(const std::string& directory, const EngineOptions& options) {
+  [[nodiscard]] Status open(const std::string& directory) {
     QUORATE_TRY(make_directory(directory));
-    rocksdb::Options settings = make_rocksdb_options(options);
-    if (options.guards_space) {
-      space_guard_ = make_space_guard((kBackpressureMemtables + 2) * options.memtable_bytes, inode_wait_);
+    rocksdb::Options settings = make_rocksdb_options(options_);
+    if (options_.guards_space) {
+      space_guard_ = make_space_guard(kMemtablesKeptForFlushes * options_.memtable_bytes, inode_wait_);
       settings.env = space_guard_.get();
     }
     watcher_ = std::make_shared<Watcher>([post = hooks_.post, failed = hooks_.failed, alive = alive_](Error error) {
@@ -217,6 +228,7 @@ class RocksDbStore final : public RecordStore {
       });
     });
     settings.compaction_filter_factory = codec_;
+    settings.sst_partitioner_factory = steps_;
     settings.listeners.push_back(watcher_);
     limit_background_work(settings, [watcher = watcher_] { return watcher->backlog(); });
     Result<std::unique_ptr<rocksdb::DB>> db = open_database(settings, directory, DatabaseAccess::read_write);
@@ -229,9 +241,9 @@ class RocksDbStore final : public RecordStore {
     scanner_ = std::make_unique<posix::WorkerThread>("engine-scan");
     flusher_ = std::make_unique<posix::WorkerThread>("engine-flush");
     verifier_ = std::make_unique<posix::WorkerThread>("engine-verify");
-    reclaimer_ = std::make_unique<SpaceReclaimer>(*db_, *codec_, options.memtable_bytes / 8, hooks_.post);
-    wants_dictionaries_ = !options.has_scattered_writes;
-    wants_blob_files_ = !options.has_scattered_writes && !kLeaksBlobFiles;
+    reclaimer_ = std::make_unique<SpaceReclaimer>(*db_, *codec_, *steps_, options_.memtable_bytes / 8, hooks_.post);
+    wants_dictionaries_ = !options_.has_scattered_writes;
+    wants_blob_files_ = !options_.has_scattered_writes && !kLeaksBlobFiles;
     if (wants_blob_files_ && !live_files(*db_).blob_files.empty()) {
       enable_blob_files();  // the cluster version never decreases
     }
@@ -258,16 +270,26 @@ class RocksDbStore final : public RecordStore {
   void reclaim_space(FreeSpace free) override {
     // Drops the fetched records that no lookup has claimed.
     std::erase_if(fetches_, [](const auto& fetch) { return fetch.second.waiting.empty(); });
-    reclaimer_->reclaim(free);
+    if (!reclaimer_->is_reclaiming()) {
+      ration_.renew();
+    }
+    if (watcher_->poll_lacked_space()) {
+      reclaimer_->take_over_compaction();
+    } else {
+      reclaimer_->reclaim(free);
+    }
   }
   void defragment(std::function<void(const Status&)> done) override { reclaimer_->defragment(std::move(done)); }
   void drain(Callback<> done) override;
-  [[nodiscard]] bool stalled() const override { return watcher_->stalled(kBackpressureFiles); }
+  [[nodiscard]] bool stalled() const override { return watcher_->stalled(kBackpressureFiles) || ration_.is_used_up(); }
   [[nodiscard]] bool is_saturated() const override {
     const Backlog backlog = watcher_->backlog();
-    return backlog.sealed_memtables > kBackpressureMemtables || backlog.level0_files >= kSaturatedFiles;
+    return backlog.sealed_memtables > kBackpressureMemtables || backlog.level0_files >= kSaturatedFiles ||
+           ration_.is_used_up();
   }
-  [[nodiscard]] bool accepts_small_writes() const override { return !watcher_->stalled(kSmallWriteFiles); }
+  [[nodiscard]] bool accepts_small_writes() const override {
+    return !watcher_->stalled(kSmallWriteFiles) && !ration_.is_used_up();
+  }
   [[nodiscard]] std::uint64_t size_bytes() const override { return watcher_->file_bytes() + unflushed_bytes_; }
 
  private:
@@ -285,13 +307,18 @@ class RocksDbStore final : public RecordStore {
   [[nodiscard]] posix::WorkerThread& next_client_reader();
   [[nodiscard]] Status verify_files() const;
   void enable_blob_files();
+  [[nodiscard]] bool is_space_short() const;
 
+  const EngineOptions options_;
   const EngineHooks hooks_;
+  WriteRation ration_;
   rocksdb::WriteOptions write_options_;
   rocksdb::WriteBatch write_batch_;  ///< reused, because allocating each batch causes many page faults
   rocksdb::ReadOptions cached_only_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< false after destruction; loop thread only
   const std::shared_ptr<ValueCodec> codec_ = std::make_shared<ValueCodec>();
+  const std::shared_ptr<StepwiseCompaction> steps_ =
+      std::make_shared<StepwiseCompaction>([this] { watcher_->look(db_.get()); });
   std::shared_ptr<Watcher> watcher_;
   posix::InodeWait inode_wait_;
   std::unique_ptr<rocksdb::Env> space_guard_;  ///< may be null
@@ -535,6 +562,16 @@ void RocksDbStore::enable_blob_files() {
   flusher_->add([this] { static_cast<void>(db_->SetOptions({{"enable_blob_files", "true"}})); });
 }
 
+/// True if not even a step of a compaction may fit once the memtables are flushed.
+bool RocksDbStore::is_space_short() const {
+  std::uint64_t free_bytes = 0;
+  if (!options_.guards_space || !db_->GetEnv()->GetFreeSpace(db_->GetName(), &free_bytes).ok()) {
+    return false;
+  }
+  const auto unflushed = static_cast<std::uint64_t>(watcher_->backlog().sealed_memtables + 1);
+  return free_bytes < (unflushed + kMemtablesKeptForFlushes + kMemtablesOfAStep) * options_.memtable_bytes;
+}
+
 Status RocksDbStore::write(RecordBatch batch) {
   using Kind = RecordBatch::Op::Kind;
   if (wants_blob_files_ && hooks_.cluster_version() >= kFirstVersionWithBlobFiles) {
@@ -566,6 +603,7 @@ Status RocksDbStore::write(RecordBatch batch) {
   if (const rocksdb::Status status = db_->Write(write_options_, &out); !status.ok()) {
     return std::unexpected(engine_error("write", status));
   }
+  ration_.on_written(out.GetDataSize());
   reclaimer_->on_written(batch);
   if (wants_dictionaries_ && hooks_.cluster_version() >= kFirstVersionWithDictionaries) {
     reclaimer_->learn_from(batch);
@@ -649,8 +687,8 @@ Status RocksDbStore::verify_files() const {
 
 Result<std::unique_ptr<RecordStore>> open_rocksdb_store(const std::string& directory, const EngineOptions& options,
                                                         EngineHooks hooks) {
-  auto store = std::make_unique<RocksDbStore>(std::move(hooks));
-  QUORATE_TRY(store->open(directory, options));
+  auto store = std::make_unique<RocksDbStore>(options, std::move(hooks));
+  QUORATE_TRY(store->open(directory));
   return store;
 }
 

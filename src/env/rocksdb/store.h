@@ -29,7 +29,7 @@ struct EngineOptions {
   /// under light load. Large values stay in the table files, which keep them in key order for scans,
   /// and get no dictionary.
   bool has_scattered_writes = false;
-  bool guards_space = false;  ///< compactions leave room for flushes; see space_guard.h
+  bool guards_space = false;  ///< on a full disk, see space_guard.h and write_ration.h
   /// For tests: closing the store loses everything that was not flushed, like a crash.
   bool lose_unflushed_on_close = false;
 };

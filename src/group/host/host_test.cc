@@ -224,6 +224,23 @@ TEST_F(HostTest, CommittedEntriesWaitForASaturatedEngine) {
   EXPECT_EQ(process.host->replica(GroupId(1)).applied(), LogIndex(1));
 }
 
+TEST_F(HostTest, AppliedEntriesAreNotWrittenToASaturatedEngine) {
+  start_both();
+  Cluster::Process& process = cluster_.process(1);
+  effects(1, 0, 1, [](FakeCore::Script& core) {
+    core.persist({put(1, 1, "a")});
+    core.emit(Commit{LogIndex(1)});
+  });
+  ASSERT_TRUE(cluster_.run_until([&] { return process.host->replica(GroupId(1)).applied() == LogIndex(1); }, 1s));
+  const std::uint64_t before_bytes = process.records->size_bytes();
+  process.records->behaviour.is_saturated = true;
+  cluster_.run(50ms);
+  EXPECT_EQ(process.records->size_bytes(), before_bytes);
+  process.records->behaviour.is_saturated = false;
+  cluster_.run(50ms);
+  EXPECT_GT(process.records->size_bytes(), before_bytes);
+}
+
 TEST_F(HostTest, SmallWritesContinueDuringALongCompaction) {
   start_both();
   Replica& replica = cluster_.process(1).host->replica(GroupId(1));

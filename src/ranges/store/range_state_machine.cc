@@ -16,12 +16,20 @@ namespace quorate::ranges {
 namespace {
 
 /// Limits for one batch from collect(). The log entry that crosses a limit is the last one in the batch.
-constexpr std::size_t kCollectedBytes = 4U << 20;
+constexpr std::uint64_t kMinCollectedBytes = 256U << 10;
+constexpr std::uint64_t kMaxCollectedBytes = 4U << 20;
 constexpr std::size_t kCollectedRecords = 8192;
 /// Maximum number of records prefetched at once for one command.
 constexpr std::size_t kPrefetchedRecords = 256;
 /// Loading this many bytes costs one unit of work, so a loop iteration builds only a few replies with large values.
 constexpr std::size_t kLoadedBytesOfAUnit = 4096;
+
+/// A small store gets small batches, because it may be on a small disk. The engine can hold writes back only between
+/// two batches, and needs the space of a whole one to compact it.
+std::uint64_t max_batch_bytes(const env::RecordStore& store) {
+  constexpr std::uint64_t kBatchesOfAStore = 128;
+  return std::clamp(store.size_bytes() / kBatchesOfAStore, kMinCollectedBytes, kMaxCollectedBytes);
+}
 
 Buffer first_space_of(RangeId range) { return group::RecordSpace{group_of(range), group::kFirstGeneration}.first(); }
 
@@ -258,7 +266,8 @@ LogIndex RangeStateMachine::collect(LogIndex durable, env::RecordBatch& batch) {
   }
   const auto is_due = [&] { return !uncollected_.empty() && uncollected_.front().after.index <= durable; };
   const std::size_t max_ops = batch.ops.size() + kCollectedRecords;
-  for (std::size_t bytes = 0; is_due() && bytes < kCollectedBytes && batch.ops.size() < max_ops;) {
+  const std::uint64_t max_bytes = max_batch_bytes(store_);
+  for (std::size_t bytes = 0; is_due() && bytes < max_bytes && batch.ops.size() < max_ops;) {
     const Uncollected& entry = uncollected_.front();
     for (const RangeState& child : entry.children) {
       if (observer_.on_split_child(child.descriptor, entry.after.index)) {

@@ -152,9 +152,10 @@ TEST(RangeStateMachine, AReplacementGetsThePairsOfItsIntervalButNoSeal) {
 }
 
 TEST(RangeStateMachine, CollectsManyEntriesInSeveralCalls) {
+  constexpr std::size_t kBatchBytesOfASmallStore = 256U << 10;
   RangeWorld world(1);
   for (const ByteView key : {"a", "a", "a"}) {
-    world.apply(kLeft, put_of(key, std::string(2U << 20, 'v')));
+    world.apply(kLeft, put_of(key, std::string(kBatchBytesOfASmallStore / 2, 'v')));
   }
   env::RecordBatch batch;
   EXPECT_EQ(world.state_machine(kLeft).collect(LogIndex(4), batch), LogIndex(3));
