@@ -42,7 +42,9 @@ def test_scaling_with_all_apis_and_users(release):
     release.upgrade(replicas=3)
     clients.check_after("retained volumes", 3)
 
-    release.helm("uninstall", "--wait", "--cascade=foreground")
+    # The --wait of Helm 4.2 skips the resources whose status it has not read yet, so it can give up at once.
+    release.helm("uninstall", "--cascade=foreground")
+    poll(lambda: not release.get("statefulsets,services,poddisruptionbudgets")["items"], "the release's resources are deleted")
     release.install(values)
     clients.check_after("a new installation beside the volumes of removed members", 3)
 
