@@ -205,6 +205,25 @@ TEST_F(HistoryGuardTest, ARepairNeedsAllVotersAllGroupsAndADurableLog) {
   EXPECT_TRUE(node_.history.late_provers.empty());
 }
 
+TEST_F(HistoryGuardTest, ARecoveringReplicaIgnoresACandidateThatHasMissedItsReplacement) {
+  const auto reaches_core = [this](NodeId from, const LogSummary& summary) {
+    const std::string lineage = encode_lineage_message({0, summary});
+    return groups_.replica(kFirst)->check_lineage(from, {.core_bytes = "vote for me", .lineage = lineage});
+  };
+  const LogSummary replaced{.end = id(5, 2), .voters = {kN1, kN2, kN3}, .can_lead = true};
+  const LogSummary successor{.end = id(9, 2), .voters = {kN1, kN2, kN4}, .can_lead = true};
+  connect(kN4);
+  EXPECT_TRUE(reaches_core(kN4, successor));
+  EXPECT_TRUE(reaches_core(kN3, replaced)) << "a sound replica has its own log to protect what is committed";
+
+  prove_rollback(kN4);
+  report({kN2});
+  core_.status.uncertain_tail = true;
+  EXPECT_EQ(after(kHeartbeat), rolled_back);
+  EXPECT_FALSE(reaches_core(kN3, replaced));
+  EXPECT_TRUE(reaches_core(kN4, successor));
+}
+
 TEST_F(HistoryGuardTest, ARollbackIsSavedOnceAndAppliesToLaterReplicas) {
   EXPECT_FALSE(is_recovering());
   prove_rollback(kN2);

@@ -186,6 +186,20 @@ bool LineageExchange::must_yield(bool is_rolled_back) {
   return is_waiting_ || (is_rolled_back && awaits_learner());
 }
 
+bool LineageExchange::has_outdated_voters(NodeId node) {
+  const consensus::CoreStatus status = core_->status();
+  const auto sender = std::ranges::find(peers_, node, &Peer::node);
+  if (!status.leader.is_none() || sender == peers_.end() || sender->voters.empty()) {
+    return false;
+  }
+  // If this replica's log is as recent, it may be the one that must win, and then it needs the sender's vote.
+  const EntryId own_end = log_.summarize(status.last).end;
+  return std::ranges::any_of(peers_, [&](const Peer& peer) {
+    const bool must_win = peer.can_lead && is_more_recent(peer.end, own_end) && is_more_recent(peer.end, sender->end);
+    return must_win && std::ranges::count(sender->voters, peer.node) == 0;
+  });
+}
+
 LineageExchange::VoterReports LineageExchange::voter_reports() {
   LogSummary best = summarize();
   for (const Peer& peer : peers_) {

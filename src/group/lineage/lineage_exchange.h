@@ -7,6 +7,7 @@
 // 2. Otherwise only an occasional message carries it. An idle group sends nothing.
 // 3. In its first election after a restart, a replica lets a connected voter with a more recent log go first.
 // 4. After a rollback, it also waits for the snapshot of a learner that has committed more than any voter has.
+// 5. After a rollback, it ignores a peer that could be elected without the vote of a more recent log.
 // Owned by the replica, on the node's loop. See README.md.
 
 #include <cstdint>
@@ -62,6 +63,10 @@ class LineageExchange {
 
   /// Returns true, and asks for the snapshot, while invariant 4 applies. Call it at intervals.
   [[nodiscard]] bool awaits_learner();
+
+  /// True if a connected candidate has a more recent log than `node` and this replica, but is not among the voters that
+  /// `node` knows (invariant 5). All of those voters could then agree on `node`, and lose that candidate's entries.
+  [[nodiscard]] bool has_outdated_voters(NodeId node);
 
   /// The reports of the voters since this node started. The most recent log decides who the voters are.
   struct VoterReports {

@@ -238,6 +238,35 @@ TEST_F(LineageExchangeTest, AfterARollbackItAwaitsALearnerThatIsAheadOfAllVoters
   EXPECT_FALSE(exchange_->awaits_learner()) << "a voter has its entries";
 }
 
+TEST_F(LineageExchangeTest, APeerIsOutdatedIfItsVotersLackTheCandidateThatMustWin) {
+  connect(kN4);
+  receive(kN2, voter(9));
+  receive(kN3, voter(5));
+  EXPECT_FALSE(exchange_->has_outdated_voters(kN3)) << "it needs the vote of n2";
+
+  LogSummary successor = voter(8);
+  successor.voters = {kN1, kN2, kN4};
+  receive(kN4, successor);
+  EXPECT_TRUE(exchange_->has_outdated_voters(kN3));
+  EXPECT_FALSE(exchange_->has_outdated_voters(kN2)) << "its log is more recent than that of n4";
+  EXPECT_FALSE(exchange_->has_outdated_voters(kN5)) << "it has not reported";
+
+  core_.status.leader = kN3;
+  EXPECT_FALSE(exchange_->has_outdated_voters(kN3)) << "the election is over";
+  core_.status.leader = NodeId();
+  exchange_->forget(kN4);
+  EXPECT_FALSE(exchange_->has_outdated_voters(kN3)) << "n4 is not connected";
+}
+
+TEST_F(LineageExchangeTest, NoPeerIsOutdatedByALogThatCannotWin) {
+  connect(kN4);
+  receive(kN3, voter(4));
+  receive(kN4, non_candidate(9));
+  EXPECT_FALSE(exchange_->has_outdated_voters(kN3));
+  receive(kN4, voter(5));
+  EXPECT_FALSE(exchange_->has_outdated_voters(kN3)) << "this replica's log is as recent";
+}
+
 TEST_F(LineageExchangeTest, TheMostRecentLogDecidesWhichVotersMustReport) {
   EXPECT_EQ(exchange_->voter_reports().missing, (Nodes{kN2, kN3}));
   receive(kN2, {.end = id(4, 2), .term = Term(8), .voters = {kN2}});
