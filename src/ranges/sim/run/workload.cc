@@ -176,15 +176,15 @@ class RangeWorkload final : public sim::Workload {
     if (!is_connected || key_space.options().placement.replicas < 3) {
       return sim::AccessResult::not_promised;
     }
-    const std::optional<RangeView> range = key_space.locate({});
+    // No other client has these keys. A prewrite would need the history of a transaction, so none is sent.
+    const Buffer key = Buffer::copy_of("!" + std::to_string(++accesses_));
+    const std::optional<RangeView> range = key_space.locate(key.view());
     if (!range) {
       return sim::AccessResult::failed;
     }
     if (range->descriptor->voters.size() < 3) {  // a replica was lost, and the only other node is draining
       return sim::AccessResult::not_promised;
     }
-    // No other client has these keys. A prewrite would need the history of a transaction, so none is sent.
-    const Buffer key = Buffer::copy_of("!" + std::to_string(++accesses_));
     Request request{range->descriptor->id, range->descriptor->version};
     if (access == sim::Access::read) {
       request.operation = is_raw ? Operation(Get{{key}}) : mvcc::Get{{key}, {.ts = mvcc::kLatest}};
