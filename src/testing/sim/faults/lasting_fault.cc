@@ -379,11 +379,18 @@ class LastingFault {
                                [&](GroupId group) { return one.host().status(group).membership.is_voter(one.id()); });
   }
 
+  /// A member that is cut off may not know that it was replaced as a voter, so this asks the one that has committed
+  /// most.
+  [[nodiscard]] consensus::Membership membership_of(GroupId group) const {
+    const auto commit_of = [group](const Server* one) { return one->host().status(group).commit; };
+    return std::ranges::max(cluster_.members(), {}, commit_of)->host().status(group).membership;
+  }
+
   /// With flexible quorums, an election may need all voters.
   [[nodiscard]] bool is_quorum(const Servers& some) const {
     const auto is_there = [&](NodeId node) { return some.contains(cluster_.server(node).number()); };
     const auto has_quorum = [&](GroupId group) {
-      const consensus::Membership members = server(*all_.begin()).host().status(group).membership;
+      const consensus::Membership members = membership_of(group);
       return quorum::has_quorum({members.voters, members.outgoing_voters, members.weights}, is_there);
     };
     return some == all_ ||
