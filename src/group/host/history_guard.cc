@@ -203,11 +203,13 @@ void HistoryGuard::on_tick(std::uint64_t) {
 }
 
 /// Such a voter keeps its data, and does not vote even after its rejoin. The others elect their most recent log.
-bool HistoryGuard::awaits_only_diverged_voters(const CoreDriver& replica) const {
+bool HistoryGuard::awaits_only_diverged_voters(const HostedGroups::Hosted& hosted) const {
   if (diverged_.empty() || reasons_of(state_).may_lack_groups) {
     return false;
   }
-  std::vector<NodeId> absent = replica.core().status().membership.voters;
+  // The recovery waits for the voters of the most recent log, which this disk may not know.
+  std::vector<NodeId> absent = hosted.replica != nullptr ? hosted.replica->most_recent_voters()
+                                                         : hosted.runtime->core().status().membership.voters;
   std::erase_if(absent, [this](NodeId voter) { return voter == config_.self || node_.mesh->is_up(voter); });
   return !absent.empty() && std::ranges::all_of(absent, [this](NodeId voter) { return diverged_.contains(voter); });
 }
@@ -235,7 +237,7 @@ bool HistoryGuard::continue_recoveries() {
       continue;
     }
     have_all_recovered = false;
-    if (awaits_only_diverged_voters(*hosted.runtime)) {
+    if (awaits_only_diverged_voters(hosted)) {
       stored_.ancestry.note_served_unaware();
       hosted.runtime->cancel_rollback_recovery();
     } else if (hosted.replica != nullptr) {

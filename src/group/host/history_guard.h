@@ -64,7 +64,7 @@ class HistoryGuard {
   void add_prover(NodeId prover, const peer::SeenStart& seen);
   void withdraw_prover(NodeId prover);
   void on_tick(std::uint64_t);
-  [[nodiscard]] bool awaits_only_diverged_voters(const CoreDriver& replica) const;
+  [[nodiscard]] bool awaits_only_diverged_voters(const HostedGroups::Hosted& hosted) const;
   [[nodiscard]] bool awaits_prover(const ReplicaImpl& replica) const;
   /// Returns true if no replica recovers from a rollback any more.
   [[nodiscard]] bool continue_recoveries();

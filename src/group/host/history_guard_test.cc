@@ -306,6 +306,15 @@ TEST_F(HistoryGuardTest, ARepairWaitsForAnAbsentVoterUnlessThatIsQuarantined) {
   EXPECT_EQ(after(kElectionTimeout), sound);
 }
 
+TEST_F(HistoryGuardTest, ARepairDoesNotWaitForAQuarantinedVoterThatOnlyAMoreRecentLogNames) {
+  prove_rollback(kN2);
+  const std::string lineage = encode_lineage_message({0, LogSummary{.end = id(9, 2), .voters = {kN1, kN2, kN4}}});
+  (void)groups_.replica(kFirst)->check_lineage(kN2, {.lineage = lineage});
+  EXPECT_EQ(after(kElectionTimeout), rolled_back);
+  refuse_as_quarantined(kN4);
+  EXPECT_EQ(after(kElectionTimeout), sound);
+}
+
 TEST_F(HistoryGuardTest, ALogWithLostFramesWaitsEvenForAQuarantinedVoter) {
   restart({.lost_frames = true});
   prove_rollback(kN2);
