@@ -304,7 +304,11 @@ bool ReplicaImpl::wants(NodeId from, const SnapshotOffer& offer) {
 
 bool ReplicaImpl::adopts(const SnapshotReceived& snapshot) {
   if (!started_) {
-    return node_.owner.replace_payloads(group_, snapshot);
+    if (!node_.owner.replace_payloads(group_, snapshot)) {
+      return false;
+    }
+    discarded_ = snapshot.id;  // the log drops these entries now, but the replica starts only when that is durable
+    return true;
   }
   // The histories may have forked since the offer. The snapshot is then dropped, like the link to its sender.
   const LogSummary sender{.lineage = offered_lineage_, .committed = snapshot.id.index};

@@ -67,6 +67,8 @@ TEST(LocalCopies, AreListedOnlyWhenTheReplicaHasSettled) {
       {"an entry is not committed", "- v1 @2", [](LocalNode& n) { n.replica(1).append(); }},
       {"an entry is not applied", "pending", [](LocalNode& n) { n.replica(1).append().commit(); }},
       {"it cannot apply without a repair", "- v1 @2", [](LocalNode& n) { n.replica(1).append().commit().damage(); }},
+      {"a snapshot is replacing its log", "pending",
+       [](LocalNode& n) { n.replica(1).append().discarded = LogIndex(2); }},
       {"an entry is not written", "pending", [](LocalNode& n) { n.replica(1).append().apply(); }},
       {"an entry is written", "- v1 @2", [](LocalNode& n) { n.replica(1).append().collect(); }},
       {"its descriptor is not reported", "pending", [](LocalNode& n) { n.replica(1).change_members("124").collect(); }},

@@ -48,9 +48,12 @@ LogReplay::Progress LogReplay::advance(const LocalRange* range, Callback<> recor
   if (state_machine_.applied() >= until_) {
     return Progress::done;
   }
+  group::LogReader& log = group::LogReader::of(*range->replica);
+  if (state_machine_.applied() < log.last_discarded()) {
+    return Progress::is_stale;  // a snapshot has replaced the next entries, and is about to replace the records
+  }
   std::vector<consensus::Entry> entries;
-  if (!group::LogReader::of(*range->replica)
-           .read_entries(state_machine_.applied().next(), until_, entries, entries_ready)) {
+  if (!log.read_entries(state_machine_.applied().next(), until_, entries, entries_ready)) {
     return Progress::waits;
   }
   group::Work work{kReplayWorkPerSlice};

@@ -157,7 +157,7 @@ class StubReplica final : public group::Replica, public group::LogReader {
   // group::LogReader
   EntryId last_entry() const override { return {own.last, Term(1)}; }
   group::SlotTerms slot_terms() override { return {}; }
-  LogIndex last_discarded() const override { return {}; }
+  LogIndex last_discarded() const override { return discarded; }
   group::Lineage applied_lineage() override { return {}; }
   void hold_log(const group::BackupProgress&) override {}
   bool read_entries(LogIndex first, LogIndex last, std::vector<consensus::Entry>& out,
@@ -170,6 +170,7 @@ class StubReplica final : public group::Replica, public group::LogReader {
   }
 
   consensus::CoreStatus own;
+  LogIndex discarded;
   bool is_untrusted = false;
   std::set<std::uint64_t> unlinked;
   bool is_cached = true;  ///< if false, a reader of the log waits until the test calls `fetched`
