@@ -207,11 +207,13 @@ bool HistoryGuard::awaits_only_diverged_voters(const HostedGroups::Hosted& hoste
   if (diverged_.empty() || reasons_of(state_).may_lack_groups) {
     return false;
   }
-  // The recovery waits for the voters of the most recent log, which this disk may not know.
-  std::vector<NodeId> absent = hosted.replica != nullptr ? hosted.replica->most_recent_voters()
-                                                         : hosted.runtime->core().status().membership.voters;
-  std::erase_if(absent, [this](NodeId voter) { return voter == config_.self || node_.mesh->is_up(voter); });
-  return !absent.empty() && std::ranges::all_of(absent, [this](NodeId voter) { return diverged_.contains(voter); });
+  const auto lacks_only_diverged = [this](std::vector<NodeId> voters) {
+    std::erase_if(voters, [this](NodeId voter) { return voter == config_.self || node_.mesh->is_up(voter); });
+    return !voters.empty() && std::ranges::all_of(voters, [this](NodeId voter) { return diverged_.contains(voter); });
+  };
+  // The replica's own campaign needs the voters of its own log. Before that, it waits for those of the most recent log.
+  return lacks_only_diverged(hosted.runtime->core().status().membership.voters) ||
+         (hosted.replica != nullptr && lacks_only_diverged(hosted.replica->most_recent_voters()));
 }
 
 /// A prover may be a learner, or a voter that this disk does not know. The wait is limited, because the prover may
@@ -237,9 +239,12 @@ bool HistoryGuard::continue_recoveries() {
       continue;
     }
     have_all_recovered = false;
-    if (awaits_only_diverged_voters(hosted)) {
+    if (!must_wait && awaits_only_diverged_voters(hosted)) {
       stored_.ancestry.note_served_unaware();
       hosted.runtime->cancel_rollback_recovery();
+      if (hosted.replica != nullptr) {
+        hosted.replica->on_recovery_cancelled();
+      }
     } else if (hosted.replica != nullptr) {
       hosted.replica->compare_with(provers());  // they may have replaced the voters that this disk knows
     }

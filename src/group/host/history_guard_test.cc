@@ -211,7 +211,7 @@ TEST_F(HistoryGuardTest, ARecoveringReplicaIgnoresACandidateThatHasMissedItsRepl
     return groups_.replica(kFirst)->check_lineage(from, {.core_bytes = "vote for me", .lineage = lineage});
   };
   const LogSummary replaced{.end = id(5, 2), .voters = {kN1, kN2, kN3}, .can_lead = true};
-  const LogSummary successor{.end = id(9, 2), .voters = {kN1, kN2, kN4}, .can_lead = true};
+  const LogSummary successor{.end = id(9, 3), .voters = {kN1, kN2, kN4}, .can_lead = true};
   connect(kN4);
   EXPECT_TRUE(reaches_core(kN4, successor));
   EXPECT_TRUE(reaches_core(kN3, replaced)) << "a sound replica has its own log to protect what is committed";
@@ -222,6 +222,11 @@ TEST_F(HistoryGuardTest, ARecoveringReplicaIgnoresACandidateThatHasMissedItsRepl
   EXPECT_EQ(after(kHeartbeat), rolled_back);
   EXPECT_FALSE(reaches_core(kN3, replaced));
   EXPECT_TRUE(reaches_core(kN4, successor));
+
+  refuse_as_quarantined(kN2);
+  EXPECT_EQ(after(kHeartbeat), rolled_back);
+  EXPECT_EQ(after(kHeartbeat), sound);
+  EXPECT_FALSE(reaches_core(kN3, replaced)) << "the recovery has ended without an election";
 }
 
 TEST_F(HistoryGuardTest, ARollbackIsSavedOnceAndAppliesToLaterReplicas) {
@@ -313,6 +318,14 @@ TEST_F(HistoryGuardTest, ARepairDoesNotWaitForAQuarantinedVoterThatOnlyAMoreRece
   EXPECT_EQ(after(kElectionTimeout), rolled_back);
   refuse_as_quarantined(kN4);
   EXPECT_EQ(after(kElectionTimeout), sound);
+}
+
+TEST_F(HistoryGuardTest, AQuarantinedVoterDoesNotEndTheWaitForAProver) {
+  prove_rollback(kN2);
+  refuse_as_quarantined(kN3);
+  EXPECT_EQ(after(kElectionTimeout / 2), rolled_back);
+  report({kN2});
+  EXPECT_EQ(after(2 * kHeartbeat), sound);
 }
 
 TEST_F(HistoryGuardTest, ALogWithLostFramesWaitsEvenForAQuarantinedVoter) {

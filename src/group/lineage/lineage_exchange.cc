@@ -171,7 +171,8 @@ bool LineageExchange::must_yield(bool is_rolled_back) {
   const Instant now = node_.clock.now();
   const LogSummary own = summarize();
   const std::vector<NodeId> preferred = preferred_candidates(own);
-  is_waiting_ = !preferred.empty() && (is_rolled_back || now < yields_until_.value_or(Instant::max()));
+  const bool has_no_limit = is_rolled_back || (has_cancelled_recovery_ && has_outdated_voters(own, own));
+  is_waiting_ = !preferred.empty() && (has_no_limit || now < yields_until_.value_or(Instant::max()));
   if (is_waiting_) {
     if (!yields_until_) {
       yields_until_ = now + node_.history.election_timeout;
@@ -186,17 +187,25 @@ bool LineageExchange::must_yield(bool is_rolled_back) {
   return is_waiting_ || (is_rolled_back && awaits_learner());
 }
 
-bool LineageExchange::has_outdated_voters(NodeId node) {
-  const consensus::CoreStatus status = core_->status();
-  const auto sender = std::ranges::find(peers_, node, &Peer::node);
-  if (!status.leader.is_none() || sender == peers_.end() || sender->voters.empty()) {
+bool LineageExchange::must_ignore(NodeId node, bool is_rolled_back) {
+  if (!is_rolled_back && !has_cancelled_recovery_) {
     return false;
   }
-  // If this replica's log is as recent, it may be the one that must win, and then it needs the sender's vote.
-  const EntryId own_end = log_.summarize(status.last).end;
+  const auto sender = std::ranges::find(peers_, node, &Peer::node);
+  if (!core_->status().leader.is_none() || sender == peers_.end() || sender->voters.empty()) {
+    return false;
+  }
+  return has_outdated_voters({.committed = sender->committed, .end = sender->end, .voters = sender->voters},
+                             summarize());
+}
+
+bool LineageExchange::has_outdated_voters(const LogSummary& log, const LogSummary& own) const {
   return std::ranges::any_of(peers_, [&](const Peer& peer) {
-    const bool must_win = peer.can_lead && is_more_recent(peer.end, own_end) && is_more_recent(peer.end, sender->end);
-    return must_win && std::ranges::count(sender->voters, peer.node) == 0;
+    // If this replica's log is as recent, it may be the one that must win, and then it needs every vote.
+    const bool must_win = peer.can_lead && is_more_recent(peer.end, own.end) && is_more_recent(peer.end, log.end);
+    // A longer log is not enough: if logs are never truncated, a follower may have unchosen slots beyond its leader's.
+    const bool is_ahead = peer.end.term > log.end.term || peer.committed > log.committed;
+    return must_win && is_ahead && std::ranges::count(log.voters, peer.node) == 0;
   });
 }
 

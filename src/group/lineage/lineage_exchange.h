@@ -7,7 +7,7 @@
 // 2. Otherwise only an occasional message carries it. An idle group sends nothing.
 // 3. In its first election after a restart, a replica lets a connected voter with a more recent log go first.
 // 4. After a rollback, it also waits for the snapshot of a learner that has committed more than any voter has.
-// 5. After a rollback, it ignores a peer that could be elected without the vote of a more recent log.
+// 5. After a rollback, it supports no candidate, including itself, whose voters lack a connected one that is ahead.
 // Owned by the replica, on the node's loop. See README.md.
 
 #include <cstdint>
@@ -43,9 +43,11 @@ class LineageExchange {
   /// Call it when the lineage has a new run, or the role or the term has changed.
   void on_changed() { ++version_; }
   void on_leader_known() {
-    yields_ = is_waiting_ = false;
+    yields_ = is_waiting_ = has_cancelled_recovery_ = false;
     awaited_learner_ = NodeId();
   }
+  /// Call it if a rolled-back replica stops waiting for all voters. Invariant 5 then lasts until it knows a leader.
+  void on_recovery_cancelled() { has_cancelled_recovery_ = core_->status().leader.is_none(); }
   /// Call it when the link to `node` comes up or goes down.
   void forget(NodeId node);
 
@@ -64,9 +66,8 @@ class LineageExchange {
   /// Returns true, and asks for the snapshot, while invariant 4 applies. Call it at intervals.
   [[nodiscard]] bool awaits_learner();
 
-  /// True if a connected candidate has a more recent log than `node` and this replica, but is not among the voters that
-  /// `node` knows (invariant 5). All of those voters could then agree on `node`, and lose that candidate's entries.
-  [[nodiscard]] bool has_outdated_voters(NodeId node);
+  /// True if the core must not get the messages of `node` (invariant 5).
+  [[nodiscard]] bool must_ignore(NodeId node, bool is_rolled_back);
 
   /// The reports of the voters since this node started. The most recent log decides who the voters are.
   struct VoterReports {
@@ -97,6 +98,9 @@ class LineageExchange {
   void send_summary(NodeId node, bool wants_summary);
   /// The connected voters whose logs are more recent than `own`, or not known.
   [[nodiscard]] std::vector<NodeId> preferred_candidates(const LogSummary& own);
+  /// True if a connected candidate is ahead of `log` and more recent than `own`, but is not among the voters of `log`.
+  /// All of those voters could then elect `log`, and lose that candidate's entries.
+  [[nodiscard]] bool has_outdated_voters(const LogSummary& log, const LogSummary& own) const;
 
   const GroupId group_;
   const NodeId self_;
@@ -111,6 +115,7 @@ class LineageExchange {
   bool yields_;                          ///< invariant 3 still applies
   bool is_waiting_ = false;              ///< must_yield() has postponed a campaign
   bool began_without_majority_ = false;  ///< the wait began when no candidate could have won
+  bool has_cancelled_recovery_ = false;  ///< see on_recovery_cancelled()
   std::optional<Instant> yields_until_;
   NodeId awaited_learner_;  ///< see invariant 4
 };

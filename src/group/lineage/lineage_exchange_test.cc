@@ -37,6 +37,12 @@ class LineageExchangeTest : public NodeWithHistory {
     summary.can_lead = false;
     return summary;
   }
+  /// The same for n4, which has replaced n3 as a voter.
+  static LogSummary successor(std::uint64_t last, std::uint64_t committed) {
+    LogSummary summary = voter(last, committed);
+    summary.voters = {kN1, kN2, kN4};
+    return summary;
+  }
   static LogSummary waiting(LogSummary summary) {
     summary.awaits_election = true;
     return summary;
@@ -61,6 +67,8 @@ class LineageExchangeTest : public NodeWithHistory {
   }
   bool yields() { return exchange_->must_yield(/*is_rolled_back=*/false); }
   bool yields_after_rollback() { return exchange_->must_yield(/*is_rolled_back=*/true); }
+  bool ignores(NodeId node) { return exchange_->must_ignore(node, /*is_rolled_back=*/false); }
+  bool ignores_after_rollback(NodeId node) { return exchange_->must_ignore(node, /*is_rolled_back=*/true); }
 
   const std::unique_ptr<consensus::Core> fake_core_ = std::make_unique<FakeCore>(core_);
   LogLineage lineage_{GroupId(1), node_, /*terms_rise=*/true};
@@ -242,29 +250,47 @@ TEST_F(LineageExchangeTest, APeerIsOutdatedIfItsVotersLackTheCandidateThatMustWi
   connect(kN4);
   receive(kN2, voter(9));
   receive(kN3, voter(5));
-  EXPECT_FALSE(exchange_->has_outdated_voters(kN3)) << "it needs the vote of n2";
+  EXPECT_FALSE(ignores_after_rollback(kN3)) << "it needs the vote of n2";
 
-  LogSummary successor = voter(8);
-  successor.voters = {kN1, kN2, kN4};
-  receive(kN4, successor);
-  EXPECT_TRUE(exchange_->has_outdated_voters(kN3));
-  EXPECT_FALSE(exchange_->has_outdated_voters(kN2)) << "its log is more recent than that of n4";
-  EXPECT_FALSE(exchange_->has_outdated_voters(kN5)) << "it has not reported";
+  receive(kN4, successor(8, 3));
+  EXPECT_FALSE(ignores_after_rollback(kN3)) << "n4 has only a longer tail";
+  receive(kN4, successor(8, 8));
+  EXPECT_FALSE(ignores(kN3)) << "a sound replica's own log protects what is committed";
+  EXPECT_TRUE(ignores_after_rollback(kN3));
+  EXPECT_FALSE(ignores_after_rollback(kN2)) << "its log is more recent than that of n4";
+  EXPECT_FALSE(ignores_after_rollback(kN5)) << "it has not reported";
 
   core_.status.leader = kN3;
-  EXPECT_FALSE(exchange_->has_outdated_voters(kN3)) << "the election is over";
+  EXPECT_FALSE(ignores_after_rollback(kN3)) << "the election is over";
   core_.status.leader = NodeId();
   exchange_->forget(kN4);
-  EXPECT_FALSE(exchange_->has_outdated_voters(kN3)) << "n4 is not connected";
+  EXPECT_FALSE(ignores_after_rollback(kN3)) << "n4 is not connected";
 }
 
 TEST_F(LineageExchangeTest, NoPeerIsOutdatedByALogThatCannotWin) {
   connect(kN4);
   receive(kN3, voter(4));
-  receive(kN4, non_candidate(9));
-  EXPECT_FALSE(exchange_->has_outdated_voters(kN3));
-  receive(kN4, voter(5));
-  EXPECT_FALSE(exchange_->has_outdated_voters(kN3)) << "this replica's log is as recent";
+  receive(kN4, non_candidate(9, 9));
+  EXPECT_FALSE(ignores_after_rollback(kN3));
+  receive(kN4, successor(5, 5));
+  EXPECT_FALSE(ignores_after_rollback(kN3)) << "this replica's log is as recent";
+}
+
+TEST_F(LineageExchangeTest, AfterACancelledRecoveryItSupportsNoOutdatedVotersUntilItKnowsALeader) {
+  connect(kN4);
+  receive(kN3, voter(5));
+  receive(kN4, successor(8, 8));
+  EXPECT_TRUE(yields());
+  loop_.pass(kElectionTimeout);
+  EXPECT_FALSE(yields());
+
+  exchange_->on_recovery_cancelled();
+  EXPECT_TRUE(yields());
+  EXPECT_TRUE(ignores(kN3));
+  EXPECT_FALSE(ignores(kN4));
+  exchange_->on_leader_known();
+  EXPECT_FALSE(yields());
+  EXPECT_FALSE(ignores(kN3));
 }
 
 TEST_F(LineageExchangeTest, TheMostRecentLogDecidesWhichVotersMustReport) {

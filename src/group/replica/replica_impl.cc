@@ -254,7 +254,7 @@ bool ReplicaImpl::check_lineage(NodeId from, const GroupMessage& message) {
   if (rollback_ == RollbackRecovery::isolated && !exchange_.has_summary_of(from)) {
     exchange_.query(from);  // this log may not know that member
   }
-  if (rollback_ == RollbackRecovery::catching_up && exchange_.has_outdated_voters(from)) {
+  if (exchange_.must_ignore(from, rollback_ == RollbackRecovery::catching_up)) {
     trace("group.outdated_peer_ignored", from.value());
     return false;
   }

@@ -68,6 +68,8 @@ class ReplicaImpl final : public CoreDriver,
   [[nodiscard]] bool has_compared_with(NodeId node) const { return exchange_.has_summary_of(node); }
   /// The voters in the most recent log of this replica and its connected peers.
   [[nodiscard]] std::vector<NodeId> most_recent_voters() { return exchange_.voter_reports().voters; }
+  /// See LineageExchange::on_recovery_cancelled().
+  void on_recovery_cancelled() { exchange_.on_recovery_cancelled(); }
   /// Stores the commit index, unless an earlier write has done that.
   void write_commit_note();
   [[nodiscard]] peer::ClusterTimeline timeline() { return lineage_.timeline(); }
