@@ -284,6 +284,9 @@ void Operator::let_voters_miss_split() {
 }
 
 void Operator::lose_two_servers() {
+  if (!ranges_.has_first_ranges()) {
+    return;  // there is nothing to recover, and the first range would wait for the lost members until they are removed
+  }
   // Set up two hard cases for recovery: a survivor that was down and has missed splits and merges, and survivors that
   // have crashed and have their last writes only in their logs.
   Server* const away = random_.chance(2, 3) ? cluster_.any_server(random_) : nullptr;
