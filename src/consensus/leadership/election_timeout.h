@@ -68,16 +68,20 @@ void LeaderBasedCore<Self, Point, Leadership>::shorten_timeout_after_peer_down(N
 
 /// Starts a pre-vote early when the leader is suspected. Each node monitors its own link, so the other voters may still
 /// trust the leader and reject the first pre-vote. This node may be the only one whose log can win, so it retries at
-/// short intervals until the regular election timeout has expired on every node. Suspicion is ignored without pre-vote,
-/// because one wrong suspicion would depose the leader.
+/// short intervals until the regular election timeout has expired on every node. Without pre-vote, one wrong suspicion
+/// would depose the leader, and with quiescing groups it would start too many elections. Such a node only stops
+/// rejecting other candidates.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::handle(const PeerSuspected& input) {
-  if (input.node != leader_ || !config_.pre_vote || config_.may_quiesce) {
+  if (input.node != leader_) {
+    return;
+  }
+  leader_contact_ = LeaderContact::silent;
+  if (!config_.pre_vote || config_.may_quiesce) {
     return;
   }
   trace(Point::leader_suspected, leader_.value());
   suspicion_ = {.leader = leader_, .round = self().round(), .retries = 2 * heartbeats_per_election_timeout(config_)};
-  leader_contact_ = LeaderContact::silent;
   if (role_ == Role::follower && self().may_campaign()) {
     output_.set_timer(TimerKind::election, config_.heartbeat_interval / 20, config_.heartbeat_interval / 2);
   }

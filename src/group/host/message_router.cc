@@ -253,13 +253,15 @@ void MessageRouter::on_peer_down(NodeId node, Incarnation incarnation, std::stri
 }
 
 /// Tells the groups that `node` may have failed. Ranges are skipped and react only when the link is down, because a
-/// false alarm must not start thousands of elections.
+/// false alarm must not start thousands of elections. So are quiesced replicas, because no heartbeat would end it.
 void MessageRouter::on_peer_suspected(NodeId node) {
   for (const auto& [group, hosted] : groups_.all()) {
     if (is_range(group)) {
       break;
     }
-    hosted.runtime->on_peer_suspected(node);
+    if (!hosted.runtime->core().status().is_quiesced) {
+      hosted.runtime->on_peer_suspected(node);
+    }
   }
 }
 

@@ -152,6 +152,10 @@ void CoreDriver::on_timer(std::uint64_t, TimerKind kind) {
     return;
   }
   if (kind == TimerKind::election && postpones_campaign()) {
+    // The core must still learn that its leader is silent. Otherwise it would reject all other candidates for ever.
+    if (const NodeId leader = core_->status().leader; !leader.is_none()) {
+      on_peer_suspected(leader);
+    }
     timers_.set({kind, node_.history.heartbeat_interval / 2, 3 * node_.history.heartbeat_interval / 2});
     return;
   }

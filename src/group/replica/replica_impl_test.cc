@@ -544,6 +544,17 @@ TEST_F(ReplicaImplTest, APostponedTimerArmsNoOtherTimerAndFiresOnce) {
   EXPECT_TRUE(reported().empty());
 }
 
+TEST_F(ReplicaImplTest, AReplicaThatMustNotCampaignStillStopsTrustingASilentLeader) {
+  start();
+  node_.history.is_listening = true;
+  node_.history.heartbeat_interval = 1s;
+  core_.status.leader = NodeId(2);
+  effects([](FakeCore::Script& core) { core.emit(SetTimer{TimerKind::election, 100ms, 100ms}); });
+  (void)reported();
+  loop_.pass(100ms);
+  EXPECT_EQ(reported(), (Events{"suspected 2"}));
+}
+
 TEST_F(ReplicaImplTest, ATimerMovedNearerFiresAtTheNewTime) {
   start();
   effects([](FakeCore::Script& core) { core.emit(SetTimer{TimerKind::election, 100ms, 100ms}); });
