@@ -212,6 +212,19 @@ TEST_F(RulesTest, a_voter_that_never_started_leaves_no_reserve) {
   EXPECT_TRUE(first().impact.contains("if one more fails"));
 }
 
+TEST_F(RulesTest, a_new_member_is_not_ready_before_it_can_be_queried) {
+  reports_.pop_back();
+  node(1).peers[1].has_started = false;
+  ASSERT_EQ(kinds(), "not_ready");
+  EXPECT_EQ(first().headline, "member n3 is not ready: it is starting");
+}
+
+TEST_F(RulesTest, a_member_is_not_ready_if_one_of_its_services_is_not) {
+  tree(3).not_ready = "it has not registered";
+  ASSERT_EQ(kinds(), "not_ready");
+  EXPECT_EQ(first().headline, "member n3 is not ready: tree: it has not registered");
+}
+
 TEST_F(RulesTest, a_learner_that_is_down_does_not_count) {
   lose_third();
   for (ServiceReport& service : node(1).services) {

@@ -195,19 +195,47 @@ void evaluate_restarts(const ClusterSummary& summary, NodeId member, std::vector
   }
 }
 
-void evaluate_node(const ClusterSummary& summary, const NodeReport& node, std::vector<Finding>& findings) {
-  const std::string member = "member " + node.name;
-  const bool is_explained = std::ranges::any_of(findings, [&node](const Finding& finding) {
-    return finding.member == node.self && (finding.kind == "link_missing" || finding.kind == "log_in_repair");
+/// Why a member that is up fails its readiness check; empty if it passes, or if nothing shows that it fails.
+std::string unready_reason(const ClusterSummary& summary, NodeId member) {
+  const NodeReport* const node = summary.report_of(member);
+  if (node == nullptr) {
+    // A member cannot be queried before it has published its client URLs.
+    const PeerReport* const peer = summary.peer_of(member);
+    const bool is_view_current = summary.services().front().is_available();
+    return peer != nullptr && !peer->has_started && is_view_current ? "it is starting" : "";
+  }
+  if (!node->not_ready.empty()) {
+    return node->not_ready;
+  }
+  for (const ServiceReport& service : node->services) {
+    // Other rules report a service without a leader.
+    if (!service.not_ready.empty() && !service.leader.is_none()) {
+      return service.name + ": " + service.not_ready;
+    }
+  }
+  return "";
+}
+
+/// Scripts replace the next member as soon as the cluster is healthy, so it must not be healthy before a new member is
+/// ready. Until that member has registered with a service, no rule of the service knows of it.
+void evaluate_readiness(const ClusterSummary& summary, NodeId member, std::vector<Finding>& findings) {
+  const bool is_explained = std::ranges::any_of(findings, [member](const Finding& finding) {
+    return finding.member == member && (finding.kind == "link_missing" || finding.kind == "log_in_repair");
   });
-  if (!node.not_ready.empty() && summary.is_up(node.self) && !is_explained) {
+  const std::string reason = unready_reason(summary, member);
+  if (!reason.empty() && summary.is_up(member) && !is_explained) {
     findings.push_back(
         {.kind = "not_ready",
-         .headline = member + " is not ready: " + node.not_ready,
-         .impact = "it does not serve clients",
+         .headline = "member " + summary.name_of(member) + " is not ready: " + reason,
+         .impact = "its readiness check fails, and its clients may get no service",
          .advice = "it returns by itself once it has caught up; if that takes long, check its disk and its log",
-         .member = node.self});
+         .member = member});
   }
+}
+
+void evaluate_node(const ClusterSummary& summary, const NodeReport& node, std::vector<Finding>& findings) {
+  const std::string member = "member " + node.name;
+  evaluate_readiness(summary, node.self, findings);
   const ResourceUsage* const inodes = node.find_resource(Resource::inodes);
   const bool waits_for_inodes = inodes != nullptr && inodes->is_full;
   if (node.disk.has_hung_engine && !waits_for_inodes) {
@@ -250,6 +278,11 @@ void evaluate_members(const ClusterSummary& summary, std::vector<Finding>& findi
   evaluate_detours(summary, findings);
   for (const NodeReport& node : summary.reports()) {
     evaluate_node(summary, node, findings);
+  }
+  for (const NodeId member : summary.members()) {
+    if (summary.report_of(member) == nullptr) {
+      evaluate_readiness(summary, member, findings);
+    }
   }
   evaluate_clocks(summary, findings);
 }
