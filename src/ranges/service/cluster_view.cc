@@ -72,6 +72,9 @@ void ClusterView::send_heartbeats(std::uint64_t) {
       context_.changes += std::exchange(peer.health, health) == health ? 0U : 1U;
     }
   }
+  for (const auto& [node, refusal] : context_.node.host().history().diverged_peers) {
+    on_diverged(node);
+  }
   note_conditions();
   unsent_.clear();
   are_steps_unsent_ = false;
@@ -141,9 +144,7 @@ void ClusterView::on_node_heartbeat(NodeId from, const NodeHeartbeat& heartbeat)
   const NodeView::Health health = health_of(from);
   context_.changes += std::exchange(peer.health, health) == health ? 0U : 1U;
   if (heartbeat.is_resync) {
-    for (auto& [range, reported] : reported_) {
-      reported.leader = reported.leader == from ? NodeId() : reported.leader;
-    }
+    forget_leaderships_of(from);
     ++context_.changes;
   }
   for (const RangeHeartbeat& range_heartbeat : heartbeat.ranges) {
@@ -153,6 +154,31 @@ void ClusterView::on_node_heartbeat(NodeId from, const NodeHeartbeat& heartbeat)
     steps_ = *heartbeat.steps;
     ++context_.changes;
   }
+}
+
+/// The terms of another history may be higher than those of the real leaders, which report again only after a change.
+void ClusterView::on_diverged(NodeId node) {
+  if (!forget_leaderships_of(node)) {
+    return;
+  }
+  ++context_.changes;
+  for (const auto& [other, peer] : peers_) {
+    range_table_.send(other, ResyncRequest{});
+  }
+  for (const auto& [range, range_heartbeat] : led_) {
+    take(context_.self, range_heartbeat);
+  }
+}
+
+bool ClusterView::forget_leaderships_of(NodeId node) {
+  bool has_led = false;
+  for (auto& [range, reported] : reported_) {
+    if (reported.leader == node) {
+      reported.leader = NodeId();
+      has_led = true;
+    }
+  }
+  return has_led;
 }
 
 void ClusterView::take(NodeId from, const RangeHeartbeat& range_heartbeat) {

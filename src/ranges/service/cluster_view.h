@@ -36,6 +36,8 @@ class ClusterView {
   // ---- receiving
   void on_node_heartbeat(NodeId from, const NodeHeartbeat& heartbeat);
   void on_resync_request(NodeId from);
+  /// Forgets the leaderships of a node with another history, and asks the others for the reports that they displaced.
+  void on_diverged(NodeId node);
   /// Called when the range's entry in the range table has changed or was removed.
   void on_entry_changed(RangeId range);
 
@@ -73,6 +75,8 @@ class ClusterView {
   void add_condition(NodeView& view) const;
   /// Counts a change if any node's condition has changed in a way that matters for placement.
   void note_conditions();
+  /// Returns true if `node` had reported that it leads a range.
+  bool forget_leaderships_of(NodeId node);
   void take(NodeId from, const RangeHeartbeat& range_heartbeat);
   void send_heartbeats(std::uint64_t);
   void send_to(NodeId node, Peer& peer);

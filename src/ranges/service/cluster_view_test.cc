@@ -111,6 +111,8 @@ TEST(ClusterView, SendsChangesSoonAndEverythingAfterALoss) {
       {"a gap", "resync request, resync request",
        [](Viewer& n) { n.receive(2, {.sequence = 7}).receive(2, {.sequence = 1}); }},
       {"a restart", "all 1@5 steps", [](Viewer& n) { n.receive(2, {Incarnation(9), 1, /*is_resync=*/true}); }},
+      {"a diverged leader", "resync request", [](Viewer& n) { n.hear(3, led_in(6)).cluster.on_diverged(NodeId(3)); }},
+      {"a diverged follower", "", [](Viewer& n) { n.cluster.on_diverged(NodeId(3)); }},
       {"a missed restart", "resync request, all 1@5 steps", [](Viewer& n) { n.receive(2, {Incarnation(9), 6}); }},
   });
 }
@@ -124,6 +126,11 @@ TEST(ClusterView, KnowsTheConnectedLeaderOfTheLatestTerm) {
       {"a later term", "3", [](Viewer& n) { n.hear(3, led_in(6)); }},
       {"an earlier term", "2", [](Viewer& n) { n.hear(3, led_in(4)); }},
       {"an earlier term, after a rollback", "3", [](Viewer& n) { n.hear(2, led_in(0)).hear(3, led_in(4)); }},
+      {"an earlier term, after a fork", "3",
+       [](Viewer& n) {
+         n.cluster.on_diverged(NodeId(2));
+         n.hear(3, led_in(4));
+       }},
       {"the leader resigns", "0", [](Viewer& n) { n.hear(2, led_in(0)); }},
       {"another node resigns", "2", [](Viewer& n) { n.hear(3, led_in(0)); }},
       {"an empty heartbeat", "2", [](Viewer& n) { n.receive(2, {.sequence = 2}); }},
