@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "consensus/contract/membership_codec.h"
+#include "consensus/quorum/quorum.h"
 
 namespace quorate::group {
 namespace {
@@ -58,8 +59,12 @@ void HistoryGuard::handle(const HistoryInput& input) {
   node_.history.is_quarantined = is_quarantined();
 }
 
-bool HistoryGuard::knows_leader_of_first_group() const {
-  return !groups_.all().begin()->second.runtime->core().status().leader.is_none();
+consensus::CoreStatus HistoryGuard::status_of_first_group() const {
+  return groups_.all().begin()->second.runtime->core().status();
+}
+
+bool HistoryGuard::has_settled_link(NodeId node) const {
+  return node_.mesh->up_since(node).value_or(Instant::max()) < node_.clock.now() - config_.silence_limit;
 }
 
 Status HistoryGuard::start() {
@@ -116,9 +121,7 @@ void HistoryGuard::on_save_timer(std::uint64_t) {
   }
   save_timer_.arm(node_.clock.now() + kElectionTimeoutsBetweenSaves * config_.silence_limit);
   disk_.save_progress();
-  std::erase_if(node_.history.late_provers, [this](NodeId prover) {  // the leaders have contacted it by now
-    return node_.mesh->up_since(prover).value_or(Instant::max()) < node_.clock.now() - config_.silence_limit;
-  });
+  std::erase_if(node_.history.late_provers, [this](NodeId prover) { return has_settled_link(prover); });
   diverged_.forget_unknown_members(node_.clock.now() - kAttemptsOfUnknownProver * config_.reconnect_max);
   for (auto at = groups_.all().begin(); at != groups_.all().end() && !is_range(at->first); ++at) {
     if (at->second.replica != nullptr) {
@@ -216,6 +219,13 @@ bool HistoryGuard::awaits_only_diverged_voters(const HostedGroups::Hosted& hoste
          (hosted.replica != nullptr && lacks_only_diverged(hosted.replica->most_recent_voters()));
 }
 
+/// This replica is linked to both sides of a fork, because it has no entry that either has committed at that index.
+/// Neither side may be outvoted without it. So its vote counts again, and the election of this group decides its side.
+/// Its other groups go on waiting, or they could elect a leader from the other side.
+bool HistoryGuard::awaits_divided_voters(const HostedGroups::Hosted& hosted) const {
+  return !reasons_of(state_).may_lack_groups && hosted.replica != nullptr && hosted.replica->awaits_divided_voters();
+}
+
 /// A prover may be a learner, or a voter that this disk does not know. The wait is limited, because the prover may
 /// not have this group, or may have been removed. Ranges need no wait of their own: they wait for the range table.
 bool HistoryGuard::awaits_prover(const ReplicaImpl& replica) const {
@@ -239,7 +249,7 @@ bool HistoryGuard::continue_recoveries() {
       continue;
     }
     have_all_recovered = false;
-    if (!must_wait && awaits_only_diverged_voters(hosted)) {
+    if (!must_wait && (awaits_only_diverged_voters(hosted) || awaits_divided_voters(hosted))) {
       stored_.ancestry.note_served_unaware();
       hosted.runtime->cancel_rollback_recovery();
       if (hosted.replica != nullptr) {
@@ -297,6 +307,9 @@ void HistoryGuard::on_fork(NodeId peer, const peer::Divergence& fork) {
   const peer::Refusal refusal = peer::fork_refusal(config_.self, peer, fork);
   diverged_.on_refused(peer, refusal);
   node_.mesh->exclude(peer, refusal);
+  if (std::ranges::count(provers(), peer) != 0) {
+    node_.history.late_provers.insert(peer);  // the fork shows that this node has served without it
+  }
   withdraw_prover(peer);
   tick_timer_.arm_no_later_than(node_.clock.now());
 }
@@ -338,6 +351,28 @@ std::optional<peer::Refusal> HistoryGuard::on_unknown_prover(NodeId prover, bool
   return diverged_.refusal_of(prover);
 }
 
+std::optional<peer::QuorumClaim> HistoryGuard::quorum_claim_for(NodeId peer) const {
+  if (!diverged_.has_confirmed_fork(peer)) {
+    return std::nullopt;
+  }
+  const consensus::CoreStatus first = status_of_first_group();
+  const consensus::Membership& members = first.membership;
+  const auto is_on_this_side = [this](NodeId voter) { return voter == config_.self || has_settled_link(voter); };
+  if (first.leader.is_none() ||
+      !quorum::has_quorum({members.voters, members.outgoing_voters, members.weights}, is_on_this_side)) {
+    return std::nullopt;
+  }
+  const bool is_prover = diverged_.is_unknown_member(peer) || node_.history.late_provers.contains(peer);
+  return peer::QuorumClaim{.is_intact = !is_prover, .voters = checksum_of_voters(members)};
+}
+
+void HistoryGuard::on_quorum_claim(NodeId peer, peer::QuorumClaim claim) {
+  if (diverged_.has_confirmed_fork(peer)) {
+    diverged_.on_quorum_claim(peer, claim, quorum_claim_for(peer), status_of_first_group().membership);
+    tick_timer_.arm_no_later_than(node_.clock.now());
+  }
+}
+
 void HistoryGuard::check_forks() {
   for (const NodeId node : diverged_.nodes()) {
     if (!diverged_.has_confirmed_fork(node)) {
@@ -355,7 +390,11 @@ void HistoryGuard::check_forks() {
         node_.owner.quarantine(fork);
         return;
       }
-      replica->compare_with(members.voters);
+      if (group == fork.group && members.is_voter(node)) {
+        replica->report_fork_to(members.voters);
+      } else {
+        replica->compare_with(members.voters);
+      }
     }
   }
 }

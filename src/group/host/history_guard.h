@@ -45,6 +45,8 @@ class HistoryGuard {
   /// See peer::MeshEvents.
   void on_rolled_back(NodeId prover, const peer::SeenStart& seen);
   [[nodiscard]] std::optional<peer::Refusal> on_unknown_prover(NodeId prover, bool is_voter);
+  void on_quorum_claim(NodeId peer, peer::QuorumClaim claim);
+  [[nodiscard]] std::optional<peer::QuorumClaim> quorum_claim_for(NodeId peer) const;
   void on_refused_by(NodeId peer, const peer::Refusal& refusal);
   void on_peer_up(NodeId peer);
   /// Called when a replica has found that `peer` has another history.
@@ -59,12 +61,16 @@ class HistoryGuard {
   void handle(const HistoryInput& input);
   [[nodiscard]] std::vector<NodeId> provers() const { return reasons_of(state_).provers; }
   [[nodiscard]] bool has_provers() const { return !provers().empty(); }
-  [[nodiscard]] bool knows_leader_of_first_group() const;
+  [[nodiscard]] consensus::CoreStatus status_of_first_group() const;
+  [[nodiscard]] bool knows_leader_of_first_group() const { return !status_of_first_group().leader.is_none(); }
+  /// True if the link to `node` has been up for long enough for the replicas to have compared their logs.
+  [[nodiscard]] bool has_settled_link(NodeId node) const;
   void save_and_restart() { disk_.save(config_.self); }
   void add_prover(NodeId prover, const peer::SeenStart& seen);
   void withdraw_prover(NodeId prover);
   void on_tick(std::uint64_t);
   [[nodiscard]] bool awaits_only_diverged_voters(const HostedGroups::Hosted& hosted) const;
+  [[nodiscard]] bool awaits_divided_voters(const HostedGroups::Hosted& hosted) const;
   [[nodiscard]] bool awaits_prover(const ReplicaImpl& replica) const;
   /// Returns true if no replica recovers from a rollback any more.
   [[nodiscard]] bool continue_recoveries();

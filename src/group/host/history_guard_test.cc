@@ -358,6 +358,26 @@ TEST_F(HistoryGuardTest, TheRecoveryEndsWhenAllProversHaveDiverged) {
   EXPECT_EQ(saved().provers, Nodes());
 }
 
+TEST_F(HistoryGuardTest, TellsTheOtherVotersOfAForkOnlyInItsGroup) {
+  refuse_as_forked(kN2, kSecond);
+  after(kHeartbeat);
+  EXPECT_FALSE(links_.sent.at(kN3).has_forked_voter);
+  refuse_as_forked(kN2, kFirst);
+  after(kHeartbeat);
+  EXPECT_TRUE(links_.sent.at(kN3).has_forked_voter);
+}
+
+TEST_F(HistoryGuardTest, ARepairDoesNotWaitForVotersThatRefuseEachOther) {
+  prove_rollback(kN2);
+  core_.status.uncertain_tail = true;
+  report({kN2, kN3});
+  EXPECT_EQ(after(kElectionTimeout), rolled_back);
+
+  const std::string lineage = encode_lineage_message({0, LogSummary{.has_forked_voter = true}});
+  (void)groups_.replica(kFirst)->check_lineage(kN2, {.lineage = lineage});
+  EXPECT_EQ(after(kElectionTimeout), sound);
+}
+
 TEST_F(HistoryGuardTest, ALateProverGetsTheSummariesOfAllRunningLogs) {
   add_group_without_log(kSecond);
   add_group(GroupId(3), /*starts=*/false);
@@ -397,6 +417,34 @@ TEST_F(HistoryGuardTest, AQuorumWithAnotherHistoryQuarantinesTheNode) {
   EXPECT_TRUE(reported_.empty()) << "the quarantine is not durable yet";
   EXPECT_EQ(saved().quarantine, (peer::Divergence{kSecond, LogIndex(7)}));
   EXPECT_EQ(reported_, std::vector{HistoryEvent::must_restart});
+}
+
+TEST_F(HistoryGuardTest, ClaimsAQuorumOnlyWithALeaderAndSettledLinks) {
+  core_.status.leader = kN2;
+  refuse_as_forked(kN3);
+  EXPECT_FALSE(guard_->quorum_claim_for(kN3)) << "n2 may not have compared its logs yet";
+  after(2 * kElectionTimeout);
+  EXPECT_TRUE(guard_->quorum_claim_for(kN3).value().is_intact);
+  EXPECT_FALSE(guard_->quorum_claim_for(kN2)) << "n2 has not forked";
+  core_.status.leader = NodeId();
+  EXPECT_FALSE(guard_->quorum_claim_for(kN3));
+}
+
+TEST_F(HistoryGuardTest, RemembersAProverThatItMetWithoutALeader) {
+  prove_rollback(kN3);
+  refuse_as_forked(kN3);
+  core_.status.leader = kN2;
+  after(5 * kElectionTimeout);
+  EXPECT_FALSE(guard_->quorum_claim_for(kN3).value().is_intact);
+}
+
+TEST_F(HistoryGuardTest, AQuorumOfOtherVotersQuarantinesTheNode) {
+  const peer::QuorumClaim claim{true, checksum_of_voters({.voters = {kN1, kN3, kN4}})};
+  guard_->on_quorum_claim(kN3, claim);
+  refuse_as_forked(kN3);
+  EXPECT_EQ(after(kHeartbeat), sound);
+  guard_->on_quorum_claim(kN3, claim);
+  EXPECT_EQ(after(kHeartbeat), quarantined);
 }
 
 TEST_F(HistoryGuardTest, ReportsDivergedMembersUntilTheirLinksComeUp) {

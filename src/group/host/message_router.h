@@ -65,8 +65,12 @@ class MessageRouter final : private peer::MeshEvents {
   [[nodiscard]] std::optional<peer::Refusal> on_unknown_prover(NodeId prover, bool is_voter) override {
     return history_.on_unknown_prover(prover, is_voter);
   }
+  void on_quorum_claim(NodeId node, peer::QuorumClaim claim) override { history_.on_quorum_claim(node, claim); }
   [[nodiscard]] peer::ClusterTimeline timeline() override;
   [[nodiscard]] bool is_voter() const override;
+  [[nodiscard]] std::optional<peer::QuorumClaim> quorum_claim_for(NodeId node) const override {
+    return history_.quorum_claim_for(node);
+  }
   void on_link_event(NodeId node, peer::LinkEvent event) override { events_.on_link_event(node, event); }
   void on_removed(std::string_view reason) override { members_.on_removed(reason); }
   [[nodiscard]] Buffer describe_members(std::string_view joining) override { return members_.describe(joining); }

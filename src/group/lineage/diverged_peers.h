@@ -5,7 +5,9 @@
 // node after this node has stopped.
 // A value, which is not stored: the handshakes after a restart fill it again. README.md has the diagram.
 
+#include <cstdint>
 #include <map>
+#include <optional>
 #include <variant>
 #include <vector>
 
@@ -15,6 +17,9 @@
 
 namespace quorate::group {
 
+/// See peer::QuorumClaim::voters.
+[[nodiscard]] std::uint32_t checksum_of_voters(consensus::Membership members);
+
 class DivergedPeers {
  public:
   /// Called when this node refuses the peer.
@@ -23,6 +28,10 @@ class DivergedPeers {
   void on_refused_by(NodeId node, const peer::Refusal& refusal);
   /// Called for each connection of a node that is a member only in its own history. Returns false if the table is full.
   [[nodiscard]] bool on_unknown_member(NodeId node, const peer::Refusal& refusal, bool is_voter, Instant now);
+  /// Called for each claim of `node`, which must be in the table. `own` is this node's claim against it, and `members`
+  /// are those of its first group.
+  void on_quorum_claim(NodeId node, peer::QuorumClaim claim, std::optional<peer::QuorumClaim> own,
+                       const consensus::Membership& members);
   void forget(NodeId node) { peers_.erase(node); }
   void forget_unknown_members(Instant heard_before);
 
@@ -52,6 +61,7 @@ class DivergedPeers {
   struct Peer {
     peer::Refusal refusal;
     std::variant<Unconfirmed, Confirmed, UnknownMember> state;
+    bool has_winning_claim = false;
   };
 
   std::map<NodeId, Peer> peers_;

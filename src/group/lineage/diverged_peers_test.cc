@@ -57,6 +57,28 @@ TEST_F(DivergedPeersTest, WithoutUnknownVotersTheWeightsDecide) {
   EXPECT_FALSE(peers_.is_outvoted_by(kN4, members_));
 }
 
+TEST_F(DivergedPeersTest, OnlyOneOfTwoQuorumsGivesWay) {
+  peers_.on_refused_by(kN2, fork_);
+  const auto gives_way = [this](peer::QuorumClaim claim, std::optional<peer::QuorumClaim> own) {
+    peers_.on_quorum_claim(kN2, claim, own, members_);
+    peers_.on_refused_by(kN2, fork_);
+    return peers_.is_outvoted_by(kN2, members_);
+  };
+  const std::uint32_t voters = checksum_of_voters(members_);
+  const peer::QuorumClaim intact{true, voters};
+  const peer::QuorumClaim rolled_back{false, voters};
+  EXPECT_FALSE(gives_way(intact, rolled_back)) << "the voters are the same";
+  EXPECT_TRUE(gives_way({true, voters - 1}, rolled_back));
+  EXPECT_FALSE(gives_way({false, voters + 1}, intact));
+  EXPECT_TRUE(gives_way({true, voters + 1}, intact));
+  EXPECT_FALSE(gives_way({true, voters - 1}, intact));
+  EXPECT_TRUE(gives_way({true, voters - 1}, std::nullopt));
+
+  EXPECT_FALSE(gives_way({false, voters + 1}, std::nullopt)) << "n3 may still come";
+  peers_.on_refused_by(kN3, {peer::RefusalCode::quarantined});
+  EXPECT_TRUE(gives_way({false, voters + 1}, std::nullopt));
+}
+
 TEST_F(DivergedPeersTest, OnlyUnknownMembersExpire) {
   peers_.on_refused_by(kN2, fork_);
   meet_unknown(kN4, /*is_voter=*/true);

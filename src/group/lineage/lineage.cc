@@ -28,9 +28,9 @@ LogIndex find_fork(const Lineage::Run& one, const Lineage::Run& other, LogIndex 
 
 }  // namespace
 
-bool Lineage::covers(LogIndex index) const {
+std::optional<Term> Lineage::term_at(LogIndex index) const {
   const auto run = std::ranges::lower_bound(runs, index, {}, &Run::last);
-  return run != runs.end() && run->first <= index;
+  return run != runs.end() && run->first <= index ? std::optional(run->term) : std::nullopt;
 }
 
 Lineage Lineage::up_to(EntryId id) const {

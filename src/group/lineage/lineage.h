@@ -34,7 +34,9 @@ struct Lineage {
   std::vector<Run> runs;
 
   [[nodiscard]] EntryId last() const { return runs.empty() ? EntryId() : EntryId{runs.back().last, runs.back().term}; }
-  [[nodiscard]] bool covers(LogIndex index) const;
+  /// The term of the entry at `index`; none if the lineage is not known there.
+  [[nodiscard]] std::optional<Term> term_at(LogIndex index) const;
+  [[nodiscard]] bool covers(LogIndex index) const { return term_at(index).has_value(); }
   /// The part that ends with the entry `id`. If this lineage lacks that entry, the result has only `id`.
   [[nodiscard]] Lineage up_to(EntryId id) const;
   /// Forgets the oldest runs beyond `max_runs`, except for those that timeline() needs.

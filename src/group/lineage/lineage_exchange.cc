@@ -26,6 +26,14 @@ bool LineageExchange::has_summary_of(NodeId node) const {
   return found != peers_.end() && found->has_reported;
 }
 
+void LineageExchange::on_leader_known() {
+  yields_ = is_waiting_ = has_cancelled_recovery_ = has_heard_of_fork_ = false;
+  awaited_learner_ = NodeId();
+  for (Peer& peer : peers_) {
+    peer.lineage = {};
+  }
+}
+
 void LineageExchange::forget(NodeId node) {
   std::erase_if(peers_, [node](const Peer& peer) { return peer.node == node; });
   if (!is_waiting_ || began_without_majority_) {
@@ -46,9 +54,10 @@ LogSummary LineageExchange::summarize() {
   return summary;
 }
 
-std::string LineageExchange::encode_summary(Peer& peer, bool wants_summary) {
+std::string LineageExchange::encode_summary(Peer& peer, bool wants_summary, bool has_forked_voter) {
   LogSummary summary = summarize();
   summary.wants_summary = wants_summary;
+  summary.has_forked_voter = has_forked_voter;
   const bool may_lead = peer.has_reported ? peer.can_lead : std::ranges::count(summary.voters, peer.node) != 0;
   const bool awaits_peer = (is_waiting_ && may_lead) || peer.node == awaited_learner_;
   summary.awaits_election = wants_summary && awaits_peer;
@@ -67,10 +76,10 @@ std::string LineageExchange::attachment_for(NodeId node) {
   return peer.to_acknowledge == 0 ? std::string() : encode_lineage_message({std::exchange(peer.to_acknowledge, 0)});
 }
 
-void LineageExchange::send_summary(NodeId node, bool wants_summary) {
+void LineageExchange::send_summary(NodeId node, bool wants_summary, bool has_forked_voter) {
   if (node_.mesh->checks_history_with(node)) {
     std::vector<Buffer> parts;
-    encode_message({}, {}, node_.message.head, parts, encode_summary(peer_of(node), wants_summary));
+    encode_message({}, {}, node_.message.head, parts, encode_summary(peer_of(node), wants_summary, has_forked_voter));
     (void)node_.mesh->send(node, peer::Channel::consensus, group_, parts);
   }
 }
@@ -94,8 +103,8 @@ bool LineageExchange::on_message(NodeId from, ByteView bytes) {
   }
   const LogSummary own = summarize();
   if (const LogIndex fork = log_.find_fork(own, other); !fork.is_none()) {
-    if (is_range(group_) && std::ranges::find_first_of(own.voters, other.voters) == own.voters.end()) {
-      return false;  // the range has moved away from one side, which the range table keeps from serving
+    if (has_moved_away(own.voters, other.voters)) {
+      return false;
     }
     if (other.has_served_unaware) {
       log_.on_commit(fork);  // the sender's peers must not overwrite this entry either
@@ -112,6 +121,15 @@ bool LineageExchange::on_message(NodeId from, ByteView bytes) {
   peer.end = other.end;
   peer.term = std::max(peer.term, other.term);
   peer.voters = status.leader.is_none() ? other.voters : std::vector<NodeId>();
+  peer.lineage = status.leader.is_none() ? other.lineage : Lineage();
+  if (const auto found = find_fork_between_peers(own)) {
+    const auto [rival, fork] = *found;
+    node_.owner.on_fork(rival, {group_, fork});
+    return false;
+  }
+  if (other.has_forked_voter && status.leader.is_none()) {
+    has_heard_of_fork_ = true;
+  }
   if (other.wants_summary) {
     send_summary(from, false);
   }
@@ -124,6 +142,30 @@ bool LineageExchange::on_message(NodeId from, ByteView bytes) {
     offer_snapshot_(from, own.committed);
   }
   return true;
+}
+
+bool LineageExchange::has_moved_away(const std::vector<NodeId>& own, const std::vector<NodeId>& other) const {
+  return is_range(group_) && std::ranges::find_first_of(own, other) == own.end();
+}
+
+/// A leader may fail before it has told all replicas of a commit. If they do not stay on its side, neither side may
+/// have a quorum. The entry is not marked as committed here, because the core does not know the term of that commit,
+/// and may still have to accept another entry from an older leader.
+std::optional<std::pair<NodeId, LogIndex>> LineageExchange::find_fork_between_peers(const LogSummary& own) const {
+  for (const Peer& ally : peers_) {
+    for (const Peer& rival : peers_) {
+      const LogIndex committed = std::min(ally.committed, rival.committed);
+      const LogIndex fork = find_fork(ally.lineage, rival.lineage, committed, /*terms_rise=*/false);
+      if (fork.is_none() || has_moved_away(own.voters, rival.voters)) {
+        continue;
+      }
+      const std::optional<Term> term = own.lineage.term_at(fork);
+      if (term == ally.lineage.term_at(fork) && term != rival.lineage.term_at(fork)) {
+        return std::pair(rival.node, fork);
+      }
+    }
+  }
+  return std::nullopt;
 }
 
 // ---- elections ----------------------------------------------------------------------------------------------

@@ -8,12 +8,14 @@
 // 3. In its first election after a restart, a replica lets a connected voter with a more recent log go first.
 // 4. After a rollback, it also waits for the snapshot of a learner that has committed more than any voter has.
 // 5. After a rollback, it supports no candidate, including itself, whose voters lack a connected one that is ahead.
+// 6. If two peers have committed different entries, a replica without a leader takes the side whose entry it has.
 // Owned by the replica, on the node's loop. See README.md.
 
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "consensus/contract/core.h"
@@ -42,10 +44,7 @@ class LineageExchange {
 
   /// Call it when the lineage has a new run, or the role or the term has changed.
   void on_changed() { ++version_; }
-  void on_leader_known() {
-    yields_ = is_waiting_ = has_cancelled_recovery_ = false;
-    awaited_learner_ = NodeId();
-  }
+  void on_leader_known();
   /// Call it if a rolled-back replica stops waiting for all voters. Invariant 5 then lasts until it knows a leader.
   void on_recovery_cancelled() { has_cancelled_recovery_ = core_->status().leader.is_none(); }
   /// Call it when the link to `node` comes up or goes down.
@@ -58,6 +57,10 @@ class LineageExchange {
   /// Sends the summary in a message of its own, and asks for the peer's.
   void query(NodeId node) { send_summary(node, true); }
   [[nodiscard]] bool has_summary_of(NodeId node) const;
+  /// Like query(), but also sets LogSummary::has_forked_voter.
+  void report_fork(NodeId node) { send_summary(node, true, /*has_forked_voter=*/true); }
+  /// True if all voters have reported, but two of them refuse each other. No candidate can then get every vote.
+  [[nodiscard]] bool are_voters_divided() { return has_heard_of_fork_ && voter_reports().missing.empty(); }
 
   /// Called when the election timer expires. Returns true if the campaign must wait (invariant 3).
   /// If `is_rolled_back`, the wait has no limit.
@@ -90,12 +93,17 @@ class LineageExchange {
     EntryId end{};
     Term term{};
     std::vector<NodeId> voters{};  ///< kept only while this replica has no leader
+    Lineage lineage{};             ///< likewise
   };
 
   [[nodiscard]] Peer& peer_of(NodeId node);
   [[nodiscard]] LogSummary summarize();
-  [[nodiscard]] std::string encode_summary(Peer& peer, bool wants_summary);
-  void send_summary(NodeId node, bool wants_summary);
+  [[nodiscard]] std::string encode_summary(Peer& peer, bool wants_summary, bool has_forked_voter = false);
+  void send_summary(NodeId node, bool wants_summary, bool has_forked_voter = false);
+  /// True if the group is a range that has moved away from one side. The range table keeps that side from serving.
+  [[nodiscard]] bool has_moved_away(const std::vector<NodeId>& own, const std::vector<NodeId>& other) const;
+  /// Returns the peer that invariant 6 makes this replica refuse, and the index of the fork.
+  [[nodiscard]] std::optional<std::pair<NodeId, LogIndex>> find_fork_between_peers(const LogSummary& own) const;
   /// The connected voters whose logs are more recent than `own`, or not known.
   [[nodiscard]] std::vector<NodeId> preferred_candidates(const LogSummary& own);
   /// True if a connected candidate is ahead of `log` and more recent than `own`, but is not among the voters of `log`.
@@ -116,6 +124,7 @@ class LineageExchange {
   bool is_waiting_ = false;              ///< must_yield() has postponed a campaign
   bool began_without_majority_ = false;  ///< the wait began when no candidate could have won
   bool has_cancelled_recovery_ = false;  ///< see on_recovery_cancelled()
+  bool has_heard_of_fork_ = false;       ///< from report_fork(), while this replica has had no leader
   std::optional<Instant> yields_until_;
   NodeId awaited_learner_;  ///< see invariant 4
 };

@@ -106,6 +106,53 @@ TEST_F(LineageExchangeTest, AcknowledgesASummaryOnceAndRespondsOnlyToAQuery) {
   EXPECT_FALSE(links_.sent.at(kN2).wants_summary);
 }
 
+TEST_F(LineageExchangeTest, TheVotersAreDividedIfAllHaveReportedAndOneHasForked) {
+  LogSummary forked = voter(5);
+  forked.has_forked_voter = true;
+  receive(kN2, forked);
+  EXPECT_FALSE(exchange_->are_voters_divided()) << "n3 may have the most recent log";
+  receive(kN3, voter(5));
+  EXPECT_TRUE(exchange_->are_voters_divided());
+
+  core_.status.leader = kN2;
+  exchange_->on_leader_known();
+  receive(kN2, forked);
+  EXPECT_FALSE(exchange_->are_voters_divided());
+}
+
+/// This replica has entry 4 in term 2, but does not know that it is committed.
+class ForkBetweenPeersTest : public LineageExchangeTest {
+ protected:
+  void on_fork(NodeId peer, const peer::Divergence& fork) override {
+    events_.push_back("n" + std::to_string(peer.value()) + " has forked at " + text(fork.index));
+  }
+  /// The summary of a voter whose entry 4 has this term.
+  static LogSummary with_entry_of(std::uint64_t term, std::uint64_t committed = 4) {
+    LogSummary summary = voter(4, committed);
+    summary.lineage.runs = term == 2 ? std::vector{run(1, 4, 2)} : std::vector{run(1, 3, 2), run(4, 4, term)};
+    return summary;
+  }
+};
+
+TEST_F(ForkBetweenPeersTest, AReplicaTakesTheSideWhoseEntryItHas) {
+  EXPECT_EQ(receive(kN2, with_entry_of(2)), Events());
+  EXPECT_EQ(receive(kN3, with_entry_of(3)), (Events{"n3 has forked at 4", "drop"}));
+
+  restart(GroupId(1));
+  EXPECT_EQ(receive(kN3, with_entry_of(3)), Events());
+  EXPECT_EQ(receive(kN2, with_entry_of(2)), (Events{"n3 has forked at 4", "drop"}));
+}
+
+TEST_F(ForkBetweenPeersTest, AnUncommittedEntryIsNoFork) {
+  EXPECT_EQ(receive(kN2, with_entry_of(2, /*committed=*/3)), Events());
+  EXPECT_EQ(receive(kN3, with_entry_of(3)), Events());
+}
+
+TEST_F(ForkBetweenPeersTest, AReplicaWithNeitherEntryTakesNoSide) {
+  EXPECT_EQ(receive(kN2, with_entry_of(4)), Events());
+  EXPECT_EQ(receive(kN3, with_entry_of(3)), Events());
+}
+
 TEST_F(LineageExchangeTest, SendsNothingToAPeerThatDoesNotCheckHistories) {
   links_.unchecked = {kN2};
   exchange_->query(kN2);

@@ -10,8 +10,9 @@ namespace quorate::group {
 namespace {
 
 /// In the order of their bits, the lowest first.
-constexpr std::array kSummaryFlags{&LogSummary::can_lead, &LogSummary::wants_summary, &LogSummary::awaits_election,
-                                   &LogSummary::has_served_unaware, &LogSummary::requires_fence};
+constexpr std::array kSummaryFlags{&LogSummary::can_lead,        &LogSummary::wants_summary,
+                                   &LogSummary::awaits_election, &LogSummary::has_served_unaware,
+                                   &LogSummary::requires_fence,  &LogSummary::has_forked_voter};
 
 }  // namespace
 

@@ -26,6 +26,8 @@ struct LogSummary {
   /// The sender already had a leader when the receiver proved that the sender's disk was rolled back.
   bool has_served_unaware = false;
   bool requires_fence = false;  ///< see FileStateMachine::requires_fence()
+  /// The sender and another voter refuse each other because of a fork in this group.
+  bool has_forked_voter = false;
 
   friend bool operator==(const LogSummary&, const LogSummary&) = default;
 };

@@ -267,6 +267,16 @@ void ReplicaImpl::compare_with(std::span<const NodeId> nodes) {
   }
 }
 
+void ReplicaImpl::report_fork_to(std::span<const NodeId> nodes) {
+  for (const NodeId node : nodes) {
+    exchange_.report_fork(node);
+  }
+}
+
+bool ReplicaImpl::awaits_divided_voters() {
+  return rollback_ == RollbackRecovery::catching_up && exchange_.are_voters_divided();
+}
+
 /// Also asks the voters that have reported, because they may have removed a missing one since.
 std::optional<Term> ReplicaImpl::query_highest_term() {
   const LineageExchange::VoterReports reports = exchange_.voter_reports();

@@ -65,6 +65,10 @@ class ReplicaImpl final : public CoreDriver,
   [[nodiscard]] bool check_lineage(NodeId from, const GroupMessage& message);
   /// Makes these nodes compare their logs with this one.
   void compare_with(std::span<const NodeId> nodes);
+  /// Like compare_with(), but also tells them that this node and another voter have forked in this group.
+  void report_fork_to(std::span<const NodeId> nodes);
+  /// True if its recovery from a rollback waits for all voters to elect a leader, but a fork prevents that.
+  [[nodiscard]] bool awaits_divided_voters();
   [[nodiscard]] bool has_compared_with(NodeId node) const { return exchange_.has_summary_of(node); }
   /// The voters in the most recent log of this replica and its connected peers.
   [[nodiscard]] std::vector<NodeId> most_recent_voters() { return exchange_.voter_reports().voters; }

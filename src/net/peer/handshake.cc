@@ -17,6 +17,7 @@ constexpr std::size_t kMaxRefusalText = 256;
 // responds immediately.
 constexpr std::uint8_t kOffersLink = '\n';
 constexpr std::uint8_t kHasHistory = 1;
+constexpr std::uint8_t kHasQuorumClaim = 1;
 constexpr std::string_view kDefaultProtocol = "raft";  // sent as an empty name
 
 std::string versions(std::uint16_t oldest, std::uint16_t newest) {
@@ -59,6 +60,11 @@ std::string encode_hello(const Hello& hello) {
     writer.u64(hello.history->data_dir_id);
     write_seen_starts(writer, hello.history->seen);
     writer.u8(hello.history->is_voter ? 1 : 0);
+    if (const std::optional<QuorumClaim>& claim = hello.history->quorum_claim) {
+      writer.u8(kHasQuorumClaim);
+      writer.u8(claim->is_intact ? 1 : 0);
+      writer.u32(claim->voters);
+    }
   }
   return writer.take();
 }
@@ -94,6 +100,9 @@ Result<Hello> decode_hello(ByteView body) {
                      reader.u64(),
                      read_seen_starts(reader),
                      reader.u8() != 0};
+    if (reader.ok() && reader.remaining() > 0 && reader.u8() == kHasQuorumClaim) {
+      hello.history->quorum_claim = {reader.u8() != 0, reader.u32()};
+    }
   }
   // Later versions may append fields: ignore the rest.
   if (!reader.ok() || magic != kHelloMagic) {

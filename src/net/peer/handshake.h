@@ -10,6 +10,7 @@
 //    instance does so only if it keeps an ancestry, and thus learns from this node's hello that it is old.
 // Pure; docs/internals/formats/peer.md describes the format.
 
+#include <compare>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -40,13 +41,22 @@ struct ClusterTimeline {
   friend bool operator==(const ClusterTimeline&, const ClusterTimeline&) = default;
 };
 
+/// Says that the sender's side of a fork has a leader and a quorum. Of two claims, the greater one takes precedence.
+struct QuorumClaim {
+  bool is_intact = false;    ///< the receiver has not proved that the sender's disk was rolled back
+  std::uint32_t voters = 0;  ///< a checksum of the voters of the sender's first group
+
+  friend auto operator<=>(const QuorumClaim&, const QuorumClaim&) = default;
+};
+
 /// The part of a hello that is sent with MeshConfig::checks_history.
 struct HelloHistory {
   ClusterTimeline timeline{};
-  std::uint64_t repairs = 0;      ///< DiskProgress::repairs of the sender
-  std::uint64_t data_dir_id = 0;  ///< of the receiver, as the sender knows it
-  std::vector<SeenStart> seen{};  ///< the receiver's starts
-  bool is_voter = false;          ///< the sender votes in its first group, and is not quarantined
+  std::uint64_t repairs = 0;                  ///< DiskProgress::repairs of the sender
+  std::uint64_t data_dir_id = 0;              ///< of the receiver, as the sender knows it
+  std::vector<SeenStart> seen{};              ///< the receiver's starts
+  bool is_voter = false;                      ///< the sender votes in its first group, and is not quarantined
+  std::optional<QuorumClaim> quorum_claim{};  ///< only for a receiver that has forked
 
   friend bool operator==(const HelloHistory&, const HelloHistory&) = default;
 };

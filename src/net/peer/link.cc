@@ -88,9 +88,12 @@ Hello Link::own_hello() const {
   if (context_.config.checks_history) {
     KnownIncarnations& known = context_.known_incarnations;
     const ProcessInstance* const instance = known.find(peer_.node);
-    history = {context_.events.timeline(), known.own().ancestry.progress().repairs,
-               instance == nullptr ? 0 : instance->data_dir_id, known.seen_starts(peer_.node),
-               context_.events.is_voter()};
+    history = {context_.events.timeline(),
+               known.own().ancestry.progress().repairs,
+               instance == nullptr ? 0 : instance->data_dir_id,
+               known.seen_starts(peer_.node),
+               context_.events.is_voter(),
+               context_.events.quorum_claim_for(peer_.node)};
   }
   return Hello{.cluster = context_.config.cluster,
                .from = context_.config.self,

@@ -385,6 +385,9 @@ void NodeMesh::refuse(Arrival& arrival, const Hello& hello, const Refusal& refus
   if (refusal.code == RefusalCode::older_attempt || refusal.code == RefusalCode::wrong_side) {
     return;
   }
+  if (refusal.code == RefusalCode::forked && hello.history && hello.history->quorum_claim) {
+    context_.events.on_quorum_claim(hello.from, *hello.history->quorum_claim);
+  }
   Link* link = find(hello.from);
   if (link != nullptr && refusal.code == RefusalCode::wrong_node) {
     context_.events.on_link_event(hello.from, LinkEvent::id_mismatch);

@@ -163,9 +163,12 @@ class MeshEvents {
   [[nodiscard]] virtual std::optional<Refusal> on_unknown_prover(NodeId /*prover*/, bool /*is_voter*/) {
     return std::nullopt;
   }
-  /// These two go into HelloHistory.
+  /// Called when this node refuses the hello of a node that has forked, if that hello has a claim.
+  virtual void on_quorum_claim(NodeId /*node*/, QuorumClaim /*claim*/) {}
+  /// These three go into HelloHistory.
   [[nodiscard]] virtual ClusterTimeline timeline() { return {}; }
   [[nodiscard]] virtual bool is_voter() const { return false; }
+  [[nodiscard]] virtual std::optional<QuorumClaim> quorum_claim_for(NodeId /*node*/) const { return std::nullopt; }
   /// Reports the outcome of each handshake, for logging.
   virtual void on_link_event(NodeId /*node*/, LinkEvent /*event*/) {}
   /// A peer says that this node was removed from the cluster.

@@ -825,6 +825,26 @@ TEST_F(MeshTest, AnImpossibleConfigurationIsRefused) {
   EXPECT_FALSE(try_start(config(NodeId(1), 0, {NodeId(2)})));
 }
 
+TEST_F(MeshTest, NodesThatHaveForkedExchangeTheirQuorumClaims) {
+  const auto start_with_claim = [this](NodeId self, NodeId other) {
+    MeshConfig with = config(self, 1, {other});
+    with.checks_history = true;
+    std::unique_ptr<Node> node = start(std::move(with));
+    node->own_claim = QuorumClaim{.voters = static_cast<std::uint32_t>(self.value())};
+    return node;
+  };
+  one = start_with_claim(NodeId(1), NodeId(2));
+  two = start_with_claim(NodeId(2), NodeId(1));
+  network.run(std::chrono::seconds(2));
+  EXPECT_FALSE(one->received_claim || two->received_claim);
+
+  one->mesh->exclude(NodeId(2), fork_refusal(NodeId(1), NodeId(2), {}));
+  two->mesh->exclude(NodeId(1), fork_refusal(NodeId(1), NodeId(2), {}));
+  network.run(std::chrono::seconds(5));
+  EXPECT_EQ(one->received_claim, two->own_claim);
+  EXPECT_EQ(two->received_claim, one->own_claim);
+}
+
 TEST_F(MeshTest, HeartbeatsOfAPeerThatReadsNothingGetNoResponse) {
   start_pair();
   const std::uint64_t sent = two->link(NodeId(1)).sent_bytes;

@@ -43,6 +43,8 @@ struct Node : MeshEvents, TraceSink {
   void on_peer_rejected(NodeId node, std::string_view reason) override {
     log.push_back("rejected " + std::to_string(node.value()) + ": " + std::string(reason));
   }
+  void on_quorum_claim(NodeId, QuorumClaim claim) override { received_claim = claim; }
+  [[nodiscard]] std::optional<QuorumClaim> quorum_claim_for(NodeId) const override { return own_claim; }
   void on_removed(std::string_view reason) override { log.push_back("removed: " + std::string(reason)); }
   Buffer describe_members(std::string_view joining) override {
     return Buffer::copy_of("the members" + (joining.empty() ? "" : " for " + std::string(joining)));
@@ -69,6 +71,8 @@ struct Node : MeshEvents, TraceSink {
   std::vector<std::string> messages;
   std::vector<std::string> log;
   std::map<std::string, int> traces;
+  std::optional<QuorumClaim> own_claim;
+  std::optional<QuorumClaim> received_claim;
   std::unique_ptr<Mesh> mesh;
 };
 
