@@ -222,7 +222,7 @@ bool HistoryGuard::awaits_only_diverged_voters(const HostedGroups::Hosted& hoste
 /// This replica is linked to both sides of a fork, because it has no entry that either has committed at that index.
 /// Neither side may be outvoted without it. So its vote counts again, and the election of this group decides its side.
 /// Its other groups go on waiting, or they could elect a leader from the other side.
-bool HistoryGuard::awaits_divided_voters(const HostedGroups::Hosted& hosted) const {
+bool HistoryGuard::must_break_tie(const HostedGroups::Hosted& hosted) const {
   return !reasons_of(state_).may_lack_groups && hosted.replica != nullptr && hosted.replica->awaits_divided_voters();
 }
 
@@ -249,7 +249,7 @@ bool HistoryGuard::continue_recoveries() {
       continue;
     }
     have_all_recovered = false;
-    if (!must_wait && (awaits_only_diverged_voters(hosted) || awaits_divided_voters(hosted))) {
+    if (!must_wait && (awaits_only_diverged_voters(hosted) || must_break_tie(hosted))) {
       stored_.ancestry.note_served_unaware();
       hosted.runtime->cancel_rollback_recovery();
       if (hosted.replica != nullptr) {

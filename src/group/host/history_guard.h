@@ -70,7 +70,7 @@ class HistoryGuard {
   void withdraw_prover(NodeId prover);
   void on_tick(std::uint64_t);
   [[nodiscard]] bool awaits_only_diverged_voters(const HostedGroups::Hosted& hosted) const;
-  [[nodiscard]] bool awaits_divided_voters(const HostedGroups::Hosted& hosted) const;
+  [[nodiscard]] bool must_break_tie(const HostedGroups::Hosted& hosted) const;
   [[nodiscard]] bool awaits_prover(const ReplicaImpl& replica) const;
   /// Returns true if no replica recovers from a rollback any more.
   [[nodiscard]] bool continue_recoveries();

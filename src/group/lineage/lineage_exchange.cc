@@ -123,8 +123,8 @@ bool LineageExchange::on_message(NodeId from, ByteView bytes) {
   peer.voters = status.leader.is_none() ? other.voters : std::vector<NodeId>();
   peer.lineage = status.leader.is_none() ? other.lineage : Lineage();
   if (const auto found = find_fork_between_peers(own)) {
-    const auto [rival, fork] = *found;
-    node_.owner.on_fork(rival, {group_, fork});
+    const auto [forked_peer, fork] = *found;
+    node_.owner.on_fork(forked_peer, {group_, fork});
     return false;
   }
   if (other.has_forked_voter && status.leader.is_none()) {
@@ -152,16 +152,16 @@ bool LineageExchange::has_moved_away(const std::vector<NodeId>& own, const std::
 /// have a quorum. The entry is not marked as committed here, because the core does not know the term of that commit,
 /// and may still have to accept another entry from an older leader.
 std::optional<std::pair<NodeId, LogIndex>> LineageExchange::find_fork_between_peers(const LogSummary& own) const {
-  for (const Peer& ally : peers_) {
-    for (const Peer& rival : peers_) {
-      const LogIndex committed = std::min(ally.committed, rival.committed);
-      const LogIndex fork = find_fork(ally.lineage, rival.lineage, committed, /*terms_rise=*/false);
-      if (fork.is_none() || has_moved_away(own.voters, rival.voters)) {
+  for (const Peer& same_side : peers_) {
+    for (const Peer& other_side : peers_) {
+      const LogIndex committed = std::min(same_side.committed, other_side.committed);
+      const LogIndex fork = find_fork(same_side.lineage, other_side.lineage, committed, /*terms_rise=*/false);
+      if (fork.is_none() || has_moved_away(own.voters, other_side.voters)) {
         continue;
       }
       const std::optional<Term> term = own.lineage.term_at(fork);
-      if (term == ally.lineage.term_at(fork) && term != rival.lineage.term_at(fork)) {
-        return std::pair(rival.node, fork);
+      if (term == same_side.lineage.term_at(fork) && term != other_side.lineage.term_at(fork)) {
+        return std::pair(other_side.node, fork);
       }
     }
   }

@@ -233,9 +233,8 @@ void evaluate_readiness(const ClusterSummary& summary, NodeId member, std::vecto
   }
 }
 
-void evaluate_node(const ClusterSummary& summary, const NodeReport& node, std::vector<Finding>& findings) {
+void evaluate_node(const NodeReport& node, std::vector<Finding>& findings) {
   const std::string member = "member " + node.name;
-  evaluate_readiness(summary, node.self, findings);
   const ResourceUsage* const inodes = node.find_resource(Resource::inodes);
   const bool waits_for_inodes = inodes != nullptr && inodes->is_full;
   if (node.disk.has_hung_engine && !waits_for_inodes) {
@@ -276,13 +275,11 @@ void evaluate_members(const ClusterSummary& summary, std::vector<Finding>& findi
   }
   evaluate_links(summary, findings);
   evaluate_detours(summary, findings);
-  for (const NodeReport& node : summary.reports()) {
-    evaluate_node(summary, node, findings);
-  }
   for (const NodeId member : summary.members()) {
-    if (summary.report_of(member) == nullptr) {
-      evaluate_readiness(summary, member, findings);
-    }
+    evaluate_readiness(summary, member, findings);
+  }
+  for (const NodeReport& node : summary.reports()) {
+    evaluate_node(node, findings);
   }
   evaluate_clocks(summary, findings);
 }
