@@ -55,6 +55,9 @@ class MemberSync final : public service::NodeGroups {
   [[nodiscard]] service::ClusterMembers& members() const { return *members_; }
   /// The attributes that the members have published. Empty if the membership is fixed.
   [[nodiscard]] service::PublishedMembers published() const;
+  /// Explains why this member is not yet a voter in every group in which it should be; nullopt if it is. Call only
+  /// after set_members().
+  [[nodiscard]] std::optional<std::string> missing_vote() const;
 
   // service::NodeGroups
   [[nodiscard]] std::vector<service::FollowingGroup> following() const override;
@@ -68,8 +71,6 @@ class MemberSync final : public service::NodeGroups {
  private:
   [[nodiscard]] bool is_observer() const;
   [[nodiscard]] bool had_votes_at_start() const;
-  /// Explains why this member is not yet a voter in every group in which it should be; nullopt if it is.
-  [[nodiscard]] std::optional<std::string> missing_vote() const;
   void on_tick(std::uint64_t);
 
   const NodeContext context_;

@@ -55,6 +55,16 @@ def test_a_node_that_replaces_another_is_ready_only_after_the_repairs(tmp_path):
         assert RawClient(cluster).everything() == pairs
 
 
+def test_a_node_that_replaces_a_voter_is_ready_only_when_it_votes(tmp_path):
+    """An empty range is often repaired before the cluster promotes the new node."""
+    with RangeCluster(tmp_path / "c", 3, FLAGS) as cluster:
+        assert cluster.start().member("can-stop", "n1", "--wait", 60).returncode == 0
+        for _ in range(5):
+            new = cluster.replace(cluster.nodes[0])
+            wait_for(lambda: new.get(READY)[0] == 200, 60, "the new node is ready")
+            assert new.metric("etcd_server_is_learner") == 0
+
+
 def test_a_voter_without_the_data_is_no_copy(tmp_path):
     with RangeCluster(tmp_path / "c", 3, [*FLAGS, "--snapshot-bytes-per-second=1000"]) as cluster:
         n1, n2, n3 = cluster.start().nodes

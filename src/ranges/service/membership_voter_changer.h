@@ -16,6 +16,10 @@
 
 namespace quorate::ranges {
 
+/// True if the voters are about to change, or if `node` is a learner whose vote the cluster may need. False if a file
+/// decides who votes. `nodes` is sorted by id.
+[[nodiscard]] bool awaits_vote_change(const node::Node& node, std::span<const NodeView> nodes);
+
 class MembershipVoterChanger {
  public:
   explicit MembershipVoterChanger(node::Node& node) : node_(node) {}

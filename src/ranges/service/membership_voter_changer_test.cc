@@ -50,6 +50,37 @@ TEST(MembershipVoterChanger, ActsOnlyWhileNothingElseDecidesWhoVotes) {
   }
 }
 
+TEST(MembershipVoterChanger, ALearnerAwaitsAChangeWhileItsVoteMayBeNeeded) {
+  const struct {
+    const char* description;
+    const char* nodes;
+    std::vector<std::uint64_t> voters;
+    bool awaits;
+    void (*arrange)(Leader&) = as_it_is;
+  } rows[] = {
+      {"a voter is missing", "uuu", {2, 3}, true},
+      {"three others vote", "uuuu", {2, 3, 4}, false},
+      {"two nodes need one voter", "uu", {2}, false},
+      {"a voter is down, and may be dead for the leader", "uuud", {2, 3, 4}, true},
+      {"a learner is down", "uuuud", {2, 3, 4}, false},
+      {"this node votes", "uud", {1, 2, 3}, false},
+      {"the leader waits for another new node", "uuu", {2, 3}, true, [](Leader& n) { n.members.names[NodeId(4)]; }},
+      {"quorum sizes fix the number of voters", "uuu", {2}, false, set_quorum_sizes},
+      {"a file lists the roles",
+       "uuu",
+       {2, 3},
+       false,
+       [](Leader& n) { n.options.auto_join.emplace().read_list = [] { return node::ServerList(); }; }},
+  };
+  for (const auto& row : rows) {
+    Leader node;
+    row.arrange(node);
+    node.open();
+    node.members.own.membership.voters = std::vector<NodeId>(row.voters.begin(), row.voters.end());
+    EXPECT_EQ(awaits_vote_change(node.server(), ModelCluster(row.nodes).nodes), row.awaits) << row.description;
+  }
+}
+
 TEST(MembershipVoterChanger, RequestsOneChangeAtATimeUntilTheNodeStops) {
   const ModelCluster cluster("uuu");
   Leader leader;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "ranges/service/membership_voter_changer.h"
+
 namespace quorate::ranges {
 
 std::string Readiness::missing() const {
@@ -10,11 +12,16 @@ std::string Readiness::missing() const {
   if (const std::size_t lacking = cluster_.count_lacking_here(); lacking > 0) {
     return "it is waiting for the data of " + ranges(lacking);
   }
-  const std::size_t unrepaired = is_new() ? count_unrepaired() : 0;
-  return unrepaired == 0 ? "" : "it is new and is waiting for the repair of " + ranges(unrepaired);
+  if (!is_new()) {
+    return "";
+  }
+  if (const std::size_t unrepaired = count_unrepaired(); unrepaired > 0) {
+    return "it is new and is waiting for the repair of " + ranges(unrepaired);
+  }
+  return awaits_vote() ? "it is new and is waiting for the cluster to change its voters" : "";
 }
 
-bool Readiness::has_just_joined() const { return is_new() && count_unrepaired() == 0; }
+bool Readiness::has_just_joined() const { return is_new() && count_unrepaired() == 0 && !awaits_vote(); }
 
 bool Readiness::is_new() const {
   const auto own = range_table_.nodes.find(context_.self);
@@ -43,6 +50,15 @@ std::size_t Readiness::count_unrepaired() const {
            (range.is_joint && !std::ranges::all_of(range.voters, is_up));
   };
   return static_cast<std::size_t>(std::ranges::count_if(range_table_.ranges, is_unrepaired));
+}
+
+/// A node joins as a learner, and small ranges can be repaired before it is promoted. If a script then wiped the next
+/// node, the membership group or the range table would lose one of its two voters, and so its majority.
+bool Readiness::awaits_vote() const {
+  if (!context_.options.chooses_voters || range_table_.ranges.empty()) {
+    return false;  // this key space changes no voters
+  }
+  return awaits_vote_change(context_.node, cluster_.nodes()) || context_.node.member_sync().missing_vote().has_value();
 }
 
 }  // namespace quorate::ranges

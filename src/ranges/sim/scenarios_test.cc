@@ -486,6 +486,29 @@ TEST_F(RangeScenario, ANewServerIsNotReadyWhileAVoterOfARangeIsDown) {
   EXPECT_TRUE(await("readiness", [&] { return key_space_on(6).health().not_ready.empty(); }));
 }
 
+TEST_F(RangeScenario, AServerThatReplacesAVoterIsReadyOnlyWhenItVotesInAllGroups) {
+  using Kind = service::MemberChange::Kind;
+  const auto change = [&](service::MemberChange wanted) {
+    Pending<service::Response>& call = new_call<service::Response>();
+    server(kAdmin).node().member_sync().members().change(std::move(wanted), Instant::max(), call.callback());
+    return result_of(call).outcome;
+  };
+  wait(10);
+  cluster.lose(server(4));  // it has no replica, so there is no range to repair
+  wait(3);
+  ASSERT_EQ(change({.kind = Kind::remove, .node = NodeId(4)}), service::Outcome::ok);
+  ASSERT_EQ(change({.kind = Kind::add_learner, .node = NodeId(6), .urls = sim::peer_url_of(6)}), service::Outcome::ok);
+  cluster.start(cluster.add<sim::Daemon>(cluster.next_identity(ids({1, 2, 3, 5, 6}), /*is_initial_member=*/false)));
+  await("the new server", [&] { return server(6).is_member(); });
+  ASSERT_TRUE(await("readiness", [&] { return key_space_on(6).health().not_ready.empty(); }));
+
+  const node::MemberSync& sync = server(6).node().member_sync();
+  EXPECT_TRUE(sync.members().status().membership.is_voter(NodeId(6)));
+  for (const service::FollowingGroup& group : sync.following()) {
+    EXPECT_TRUE(group.status.membership.is_voter(NodeId(6)));
+  }
+}
+
 TEST_F(RangeScenario, AServerIsNeededWhileAnotherVoterOfItsRangeIsDown) {
   wait(3);
   EXPECT_FALSE(key_space_on(kAdmin).needs(NodeId(2)));
