@@ -6,6 +6,10 @@
 // Invariants:
 //   1. Each change of a state is a legal transition (life_cycle.h).
 //   2. A replica is erased only here, as reconcile() says, and never while its copy is needed.
+//   3. No replica is erased while the node knows of a fork. It may have the only copy of its side's writes, and a link
+//      shows only the first group that has forked.
+//   4. The node is quarantined if the other side of a fork has moved the forked group away from it. The voters that its
+//      replica knows might never outvote it, because they may have left the group too.
 // Owned by the product's service, on the loop.
 
 #include <algorithm>
@@ -75,6 +79,29 @@ class ReplicaSet {
     });
   }
 
+  /// Tells whether the product's table places a group on a node.
+  using IsHost = std::function<bool(NodeId)>;
+  /// Returns the next step that brings the replica in line with `facts`. May quarantine the node (invariant 4).
+  [[nodiscard]] ReplicaAction decide(GroupId group, const ReplicaFacts& facts, const IsHost& is_host) {
+    const ReplicaAction action = reconcile(stage_of(group), facts);
+    if (action == ReplicaAction::none || facts.placement == ReplicaFacts::Placement::here) {
+      return action;
+    }
+    const group::HistoryStatus history = node_.host().history();
+    bool knows_fork = history.quarantine.has_value();
+    for (const auto& [other, refusal] : history.diverged_peers) {
+      if (refusal.code != peer::RefusalCode::forked) {
+        continue;
+      }
+      knows_fork = true;
+      if (refusal.divergence.group == group && is_host(other) && is_voter_by_own_log(group)) {
+        node_.host().quarantine(refusal.divergence);
+        break;
+      }
+    }
+    return knows_fork ? ReplicaAction::wait : action;
+  }
+
   // ---- transitions
   void on_creating(GroupId group, Creation creation = {}) { advance(group, Creating{creation}); }
   void on_creation_failed(GroupId group) { advance(group, Absent()); }
@@ -117,6 +144,16 @@ class ReplicaSet {
   using Removing = Tagged<ReplicaStage::removing, std::unique_ptr<Replica>>;
   using State = std::variant<Absent, Logged, Tombstone, Creating, Running, Retiring, Removing>;
 
+  /// True if the replica's log has no sign of its removal. A voter that its own side removes usually has that entry,
+  /// because a quorum without the forked peer needs it.
+  [[nodiscard]] bool is_voter_by_own_log(GroupId group) const {
+    if (stage_of(group) != ReplicaStage::running) {
+      return false;
+    }
+    const consensus::CoreStatus status = node_.host().status(group);
+    const consensus::Membership& members = status.membership;
+    return members.is_voter(node_.identity().self) && !members.is_joint() && !status.is_changing_members;
+  }
   [[nodiscard]] const State& state_of(GroupId group) const {
     const auto found = states_.find(group);
     return found == states_.end() ? absent_ : found->second;

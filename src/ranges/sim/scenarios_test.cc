@@ -509,6 +509,75 @@ TEST_F(RangeScenario, AServerThatReplacesAVoterIsReadyOnlyWhenItVotesInAllGroups
   }
 }
 
+class RangeScenarioWithLineage : public RangeScenario {
+ protected:
+  static sim::NodeSettings settings() {
+    sim::NodeSettings nodes = five_servers();
+    nodes.options_seed = 1;  // replicas keep their lineage
+    return nodes;
+  }
+  RangeScenarioWithLineage() : RangeScenario(key_space(KeySpaceKind::raw), settings()) {}
+
+  /// Only server 3 keeps a write to "a". The others are rolled back, and go on without it. Server 3 is down.
+  /// The cluster's checks end, so await() can no longer fail a test.
+  void fork_from_server_3() {
+    const std::vector<Number> majority{1, 2, 4, 5};
+    wait(10);
+    cluster.end_checks(nullptr);  // an acknowledged write will be lost
+    std::vector<std::function<void()>> rollbacks;
+    for (const Number number : majority) {
+      rollbacks.push_back(server(number).snapshot_disk());
+    }
+    put("a", "lost");
+    wait(30);
+    crash(3);
+    std::ranges::for_each(majority, [this](Number number) { crash(number); });
+    std::ranges::for_each(rollbacks, [](const auto& roll_back) { roll_back(); });
+    std::ranges::for_each(majority, [this](Number number) { start(number); });
+    wait(20);
+    lead_cluster(kAdmin);
+    put("a", "kept");
+  }
+  bool is_quarantined(Number number) {
+    return server(number).is_member() && server(number).host().history().quarantine.has_value();
+  }
+};
+
+TEST_F(RangeScenarioWithLineage, AProverIsQuarantinedIfTheMajorityHasMovedItsForkedRangeAway) {
+  fork_from_server_3();
+  move("a", {1, 4, 5});  // of the voters that server 3 knows, only server 1 has a replica, and cannot outvote it
+  lead("a", 4);
+  wait(10);
+  const std::uint64_t erasures = traced("ranges.replica_left");
+  start(3);
+  wait(60);
+  EXPECT_TRUE(is_quarantined(3));
+  EXPECT_EQ(traced("ranges.replica_left"), erasures);
+}
+
+TEST_F(RangeScenarioWithLineage, AProverIsQuarantinedEvenIfItCannotReachTheLeaderOfTheMovedRange) {
+  fork_from_server_3();
+  move("a", {1, 4, 5});
+  lead("a", 1);
+  wait(10);
+  start(3);
+  wait(60);
+  EXPECT_TRUE(is_quarantined(3));
+}
+
+TEST_F(RangeScenarioWithLineage, TheMajorityMayMoveAForkedRangeWhileTheProverIsStillAVoter) {
+  fork_from_server_3();
+  cut(2, 3);
+  start(3);
+  ASSERT_TRUE(cluster.run_until(timeouts(10), [&] { return !server(1).host().history().diverged_peers.empty(); }));
+  crash(3);
+  lead("a", 2);
+  move("a", {2, 3, 4});
+  wait(10);
+  EXPECT_EQ(status(2, "a").membership.voters, ids({2, 3, 4}));
+  EXPECT_FALSE(is_quarantined(1));
+}
+
 TEST_F(RangeScenario, AServerIsNeededWhileAnotherVoterOfItsRangeIsDown) {
   wait(3);
   EXPECT_FALSE(key_space_on(kAdmin).needs(NodeId(2)));

@@ -97,9 +97,10 @@ node::ReplicaFacts MemberGroups::facts_of(GroupId id) const {
 Status MemberGroups::reconcile_all() {
   for (const auto& [id, first_members] : table().groups()) {
     const node::ReplicaFacts facts = facts_of(id);
-    switch (node::reconcile(replicas_.stage_of(id), facts)) {
-      case node::ReplicaAction::none:
-      case node::ReplicaAction::wait: break;  // each change of the table leads here again
+    const auto is_host = [&](NodeId node) { return table().placement_of(id)->is_host(node); };
+    switch (replicas_.decide(id, facts, is_host)) {
+      case node::ReplicaAction::none: break;
+      case node::ReplicaAction::wait: schedule_tick(node_.context().election_timeout); break;
       case node::ReplicaAction::create: seed_replica(id); break;
       case node::ReplicaAction::start: QUORATE_TRY(start_replica(id)); break;
       case node::ReplicaAction::retire:

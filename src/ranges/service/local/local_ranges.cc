@@ -265,7 +265,11 @@ void LocalRanges::reconcile_again(std::uint64_t) {
 
 bool LocalRanges::reconcile(RangeId range) {
   const Facts facts = facts_of(range);
-  switch (node::reconcile(stage_of(range), facts)) {
+  const auto is_host = [&](NodeId node) {
+    const RangeEntry* const entry = range_table_.find(range);
+    return entry != nullptr && entry->descriptor.has_member(node);
+  };
+  switch (replicas_.decide(group_of(range), facts, is_host)) {
     case node::ReplicaAction::none: break;
     case node::ReplicaAction::wait: return false;
     case node::ReplicaAction::create: return bootstrap(*range_table_.find(range));
