@@ -11,10 +11,6 @@ namespace {
 constexpr int kTicksPerElectionTimeout = 20;
 constexpr int kElectionTimeoutsBetweenNotices = 5;
 
-bool has_committed_vote(const consensus::CoreStatus& group, NodeId member) {
-  return group.membership.is_voter(member) && !group.membership.is_joint() && !group.is_changing_members;
-}
-
 }  // namespace
 
 void MemberSync::add(FollowingService service) {
@@ -80,14 +76,14 @@ std::optional<std::string> MemberSync::missing_vote() const {
     return std::nullopt;
   }
   const consensus::CoreStatus cluster = members_->status();
-  if (!has_committed_vote(cluster, context_.self)) {
+  if (!cluster.has_committed_vote(context_.self)) {
     return "the cluster has not promoted it to voter yet";
   }
   const auto is_gone = [&](NodeId voter) { return !cluster.membership.contains(voter) && !members_->is_linked(voter); };
   for (const auto& one : followers_) {
     const consensus::CoreStatus group = one->follower().replica.status();
     const bool votes =
-        has_committed_vote(group, context_.self) && std::ranges::none_of(group.membership.voters, is_gone);
+        group.has_committed_vote(context_.self) && std::ranges::none_of(group.membership.voters, is_gone);
     if (!votes && !service::is_in_step(group, cluster.membership)) {
       return "the service " + one->follower().name +
              (group.leader.is_none() ? " has no leader" : " has not promoted it to voter yet");

@@ -129,6 +129,11 @@ struct CoreStatus {
   Loss loss;
   /// The replica has stopped its heartbeats or its election timer (CoreConfig::may_quiesce).
   bool is_quiesced = false;
+
+  /// True if `member` is a voter, and this replica knows of no membership change that is in progress.
+  [[nodiscard]] bool has_committed_vote(NodeId member) const {
+    return membership.is_voter(member) && !membership.is_joint() && !is_changing_members;
+  }
 };
 
 /// The replication progress of another member, as seen by the leader.

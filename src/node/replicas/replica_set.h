@@ -7,7 +7,7 @@
 //   1. Each change of a state is a legal transition (life_cycle.h).
 //   2. A replica is erased only here, as reconcile() says, and never while its copy is needed.
 //   3. No replica is erased while the node knows of a fork. It may have the only copy of its side's writes, and a link
-//      shows only the first group that has forked.
+//      shows only the first group that has forked. The exception is an empty replica that blocks a split.
 //   4. The node is quarantined if the other side of a fork has moved the forked group away from it. The voters that its
 //      replica knows might never outvote it, because they may have left the group too.
 // Owned by the product's service, on the loop.
@@ -147,12 +147,8 @@ class ReplicaSet {
   /// True if the replica's log has no sign of its removal. A voter that its own side removes usually has that entry,
   /// because a quorum without the forked peer needs it.
   [[nodiscard]] bool is_voter_by_own_log(GroupId group) const {
-    if (stage_of(group) != ReplicaStage::running) {
-      return false;
-    }
-    const consensus::CoreStatus status = node_.host().status(group);
-    const consensus::Membership& members = status.membership;
-    return members.is_voter(node_.identity().self) && !members.is_joint() && !status.is_changing_members;
+    return stage_of(group) == ReplicaStage::running &&
+           node_.host().status(group).has_committed_vote(node_.identity().self);
   }
   [[nodiscard]] const State& state_of(GroupId group) const {
     const auto found = states_.find(group);
