@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <ranges>
 #include <utility>
 #include <variant>
 
@@ -87,7 +88,21 @@ void RangeObserver::observe(sim::CoreChecks& cores, const sim::RunPrinter* print
   cores.add(memory_check_.emplace(cluster_, cores.logs(), printer));
 }
 
+/// True if the member's range table has a new range with fewer than three voters. The checker learns of such a range
+/// only when a replica has started.
+static bool knows_small_new_range(const Server* member) {
+  const auto is_small_and_new = [](const RangeEntry& entry) {
+    return entry.is_bootstrapped && entry.descriptor.voters.size() < 3;
+  };
+  return std::ranges::any_of(key_spaces_of(*member), [&](const KeySpace* key_space) {
+    return std::ranges::any_of(std::views::values(key_space->range_table().ranges), is_small_and_new);
+  });
+}
+
 bool RangeObserver::has_spare_replicas() const {
+  if (options().placement.replicas < 3 || std::ranges::any_of(cluster_.members(), knows_small_new_range)) {
+    return false;
+  }
   // The logs count too: a descriptor has only the applied members, and during a joint change both sets in one list.
   const auto has_few_voters = [](const Server* server) {
     return std::ranges::any_of(state_machines_of(*server), [server](const RangeStateMachine* state_machine) {
