@@ -89,7 +89,9 @@ Status TakeOver::resume(const StandbyStatus& status) {
 
 Status TakeOver::compare_first() {
   const Result<StandbyStatus> compared = compare(etcd_, standby_);
-  QUORATE_TRY(compared);
+  if (!compared) {
+    return explain_lag(compared.error());
+  }
   QUORATE_TRY(check_before_fence(*compared, state_.learner));
   const Result<Readiness> readiness = check_readiness(etcd_, &standby_, options_.removes_quorum);
   QUORATE_TRY(readiness);
@@ -97,6 +99,17 @@ Status TakeOver::compare_first() {
   QUORATE_TRY(record_etcd(readiness->shares_addresses));
   step_ = Step::fence;
   return {};
+}
+
+/// A standby never catches up once the learner has left etcd. A follower that has restarted since then gets no message
+/// that would tell it so, and the switch would wait for ever, possibly with etcd fenced.
+Status TakeOver::explain_lag(const Error& error) {
+  if (error.code == ErrorCode::busy) {
+    if (Status member = check_learner(etcd_, state_); !member && member.error().code == ErrorCode::foreign) {
+      return member;
+    }
+  }
+  return std::unexpected(error);
 }
 
 Result<EtcdStatus> TakeOver::record_etcd(bool shares_addresses) {
@@ -129,7 +142,9 @@ Status TakeOver::verify() {
   const Result<EtcdStatus> etcd_status = record_etcd(state_.shares_addresses);
   QUORATE_TRY(etcd_status);
   Result<StandbyStatus> status = wait_for_entry(standby_, etcd_status->commit);
-  QUORATE_TRY(status);
+  if (!status) {
+    return explain_lag(status.error());
+  }
   if (status->fence_index == 0 || status->fence_index > etcd_status->commit) {
     return alarms_changed();
   }

@@ -52,6 +52,8 @@ class TakeOver {
   [[nodiscard]] Status await_addresses();
   [[nodiscard]] Status end();
   [[nodiscard]] Status confirm();
+  /// Returns `error`, unless waiting cannot help because the learner has left etcd.
+  [[nodiscard]] Status explain_lag(const Error& error);
   /// Adds etcd's members and term to the state, and saves it if it has changed.
   [[nodiscard]] Result<EtcdStatus> record_etcd(bool shares_addresses);
   [[nodiscard]] bool needs_stop() const { return !options_.removes_quorum || state_.shares_addresses; }

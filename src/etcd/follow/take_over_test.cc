@@ -148,6 +148,17 @@ TEST(TakeOver, VerifiesARevisionThatWasReadUnderTheFence) {
   expect_transitions(Fence::quorum, Step::verify, rows);
 }
 
+TEST(TakeOver, DoesNotWaitForAStandbyWhoseLearnerHasLeftEtcd) {
+  for (const Step step : {Step::compare, Step::verify}) {
+    Switch world(Fence::quorum);
+    world.run_to(step);
+    ++world.etcd.state.commit;
+    EXPECT_TRUE(has_outcome(world.take_over->advance(), "retry: the standby is 1 entries behind"));
+    world.etcd.erase_member(kLearner);
+    EXPECT_TRUE(has_outcome(world.take_over->advance(), "error: the learner was removed from etcd"));
+  }
+}
+
 TEST(TakeOver, RemovesTheQuorumOnlyUnderTheAlarm) {
   const Transition rows[] = {
       {"the standby sees another alarm", [](Switch& s) { s.standby.state.is_verified = false; }, Step::remove_quorum,
