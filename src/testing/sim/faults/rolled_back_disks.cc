@@ -16,6 +16,9 @@ namespace quorate::sim {
 namespace {
 
 constexpr int kElectionTimeoutsForRepair = 200;
+/// Adjacent ranges are recovered one after another, and each takes about ten election timeouts. A run can have a range
+/// for each of its 80 keys.
+constexpr int kElectionTimeoutsForRecovery = 1000;
 
 /// Records the entries that each member commits, without using the lineage that the nodes keep.
 class CommittedEntries final : public CoreObserver {
@@ -329,11 +332,15 @@ class Rollback final : ClusterObserver {
       return one->host().groups_in_repair() == 0 && std::ranges::all_of(all_, is_linked);
     };
     std::string wrong;
-    for (int i = 0; i < kElectionTimeoutsForRepair && !cluster_.has_failed(); ++i, cluster_.run_for(timeout())) {
+    int limit = kElectionTimeoutsForRepair;
+    for (int i = 0; i < limit && !cluster_.has_failed(); ++i, cluster_.run_for(timeout())) {
       const auto stuck = std::ranges::find_if_not(all_, is_settled);
       wrong = stuck == all_.end() ? "" : (*stuck)->name() + " is neither repaired nor quarantined; ";
       for (ClusterObserver* product : cluster_.observers) {
-        wrong += is_rolled_back_ ? product->recover_from_rollback() : "";
+        if (const std::string lost = is_rolled_back_ ? product->recover_from_rollback() : ""; !lost.empty()) {
+          wrong += lost;
+          limit = kElectionTimeoutsForRecovery;
+        }
       }
       if (wrong.empty()) {
         return;
