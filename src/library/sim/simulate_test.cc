@@ -20,6 +20,14 @@
 #include "library/sim/search.h"
 #include "library/sim/second_process.h"
 
+#if defined(__SANITIZE_THREAD__)  // GCC
+#define QUORATE_THREAD_SANITIZER
+#elif defined(__has_feature)  // Clang
+#if __has_feature(thread_sanitizer)
+#define QUORATE_THREAD_SANITIZER
+#endif
+#endif
+
 namespace quorate::v1 {
 namespace {
 
@@ -400,7 +408,7 @@ TEST(SimulateDeathTest, ACrashPrintsItsSeedAndReachesThePreviousHandler) {
   const auto crash = [&](void (*how)()) { return simulate<Sum>(digit, options, [how] { return how(), 0; }); };
   const char* const report = "crashed in apply\\(\\).\nTo repeat it, set SimulateOptions::seed to 17";
   EXPECT_DEATH(crash([] { std::abort(); }), report);
-#ifndef __SANITIZE_THREAD__  // there, the process dies of the overflow without any handler
+#ifndef QUORATE_THREAD_SANITIZER  // there, the process dies of the overflow without any handler
   static void (*volatile recurse)() = [] {
     const volatile int after_the_call = 0;
     recurse();
