@@ -4,6 +4,8 @@ formats/RELEASE.tar.xz.base64 has a data directory with all four services, and a
 
     QUORATE_BINARY=PROGRAM PYTHONPATH=tests/harness python3 tests/system/test_formats.py make RELEASE
 
+Then add the release to RELEASES, or no test opens its data.
+
 formats/refused has data directories from before 0.5, named after the format of their identity file.
 """
 
