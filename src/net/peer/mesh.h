@@ -188,9 +188,13 @@ class Mesh {
                                                            TraceSink& traces);
   virtual ~Mesh() = default;
 
-  /// Queues one message, the concatenation of `parts`. Only small parts are copied. False if it was dropped, because
-  /// the link is down or the queue is full.
+  /// Queues one message, the concatenation of `parts`, after the earlier ones of its channel and group. Only small
+  /// parts are copied. False if it was dropped, because the link is down or the queue is full.
   virtual bool send(NodeId to, Channel channel, GroupId group, std::span<const Buffer> parts) = 0;
+  /// Like send(), for a small message that may overtake those of send(): a heartbeat, a vote, an acknowledgement.
+  virtual bool send_urgent(NodeId to, Channel channel, GroupId group, std::span<const Buffer> parts) {
+    return send(to, channel, group, parts);
+  }
 
   /// Adds a link to a new node, or changes a node's address. Ignored for a retired node.
   virtual void set_peer(Peer peer) = 0;
