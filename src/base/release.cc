@@ -13,7 +13,7 @@ struct NamedRelease {
   Version version = 0;
 };
 
-constexpr std::array kReleases{NamedRelease{kOldestRelease, kOldestVersion}, NamedRelease{"0.6", 5}};
+constexpr std::array kReleases{NamedRelease{kOldestRelease, kOldestVersion}, NamedRelease{"0.7", 6}};
 static_assert(kReleases.back().version == kNextVersion - 1, "name the release that will have the new version");
 
 /// Patch releases never change a format.

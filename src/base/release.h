@@ -9,10 +9,10 @@
 
 namespace quorate {
 
-/// Such as "0.5". Empty if no supported release has this version.
+/// Such as "0.6". Empty if no supported release has this version.
 [[nodiscard]] std::string release_of(Version version);
 
-/// Parses a release such as "0.5" or "0.5.1". The error's text lists the valid ones, as in "one of the releases ...".
+/// Parses a release such as "0.6" or "0.6.1". The error's text lists the valid ones, as in "one of the releases ...".
 [[nodiscard]] Result<Version> version_of_release(std::string_view release);
 
 }  // namespace quorate

@@ -13,18 +13,18 @@ using Version = std::uint32_t;
 
 /// A made-up future version for upgrade tests: it has one more field and one more command. It exists only in programs
 /// built with QUORATE_NEXT_VERSION. Such a program can run as the current version or as this one.
-inline constexpr Version kNextVersion = 6;
+inline constexpr Version kNextVersion = 7;
 
 /// The oldest version that a peer may run as, and the release that has it. The cluster version can be lower: it starts
 /// at 0 or 1, and rises once every member has started.
-inline constexpr Version kOldestVersion = 4;
-inline constexpr const char* kOldestRelease = "0.5";
+inline constexpr Version kOldestVersion = 5;
+inline constexpr const char* kOldestRelease = "0.6";
 
 /// The newest version that this program supports.
 #ifdef QUORATE_NEXT_VERSION
 inline constexpr Version kNewestVersion = kNextVersion;
 #else
-inline constexpr Version kNewestVersion = 5;
+inline constexpr Version kNewestVersion = 6;
 #endif
 
 }  // namespace quorate

@@ -114,7 +114,7 @@ def test_an_older_data_directory_is_refused_and_left_untouched(tmp_path, name):
     with single_node(unpack(f"refused/{name}", tmp_path)) as cluster:
         before = contents_of(tmp_path / "data")
         ended = subprocess.run(cluster.nodes[0].arguments(), capture_output=True, text=True, timeout=60)
-    assert ended.returncode == 1 and "is from a release before Quorate 0.5" in ended.stderr, ended.stderr
+    assert ended.returncode == 1 and "is from a release before Quorate 0.6" in ended.stderr, ended.stderr
     assert contents_of(tmp_path / "data") == before
 
 

@@ -31,9 +31,9 @@ def test_each_problem_is_logged_once_and_when_it_ends(tmp_path):
         first, second, third = cluster.nodes
         assert "cluster is healthy" in output_when_well("status", "--endpoints", second.endpoint)
         for node in cluster.nodes:  # it rises when all members have published themselves
-            wait_for(lambda node=node: node.metric("quorate_cluster_version") == 5, 10, f"version 5 on {node.name}")
-        assert "cluster version 5 (release 0.6)\n" in output_when_well("status", "--endpoints", second.endpoint)
-        assert json.loads(first.get("/version")[1])["quorate"] == "5"
+            wait_for(lambda node=node: node.metric("quorate_cluster_version") == 6, 10, f"version 6 on {node.name}")
+        assert "cluster version 6 (release 0.7)\n" in output_when_well("status", "--endpoints", second.endpoint)
+        assert json.loads(first.get("/version")[1])["quorate"] == "6"
 
         third.kill()
         for node in (first, second):

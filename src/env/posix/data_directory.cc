@@ -47,7 +47,7 @@ struct Identity {
   std::uint64_t data_dir_id = 0;
   std::uint64_t incarnation = 0;
   std::uint64_t marked_at = 0;   ///< the incarnation that recorded that kMarkerFolder exists; 0: none did
-  Version required_version = 0;  ///< see DataDirectory::require_version(); 0: any supported one
+  Version required_version = 0;  ///< see DataDirectory::require_version(); 0: the line is missing
   std::string later_lines{};     ///< lines that a later version added; this version keeps them
   std::string critical_line{};   ///< the first unknown line that is marked critical ("!")
 };
@@ -277,11 +277,11 @@ std::unexpected<Error> unsupported_release(const std::string& path) {
   const std::string oldest = kOldestRelease;
   return fail(ErrorCode::invalid,
               "data directory '" + path + "' is from a release before Quorate " + oldest + ", which is not supported",
-              "upgrade all members to " + oldest + " first: docs/operating/upgrades.md");
+              "upgrade all members to " + oldest + " first, one release at a time: docs/operating/upgrades.md");
 }
 
 /// True if both copies in the file of known incarnations have format 1. Every start of a supported release writes
-/// format 2 (docs/internals/formats/known_incarnations.md). The identity file does not tell the releases 0.2 to 0.5
+/// format 2 (docs/internals/formats/known_incarnations.md). The identity file does not tell the releases 0.2 to 0.6
 /// apart.
 bool has_unsupported_incarnations(std::string_view file) {
   constexpr std::string_view kHead("quorlife\1\0\0\0", 12);
@@ -418,7 +418,7 @@ Status DataDirectory::change_cluster(ClusterId cluster) {
 }
 
 Status DataDirectory::require_version(Version version) {
-  if (version <= std::max(required_version_, kOldestVersion)) {
+  if (version <= required_version_) {
     return {};
   }
   const Version before = std::exchange(required_version_, version);
@@ -519,7 +519,7 @@ Status DataDirectory::check_identity(const DataIdentity& wanted, const DataOrigi
   origin_ = is_replaced || found->origin.members.empty() ? origin : found->origin;
   incarnation_ = Incarnation(found->incarnation);
   data_dir_id_ = found->data_dir_id;
-  required_version_ = found->required_version;
+  required_version_ = std::max(found->required_version, kOldestVersion);
   later_lines_ = found->later_lines;
   return {};
 }

@@ -120,7 +120,7 @@ class DataDirectory {
   /// Durably changes the cluster id that cluster() returns. The former peers reject this member from then on.
   [[nodiscard]] Status change_cluster(ClusterId cluster);
   /// Durably makes programs that do not know `version` refuse the directory, before they open any other file. Does
-  /// nothing if they refuse it already.
+  /// nothing if they refuse it already. open() requires kOldestVersion.
   [[nodiscard]] Status require_version(Version version);
 
   [[nodiscard]] const std::string& path() const { return path_; }
@@ -156,7 +156,7 @@ class DataDirectory {
   DataOrigin origin_;
   Incarnation incarnation_;
   std::uint64_t data_dir_id_ = 0;
-  Version required_version_ = 0;
+  Version required_version_ = kOldestVersion;
   std::string later_lines_;  ///< the lines that a later version has added to the identity file
   std::uint32_t open_to_others_ = 0;
   bool is_new_ = false;

@@ -190,7 +190,7 @@ TEST_F(DataDirectoryTest, KnowsTheWeightsOfTheFirstVoters) {
 TEST_F(DataDirectoryTest, AnEarlierFormatIsRefusedBeforeAnyWrite) {
   ::mkdir(path_.c_str(), 0700);
   std::ofstream(path_ + "/identity") << "quorate-data 3\nanything\n";
-  expect_refusal(ErrorCode::invalid, "before Quorate 0.5", me_);
+  expect_refusal(ErrorCode::invalid, "before Quorate 0.6", me_);
   EXPECT_FALSE(DataDirectory::look(path_).has_value());
   EXPECT_FALSE(std::filesystem::exists(path_ + "/lock"));
 }
@@ -201,7 +201,7 @@ TEST_F(DataDirectoryTest, TheKnownIncarnationsRevealAnUnsupportedRelease) {
   };
   ASSERT_TRUE(DataDirectory::open(path_, me_, origin_).has_value());
   std::ofstream(std::filesystem::path(path_) / "met_lives") << copy_of(1) << copy_of(1);
-  expect_refusal(ErrorCode::invalid, "before Quorate 0.5", me_);
+  expect_refusal(ErrorCode::invalid, "before Quorate 0.6", me_);
   EXPECT_FALSE(DataDirectory::look(path_).has_value());
   std::ofstream(std::filesystem::path(path_) / "met_lives") << copy_of(1) << copy_of(2);
   const auto opened = DataDirectory::open(path_, me_, origin_);
@@ -233,7 +233,7 @@ TEST_F(DataDirectoryTest, LinesOfALaterVersionAreKeptOrNamed) {
   }
   std::string text;
   std::getline(std::ifstream(file), text, '\0');
-  EXPECT_NE(text.find("incarnation 3\n+zone north\n+shelf 7\nchecksum "), std::string::npos) << text;
+  EXPECT_NE(text.find("incarnation 3\n!needs-version 5\n+zone north\n+shelf 7\nchecksum "), std::string::npos) << text;
   add_lines("!encrypted since version 9\n");
   expect_refusal(ErrorCode::newer_format, "does not: 'encrypted since version 9'; use a newer binary", me_);
 }
@@ -279,7 +279,7 @@ TEST_F(DataDirectoryTest, TheRequiredVersionOnlyRisesAndALaterOneIsRefused) {
     return text;
   };
   const std::string line = "!needs-version " + std::to_string(kNewestVersion) + "\n";
-  EXPECT_FALSE(text_after_requiring(kOldestVersion).contains('!'));
+  EXPECT_TRUE(text_after_requiring(0).contains("!needs-version " + std::to_string(kOldestVersion) + "\n"));
   EXPECT_TRUE(text_after_requiring(kNewestVersion).contains(line));
   EXPECT_TRUE(text_after_requiring(kOldestVersion).contains(line));
   text_after_requiring(99);

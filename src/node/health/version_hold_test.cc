@@ -19,16 +19,16 @@ TEST(VersionHoldTest, NamesTheMembersAndTheLimitsThatDoNotProtect) {
     std::string findings;
   };
   const Case cases[] = {
-      {{5, 5, 5}, {0, 0, 0}, 5, "5 (release 0.6)", ""},
-      {{5, 5, 5}, {4, 4, 4}, 4, "4 (release 0.5), held at release 0.5 by n1, n2 and n3", ""},
-      {{5, 5, 5}, {4, 4, 4}, 0, "0, held at release 0.5 by n1, n2 and n3", ""},
-      {{0, 0, 5}, {0, 0, 4}, 4, "4 (release 0.5), held at release 0.5 by n3", ""},
-      {{5, 5, 5}, {4, 4, 0}, 4, "4 (release 0.5), held at release 0.5 by n1 and n2", "version_held_by_some"},
-      {{5, 5, 5}, {5, 4, 5}, 4, "4 (release 0.5), held at release 0.5 by n2", "version_held_by_some"},
-      {{5, 5, 5},
-       {4, 0, 0},
-       5,
-       "5 (release 0.6), already above the --max-cluster-version of n1",
+      {{6, 6, 6}, {0, 0, 0}, 6, "6 (release 0.7)", ""},
+      {{6, 6, 6}, {5, 5, 5}, 5, "5 (release 0.6), held at release 0.6 by n1, n2 and n3", ""},
+      {{6, 6, 6}, {5, 5, 5}, 0, "0, held at release 0.6 by n1, n2 and n3", ""},
+      {{5, 5, 6}, {0, 0, 5}, 5, "5 (release 0.6), held at release 0.6 by n3", ""},
+      {{6, 6, 6}, {5, 5, 0}, 5, "5 (release 0.6), held at release 0.6 by n1 and n2", "version_held_by_some"},
+      {{6, 6, 6}, {6, 5, 6}, 5, "5 (release 0.6), held at release 0.6 by n2", "version_held_by_some"},
+      {{6, 6, 6},
+       {5, 0, 0},
+       6,
+       "6 (release 0.7), already above the --max-cluster-version of n1",
        "version_above_limit"},
   };
   for (const Case& one : cases) {

@@ -479,8 +479,8 @@ TEST_F(ZookeeperConfigTest, NeverBeginsEmptyBesideDataOfZooKeeper) {
 }
 
 TEST_F(ZookeeperConfigTest, HoldsTheClusterVersion) {
-  EXPECT_EQ(read("clientPort=2181\nquorate.maxClusterVersion=0.5\n").replication.max_cluster_version, 4U);
-  EXPECT_TRUE(refusal("clientPort=2181\nquorate.maxClusterVersion=3.9\n").contains("one of the releases 0.5"));
+  EXPECT_EQ(read("clientPort=2181\nquorate.maxClusterVersion=0.6\n").replication.max_cluster_version, 5U);
+  EXPECT_TRUE(refusal("clientPort=2181\nquorate.maxClusterVersion=3.9\n").contains("one of the releases 0.6"));
 }
 
 }  // namespace

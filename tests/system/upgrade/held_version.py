@@ -22,7 +22,7 @@ from raw_client import RawClient, TxnClient  # noqa: E402
 from saved_index import wait_flushed  # noqa: E402
 from zookeeper_tree import Tree  # noqa: E402
 
-OLD_RELEASE, OLD_VERSION = "0.5", 4
+OLD_RELEASE, OLD_VERSION = "0.6", 5
 HOLD = {"ETCD_MAX_CLUSTER_VERSION": OLD_RELEASE}
 FLAGS = ["--snapshot-catchup-entries=1", "--log-segment-bytes=8388608", "--range-balance=false"]
 SERVICES = 4
@@ -47,7 +47,7 @@ def defragment(node):
 
 
 def roll_back_similar_values(old, new):
-    """Without the limit, these values would share a dictionary. Trial cannot show that, because nodes with ranges train none."""
+    """These values share a dictionary. Trial cannot show that, because nodes with ranges train none."""
     common = os.urandom(4500) + bytes(5000)
     values = {b"k%03d" % number: common + os.urandom(500) for number in range(500)}
     with tempfile.TemporaryDirectory() as directory, Cluster(directory, 1, binary=new) as cluster:

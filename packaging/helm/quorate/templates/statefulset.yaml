@@ -125,7 +125,6 @@ spec:
             # Empty unless Kubernetes copies this label from the node to the pod.
             - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
             {{- with .Values.maxClusterVersion }}
-            # Not a flag, because 0.5 does not start with an unknown one.
             - {name: ETCD_MAX_CLUSTER_VERSION, value: {{ quote . }}}
             {{- end }}
             {{- include "quorate.clientEnv" (list . $host) | nindent 12 }}

@@ -11,9 +11,9 @@
 namespace quorate::etcd::backup {
 namespace {
 
-/// The oldest version that understands the records of all services of a cluster with this version. Version 5 has only
-/// changed how the storage engine and snapshots encode them, and a restore writes new files.
-Version version_of_records(Version cluster_version) { return cluster_version == 5 ? 4 : cluster_version; }
+/// The oldest version that understands the records of all services of a cluster with this version. Version 6 has only
+/// changed the messages between peers.
+Version version_of_records(Version cluster_version) { return cluster_version == 6 ? 5 : cluster_version; }
 
 class OfflineStore final : public group::OfflineState, private store::StoreObserver {
  public:
