@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "base/text.h"
 
@@ -34,7 +35,12 @@ Result<Version> version_of_release(std::string_view release) {
   const auto found = std::ranges::find(kReleases, without_patch(release), &NamedRelease::name);
   // A later release is refused too. It may be a typo, and a limit that holds nothing lets the version rise for good.
   if (found == kReleases.end()) {
-    return fail(ErrorCode::invalid, "one of the releases " + join(kReleases, ", ", &NamedRelease::name));
+    std::string expected = "one of the releases " + join(kReleases, ", ", &NamedRelease::name);
+    if (without_patch(release) == kLastUnsupportedRelease) {
+      expected += std::string(". If the cluster is still held at ") + kLastUnsupportedRelease +
+                  ", release that hold first: run all members with Quorate " + kOldestRelease + " and without a limit";
+    }
+    return fail(ErrorCode::invalid, std::move(expected));
   }
   return found->version;
 }

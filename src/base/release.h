@@ -9,6 +9,9 @@
 
 namespace quorate {
 
+/// The release before kOldestRelease, at which that one can hold a cluster.
+inline constexpr const char* kLastUnsupportedRelease = "0.5";
+
 /// Such as "0.6". Empty if no supported release has this version.
 [[nodiscard]] std::string release_of(Version version);
 

@@ -13,6 +13,10 @@ TEST(Release, EverySupportedVersionHasOne) {
   EXPECT_EQ(release_of(kOldestVersion - 1), "");
 }
 
+TEST(Release, AHoldAtTheLastUnsupportedOneMustBeReleasedFirst) {
+  EXPECT_TRUE(version_of_release(kLastUnsupportedRelease).error().text.contains("release that hold first"));
+}
+
 TEST(Release, OtherTextsAreRefused) {
   for (const char* text : {"", "4", "0.4", "0.5", "0.60", "3.5", "0.6.", "0.6.x", "0.6.0.0"}) {
     const Result<Version> version = version_of_release(text);

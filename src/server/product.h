@@ -1,8 +1,8 @@
 #pragma once
 // A product plugs into the server. It provides flags, the options that they set, and a service.
 //
-// The server calls flags(), complete(), prepare() and make_service() in this order. A product outlives its services.
-// Owned by the program.
+// The server calls flags(), complete(), check_data(), prepare() and make_service() in this order. A product outlives
+// its services. Owned by the program.
 
 #include <memory>
 #include <optional>
@@ -27,6 +27,8 @@ class Product {
   [[nodiscard]] virtual Status complete(ServerOptions& /*server*/, EventLog& /*log*/) { return {}; }
   /// The product's settings that were given but have no effect. They are included in the warning about such flags.
   [[nodiscard]] virtual std::vector<std::string> without_effect() const { return {}; }
+  /// Fails if the product does not support the data in the directory. Changes nothing, and may block.
+  [[nodiscard]] virtual Status check_data(const ServerOptions& /*server*/) const { return {}; }
   /// Does blocking work before the data directory is opened. `all`: the program's products, including this one.
   [[nodiscard]] virtual Status prepare(const ServerOptions& /*server*/, std::span<Product* const> /*all*/,
                                        EventLog& /*log*/) {

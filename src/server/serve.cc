@@ -114,6 +114,14 @@ Result<bool> run_node(const Program& program, const ServerOptions& options, Even
   return Daemon::finish(std::move(*daemon));
 }
 
+Status check_data(const Program& program, const ServerOptions& options) {
+  QUORATE_TRY(posix::DataDirectory::check_release(options.member.data_dir));
+  for (const Product* product : program.products) {
+    QUORATE_TRY(product->check_data(options));
+  }
+  return {};
+}
+
 int serve(const Program& program, const ServerOptions& options, EventLog& log) {
   report_crashes();
   posix::raise_descriptor_limit();
@@ -121,7 +129,7 @@ int serve(const Program& program, const ServerOptions& options, EventLog& log) {
   if (::getpid() == 1) {
     std::signal(SIGTERM, [](int) { std::_Exit(0); });
   }
-  if (const Status supported = posix::DataDirectory::check_release(options.member.data_dir); !supported) {
+  if (const Status supported = check_data(program, options); !supported) {
     return end_with(supported.error(), log);  // before a product changes the directory
   }
   // The first product may replace the data directory, so it runs last, after the others had a chance to fail.

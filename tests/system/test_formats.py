@@ -1,10 +1,10 @@
-"""The stored data of every supported release opens, and older data is refused.
+"""The stored data of every supported release opens. Older data directories are refused, but older backups restore.
 
 formats/RELEASE.tar.xz.base64 has a data directory with all four services, and a backup repository of it. That release wrote both:
 
     QUORATE_BINARY=PROGRAM PYTHONPATH=tests/harness python3 tests/system/test_formats.py make RELEASE
 
-Then add the release to RELEASES, or no test opens its data.
+Then add the release to RELEASES, or no test opens its data. When it is no longer supported, move it to UNSUPPORTED.
 
 formats/refused has data directories from before 0.5, named after the format of their identity file.
 """
@@ -30,7 +30,8 @@ from zookeeper_tree import Tree
 FOR_EVERY_PROTOCOL = False
 
 FORMATS = pathlib.Path(__file__).resolve().parent / "formats"
-RELEASES = ["0.5", "0.6"]
+RELEASES = ["0.6"]
+UNSUPPORTED = ["0.5"]
 ADVERTISED = "http://127.0.0.1:2380"  # part of the member's identity; never connected to
 PARTS = ("engine", "log")  # the first is written before a clean stop, and the second before a kill
 ACL = [make_acl("world", "anyone", read=True, create=True)]
@@ -97,7 +98,7 @@ def test_the_data_directory_of_a_release_opens(tmp_path, release):  # O-03, F-U2
         check_and_extend(cluster.start(), tree)
 
 
-@pytest.mark.parametrize("release", RELEASES)
+@pytest.mark.parametrize("release", UNSUPPORTED + RELEASES)
 def test_the_backup_of_a_release_is_restored(tmp_path, release):
     with RangeCluster(tmp_path / "cluster", 1, node_type=RawAndTxnNode) as cluster:
         tree = Tree(cluster)
@@ -109,13 +110,19 @@ def contents_of(directory):
     return {path: path.is_file() and path.read_bytes() for path in directory.rglob("*")}
 
 
-@pytest.mark.parametrize("name", ["format_2", "format_4"])
-def test_an_older_data_directory_is_refused_and_left_untouched(tmp_path, name):
-    with single_node(unpack(f"refused/{name}", tmp_path)) as cluster:
-        before = contents_of(tmp_path / "data")
-        ended = subprocess.run(cluster.nodes[0].arguments(), capture_output=True, text=True, timeout=60)
-    assert ended.returncode == 1 and "is from a release before Quorate 0.6" in ended.stderr, ended.stderr
-    assert contents_of(tmp_path / "data") == before
+def check_is_refused(node, reason):
+    before = contents_of(node.data_dir)
+    ended = subprocess.run(node.arguments(), capture_output=True, text=True, timeout=60)
+    assert ended.returncode == 1 and reason in ended.stderr, ended.stderr
+    assert contents_of(node.data_dir) == before
+
+
+@pytest.mark.parametrize("name, reason", [("refused/format_2", "is from a release before Quorate 0.6"),
+                                          ("refused/format_4", "is from a release before Quorate 0.6"),
+                                          ("0.5", "is still held at release 0.5, or was last used by it")])
+def test_an_older_data_directory_is_refused_and_left_untouched(tmp_path, name, reason):
+    with single_node(unpack(name, tmp_path)) as cluster:
+        check_is_refused(cluster.nodes[0], reason)
 
 
 def without_local_details(member):

@@ -360,7 +360,7 @@ Result<std::optional<StoredIdentity>> DataDirectory::look(const std::string& pat
   }
   const Result<Identity> found = read_identity(**text, path);
   QUORATE_TRY(found);
-  return StoredIdentity{found->who, found->origin, found->data_dir_id};
+  return StoredIdentity{found->who, found->origin, found->data_dir_id, found->required_version};
 }
 
 /// True if kMarkerFolder is missing although the identity file's "+marker" line says that it was created. The line

@@ -68,6 +68,7 @@ struct StoredIdentity {
   DataIdentity who;
   DataOrigin origin;
   std::uint64_t data_dir_id = 0;  ///< see DataDirectory::data_dir_id()
+  Version required_version = 0;   ///< see DataDirectory::require_version(); 0: none is recorded
 };
 
 /// etcd's tooling removes this folder to reset a member. Quorate keeps its data elsewhere, and uses the folder only as
@@ -86,7 +87,7 @@ struct DataSharing {
 
 class DataDirectory {
  public:
-  /// Fails with ErrorCode::invalid if a release before kOldestRelease was the last to use the directory. Changes
+  /// Fails with ErrorCode::invalid if the directory's format shows that an unsupported release used it last. Changes
   /// nothing, and leaves all other errors to look() and open(), which include this check.
   [[nodiscard]] static Status check_release(const std::string& path);
 

@@ -5,6 +5,7 @@
 
 #include "etcd/files/member_folder_import.h"
 #include "etcd/files/member_folder_removal.h"
+#include "etcd/files/unsupported_hold.h"
 #include "etcd/hosting/log_retention_limit.h"
 #include "etcd/hosting/service.h"
 
@@ -27,6 +28,10 @@ class EtcdProduct final : public server::Product {
   [[nodiscard]] std::vector<std::string> without_effect() const override {
     const std::string gates = options_.features.without_effect();
     return gates.empty() ? std::vector<std::string>() : std::vector{"--feature-gates: " + gates};
+  }
+
+  [[nodiscard]] Status check_data(const server::ServerOptions& server) const override {
+    return check_no_unsupported_hold(server.member.data_dir);
   }
 
   [[nodiscard]] Status prepare(const server::ServerOptions& server, std::span<server::Product* const> all,

@@ -81,7 +81,7 @@ Result<std::optional<node::ClusterIdentity>> stored_identity(const v1::Options& 
   if (!*stored) {
     return std::nullopt;
   }
-  const auto& [who, origin, data_dir_id] = **stored;
+  const auto& [who, origin, data_dir_id, required_version] = **stored;
   node::ClusterIdentity identity{
       .cluster = who.cluster, .self = who.member, .bootstrapped = origin.kind == DataOrigin::Kind::bootstrapped};
   for (const DataOrigin::Member& member : origin.members) {

@@ -63,7 +63,14 @@ void evaluate_version_hold(const ClusterSummary& summary, Version cluster_versio
   const std::vector<NodeId> allowing_more = summary.members_that([&hold](const NodeReport& node) {
     return node.version > hold.limit && (node.max_cluster_version == 0 || node.max_cluster_version > hold.limit);
   });
-  if (!hold.members.empty() && !allowing_more.empty()) {
+  if (!hold.members.empty() && hold.limit < kOldestVersion) {
+    findings.push_back(
+        {.urgency = Urgency::later,
+         .kind = "version_hold_unsupported",
+         .headline = "the cluster version is still held at an unsupported release by " + summary.names_of(hold.members),
+         .impact = "these members cannot be upgraded",
+         .advice = "release the hold first: restart them without --max-cluster-version"});
+  } else if (!hold.members.empty() && !allowing_more.empty()) {
     findings.push_back(
         {.urgency = Urgency::later,
          .kind = "version_held_by_some",

@@ -25,6 +25,7 @@ TEST(VersionHoldTest, NamesTheMembersAndTheLimitsThatDoNotProtect) {
       {{5, 5, 6}, {0, 0, 5}, 5, "5 (release 0.6), held at release 0.6 by n3", ""},
       {{6, 6, 6}, {5, 5, 0}, 5, "5 (release 0.6), held at release 0.6 by n1 and n2", "version_held_by_some"},
       {{6, 6, 6}, {6, 5, 6}, 5, "5 (release 0.6), held at release 0.6 by n2", "version_held_by_some"},
+      {{5, 6, 6}, {4, 0, 0}, 4, "4, held at version 4 by n1", "version_hold_unsupported"},
       {{6, 6, 6},
        {5, 0, 0},
        6,

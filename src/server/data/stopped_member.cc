@@ -6,7 +6,6 @@
 
 #include "env/posix/entropy.h"
 #include "env/rocksdb/store.h"
-#include "group/state_machine/state_machine.h"
 #include "server/data/wal_directory.h"
 
 namespace quorate::server {
@@ -85,11 +84,30 @@ group::Lineage StoppedMember::lineage_of(const wal::RecoveredGroup& group) const
   return lineage;
 }
 
-Status StoppedMember::copy_records(const wal::RecoveredGroup& group, env::RecordStore& target) const {
+group::RecordSpace StoppedMember::space_of(const wal::RecoveredGroup& group) {
+  return {group.group, group.generation.is_none() ? group::kFirstGeneration : group.generation};
+}
+
+Status StoppedMember::scan_records(ByteView from, ByteView to,
+                                   const std::function<Status(ByteView key, ByteView value)>& visit) const {
   if (std::error_code error; !std::filesystem::exists(path_ + "/engine", error)) {
     return {};  // read_log() fails unless the log is complete
   }
-  const group::RecordSpace source{group.group, group.generation.is_none() ? group::kFirstGeneration : group.generation};
+  return env::scan_rocksdb_files(path_ + "/engine", from, to, visit);
+}
+
+Result<std::optional<Buffer>> StoppedMember::read_record(const Buffer& key) const {
+  std::optional<Buffer> record;
+  const auto keep = [&record](ByteView, ByteView value) {
+    record = Buffer::copy_of(value);
+    return Status();
+  };
+  QUORATE_TRY(scan_records(key.view(), std::string(key.view()) + '\0', keep));
+  return record;
+}
+
+Status StoppedMember::copy_records(const wal::RecoveredGroup& group, env::RecordStore& target) const {
+  const group::RecordSpace source = space_of(group);
   const Buffer prefix = group::RecordSpace{group.group, group::kFirstGeneration}.first();
   env::RecordBatch batch;
   std::size_t bytes = 0;
@@ -102,7 +120,7 @@ Status StoppedMember::copy_records(const wal::RecoveredGroup& group, env::Record
     bytes = 0;
     return target.write(std::exchange(batch, {}));
   };
-  QUORATE_TRY(env::scan_rocksdb_files(path_ + "/engine", source.first().view(), source.end_key().view(), copy));
+  QUORATE_TRY(scan_records(source.first().view(), source.end_key().view(), copy));
   return target.write(std::move(batch));
 }
 

@@ -4,7 +4,7 @@
 // Invariants:
 //   1. Nothing in the directory is changed, and no lock is held.
 //   2. The payloads of the log are in memory only a slice at a time.
-// Owned by a command. Blocking.
+// Owned by a command, or by a server before its node starts. Blocking.
 
 #include <functional>
 #include <memory>
@@ -17,6 +17,7 @@
 #include "env/posix/loop.h"
 #include "env/record_store.h"
 #include "group/lineage/lineage.h"
+#include "group/state_machine/state_machine.h"
 #include "server/data/dry_run_file_system.h"
 #include "wal/log.h"
 
@@ -37,6 +38,9 @@ class StoppedMember {
   [[nodiscard]] Status check_log(const wal::RecoveredGroup& group) const;
   /// Includes the entries that are not known to be committed, up to the first gap, as --force-new-cluster does.
   [[nodiscard]] group::Lineage lineage_of(const wal::RecoveredGroup& group) const;
+  [[nodiscard]] static group::RecordSpace space_of(const wal::RecoveredGroup& group);
+  /// Opens the storage engine for each call.
+  [[nodiscard]] Result<std::optional<Buffer>> read_record(const Buffer& key) const;
   /// Copies the group's records into its first generation in `target`.
   [[nodiscard]] Status copy_records(const wal::RecoveredGroup& group, env::RecordStore& target) const;
   /// Visits the entries after `applied`, up to the end of lineage_of(). Fails if any is missing or damaged.
@@ -45,6 +49,8 @@ class StoppedMember {
 
  private:
   [[nodiscard]] Status read_identity();
+  [[nodiscard]] Status scan_records(ByteView from, ByteView to,
+                                    const std::function<Status(ByteView key, ByteView value)>& visit) const;
   void on_fetched(std::uint64_t, Status fetched);
 
   std::string path_;
