@@ -266,25 +266,6 @@ TEST(WriteRouter, OnesThatASnapshotMayContainAreNotSentAgain) {
   EXPECT_EQ(put.response.outcome, service::Outcome::timed_out);
 }
 
-// Members of the last version accept a write in any term, so its outcome is unknown.
-TEST(WriteRouter, OnesForwardedToAnOlderVersionAreNotSentAgain) {
-  Cluster cluster;
-  cluster.forgets_hello = true;
-  cluster.elect(1);
-  cluster.settle();
-  cluster.commits = false;
-  Submitted& put = cluster.put(2, "a", "1");
-  cluster.settle();
-  EXPECT_EQ(cluster.log.size(), 1U);
-  cluster.elect(3);
-  cluster[2].service->events().on_term_applied(cluster.term);
-  cluster.pass(1s);
-  EXPECT_EQ(cluster.log.size(), 1U);
-  cluster.commit();
-  cluster.settle();
-  EXPECT_TRUE(put.ok());
-}
-
 TEST(WriteRouter, ATermThatRisesUnderTheSameLeaderIsLearnedByItsRefusal) {
   Cluster cluster;
   cluster.elect(1);

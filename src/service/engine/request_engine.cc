@@ -189,8 +189,7 @@ Ticket RequestEngine::query_expiry(RequestKind how, Buffer query, Instant deadli
 }
 
 Ticket RequestEngine::query_member(NodeId member, Buffer query, Instant deadline, ResponseCallback to) {
-  const bool can_all_read_it = context_.replica->cluster_version() >= 1;  // older members do not know this query
-  if (context_.is_stopped || !can_all_read_it || !transport_.can_send(member)) {
+  if (context_.is_stopped || !transport_.can_send(member)) {
     return refuse(Outcome::timed_out_connection, {}, to);
   }
   Request* added =

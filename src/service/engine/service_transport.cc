@@ -14,11 +14,6 @@ bool ServiceTransport::can_send(NodeId node) {
   return true;
 }
 
-bool ServiceTransport::knows_terms(NodeId node) const {
-  const auto found = sessions_.find(node);
-  return found != sessions_.end() && found->second.knows_terms;
-}
-
 std::uint64_t ServiceTransport::next_sequence(Session& session) {
   most_sent_ = std::max(most_sent_, ++session.sent);
   return context_.config.first_sequence + session.sent;
@@ -134,7 +129,7 @@ void ServiceTransport::flush(NodeId node, Session& session) {
   }
 }
 
-bool ServiceTransport::note_incarnation(NodeId from, Session& session, Incarnation incarnation, codec::Reader items) {
+bool ServiceTransport::note_incarnation(NodeId from, Session& session, Incarnation incarnation) {
   // On a new link the incarnation may be lower, because the peer's disk may have been rolled back.
   if (incarnation < session.seen_of && !session.incarnation.is_none()) {
     return false;
@@ -146,8 +141,6 @@ bool ServiceTransport::note_incarnation(NodeId from, Session& session, Incarnati
   if (session.incarnation != incarnation) {
     flush(from, session);  // sends the items that were meant for the earlier incarnation
     session.incarnation = incarnation;
-    Item first;
-    session.knows_terms = read_item(items, first) && first.kind == ItemKind::hello;
     if (session.held_for == incarnation) {
       for (const Item& refusal : session.held) {
         send(from, refusal);
@@ -168,7 +161,7 @@ void ServiceTransport::on_message(NodeId from, const Buffer& message) {
     return;
   }
   Session& session = sessions_[from];
-  if (!note_incarnation(from, session, head.from, reader)) {
+  if (!note_incarnation(from, session, head.from)) {
     context_.trace(TracePoint::message_from_earlier_incarnation, from.value());
     return;
   }
@@ -176,9 +169,6 @@ void ServiceTransport::on_message(NodeId from, const Buffer& message) {
     context_.trace(head.to.is_none() ? TracePoint::greeting_received : TracePoint::message_to_earlier_incarnation,
                    from.value());
     reply_to_hello(from, session);
-    if (!session.knows_terms) {
-      send_hello(from, session);  // the response tells us which message formats the peer supports
-    }
     return;
   }
   if (!session.seen.accept(head.sequence)) {
@@ -199,11 +189,9 @@ void ServiceTransport::on_message(NodeId from, const Buffer& message) {
       context_.trace(TracePoint::item_unknown, from.value(), static_cast<std::uint64_t>(item.kind));
       continue;
     }
-    if (item.kind == ItemKind::hello) {
-      session.knows_terms = true;
-      continue;
+    if (item.kind != ItemKind::hello) {
+      events_.on_item(from, head.from, item, message);
     }
-    events_.on_item(from, head.from, item, message);
   }
 }
 

@@ -40,8 +40,6 @@ class ServiceTransport {
   /// True if send() may be called for `node`. Otherwise starts the hello exchange with it, and on_reachable() is called
   /// if that succeeds.
   [[nodiscard]] bool can_send(NodeId node);
-  /// True if `node` supports forwarded writes that may be proposed only in a given term. Older versions do not.
-  [[nodiscard]] bool knows_terms(NodeId node) const;
   /// Queues an item for `to`. The items of a loop iteration are batched into one message. Requires can_send().
   void send(NodeId to, const Item& item);
   /// Responds to a request from the given incarnation of a node. The response is dropped if the node has restarted. If
@@ -59,11 +57,10 @@ class ServiceTransport {
 
  private:
   struct Session {
-    Incarnation incarnation;   ///< the other node's incarnation; none: unknown
-    bool knows_terms = false;  ///< the other node understands ItemKind::propose_in_term
-    std::uint64_t sent = 0;    ///< the number of messages sent; never reset
-    SequenceWindow seen;       ///< sequence numbers already received from the other node
-    Incarnation seen_of;       ///< the incarnation to which `seen` belongs
+    Incarnation incarnation;  ///< the other node's incarnation; none: unknown
+    std::uint64_t sent = 0;   ///< the number of messages sent; never reset
+    SequenceWindow seen;      ///< sequence numbers already received from the other node
+    Incarnation seen_of;      ///< the incarnation to which `seen` belongs
     codec::Writer batch;
     std::vector<Item> items;  ///< the items in `batch`, without their bytes
     bool is_queued = false;
@@ -82,9 +79,8 @@ class ServiceTransport {
   void flush_all(std::uint64_t);
   void hold(NodeId to, Session& session, Incarnation incarnation, const Item& refusal);
   void drop_held(Session& session);
-  /// Records the incarnation of `from`. The message's first item may say which kinds of items the sender understands.
-  /// Returns false if a newer incarnation of the sender is already known.
-  [[nodiscard]] bool note_incarnation(NodeId from, Session& session, Incarnation incarnation, codec::Reader items);
+  /// Records the incarnation of `from`. Returns false if a newer incarnation of the sender is already known.
+  [[nodiscard]] bool note_incarnation(NodeId from, Session& session, Incarnation incarnation);
 
   EngineContext& context_;
   ServiceTransportEvents& events_;

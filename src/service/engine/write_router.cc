@@ -163,9 +163,9 @@ void WriteRouter::forward(Request& request, NodeId leader) {
   request.stage = Stage::forwarded;
   request.sent_to = leader;
   request.attempt = context_.requests.new_attempt();
-  request.forwarded_in = transport_.knows_terms(leader) ? context_.leadership.term() : Term();
+  request.forwarded_in = context_.leadership.term();
   context_.trace(TracePoint::write_forwarded, leader.value());
-  transport_.send(leader, {.kind = request.forwarded_in.is_none() ? ItemKind::propose : ItemKind::propose_in_term,
+  transport_.send(leader, {.kind = ItemKind::propose_in_term,
                            .detail = request.operation,
                            .number = request.number,
                            .attempt = request.attempt,

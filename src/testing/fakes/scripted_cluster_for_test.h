@@ -167,10 +167,7 @@ class ScriptedCluster {
   }
   /// Delivers flights[number]. A test may call it to repeat a message.
   void deliver(std::uint64_t number) {
-    Flight flight = flights[number];
-    if (forgets_hello && flight.message.size() == kHelloBytes) {
-      flight.message = flight.message.slice(0, kHelloBytes - kHelloItemBytes);
-    }
+    const Flight flight = flights[number];
     if (is_linked(flight.from, flight.to)) {
       (*this)[flight.to.value()].events().on_service_message(flight.from, flight.message);
     }
@@ -214,9 +211,8 @@ class ScriptedCluster {
   bool appends_no_op = false;
   /// A node applies what it can before a read is confirmed. If false, the reads of a node that lags are not confirmed.
   bool applies_before_reads = false;
-  bool forgets_hello = false;  ///< nodes send no `hello` item, like those of earlier versions
-  int copies = 1;              ///< how often each message between services arrives
-  int pauses = 0;              ///< how often a state machine has paused
+  int copies = 1;  ///< how often each message between services arrives
+  int pauses = 0;  ///< how often a state machine has paused
   std::set<std::pair<NodeId, NodeId>> broken;
   std::vector<Flight> flights;
   std::vector<ReadInFlight> reads;
@@ -232,9 +228,6 @@ class ScriptedCluster {
   }
 
  private:
-  static constexpr std::size_t kHelloItemBytes = 5;
-  static constexpr std::size_t kHelloBytes = 25 + kHelloItemBytes;
-
   void respond_to_read(std::uint64_t number) {
     const ReadInFlight request = reads[number];
     Node& reader = (*this)[request.node.value()];
