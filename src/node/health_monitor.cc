@@ -95,21 +95,19 @@ void HealthMonitor::announce(const health::ConditionEvent& event) {
 
 health::NodeReport HealthMonitor::report() {
   const group::NodeCondition& own = node_.host().conditions().own();
-  health::NodeReport report{
-      .self = context_.self,
-      .name = node_.options().published.name,
-      .cluster = node_.identity().cluster,
-      .process = node_.options().host.mesh.instance.start,
-      .disk = {.free_bytes = own.disk.free_bytes,
-               .total_bytes = own.disk.total_bytes,
-               .is_slow = own.has_slow_disk,
-               .reserve_bytes = own.disk.reserve_bytes,
-               .is_below_reserve = node_.host().conditions().is_below_reserve(),
-               .is_memory_full = node_.host().conditions().data_memory().pressure != group::DiskPressure::none},
-      .responds_slowly = own.is_slow,
-      .version = node_.options().core.version,
-      .max_cluster_version = node_.options().service.max_cluster_version,
-      .host_label = node_.options().host_label};
+  health::NodeReport report{.self = context_.self,
+                            .name = node_.options().published.name,
+                            .cluster = node_.identity().cluster,
+                            .process = node_.options().host.mesh.instance.start,
+                            .disk = {.free_bytes = own.disk.free_bytes,
+                                     .total_bytes = own.disk.total_bytes,
+                                     .is_slow = own.has_slow_disk,
+                                     .reserve_bytes = own.disk.reserve_bytes,
+                                     .is_below_reserve = node_.host().conditions().is_below_reserve()},
+                            .responds_slowly = own.is_slow,
+                            .version = node_.options().core.version,
+                            .max_cluster_version = node_.options().service.max_cluster_version,
+                            .host_label = node_.options().host_label};
   report.disk.has_hung_engine = node_.host().conditions().has_hung_engine();
   report.resources = data_resources(node_.host().conditions());
   std::ranges::copy(owner_.client_resources(), std::back_inserter(report.resources));

@@ -17,9 +17,9 @@ bool is_endpoint_of(const v1::MemberDescription& member, const std::string& endp
                              [&](const std::string& url) { return endpoint_of_url(url) == endpoint; });
 }
 
-/// Builds a health report for a node that did not send one, because it runs an older version or is still catching up.
+/// Builds a health report for a node that did not send one, because it is still catching up.
 /// The report covers only the etcd API.
-health::NodeReport report_of_older(const MembershipView& view) {
+health::NodeReport partial_report(const MembershipView& view) {
   health::ServiceReport etcd = etcd::etcd_health(view.node.revision());
   etcd.first_group = GroupId(1);
   etcd.leader = NodeId(view.leader);
@@ -82,7 +82,7 @@ std::vector<health::NodeReport> reports_of(const MembershipView& view, const std
       if (is_reported || is_foreign(view, *response.view)) {
         continue;
       }
-      reports.push_back(response.view->health ? *response.view->health : report_of_older(*response.view));
+      reports.push_back(response.view->health ? *response.view->health : partial_report(*response.view));
       reports.back().endpoint = response.endpoint;
       if (response.view->members.empty()) {
         reports.back().name = view.label(response.view->node.id());
@@ -159,15 +159,6 @@ void check_endpoint(const MembershipView& view, const std::vector<NodeResponse>&
          .impact = "one is running on a copy, or each bootstrapped its own cluster. Their clients see different data",
          .advice = "keep the one with the correct data. Add the other as a new member, with an empty data directory "
                    "and its own --name and --initial-advertise-peer-urls: `quorate member add`"});
-  }
-  if (its) {
-    return;
-  }
-  for (const std::string& warning : response.view->node.warnings()) {
-    findings.push_back({.kind = "warning",
-                        .headline = "member " + view.label(response.view->node.id()) + " reports: " + warning,
-                        .impact = "it runs an older version, which gives details only in its log",
-                        .advice = "check its log"});
   }
 }
 

@@ -23,8 +23,8 @@ struct MembershipView {
   std::vector<std::uint64_t> outgoing_voters;
   std::vector<v1::MemberDescription> members;  ///< sorted by name
   quorum::PhaseSizes quorum_sizes;
-  v1::NodeDescription node;                  ///< the node that responded; its id is 0 if it runs an older version
-  std::optional<health::NodeReport> health;  ///< decoded from `node`; unset if the node runs an older version
+  v1::NodeDescription node;                  ///< the node that responded
+  std::optional<health::NodeReport> health;  ///< decoded from `node`; unset if the node is still catching up
 
   /// Finds a member by name, hexadecimal id or peer URL. Fails if there is no match or more than one.
   [[nodiscard]] Result<const v1::MemberDescription*> find(std::string_view name) const;

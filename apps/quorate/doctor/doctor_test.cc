@@ -140,18 +140,6 @@ TEST_F(ClusterDoctorTest, alarms_are_named_once_with_their_remedy) {
   EXPECT_NE(examine()[0].advice.find("raise the quota"), std::string::npos);
 }
 
-TEST_F(ClusterDoctorTest, the_warnings_of_an_older_version_are_passed_on) {
-  view(2).node.add_warnings("the disk is slow");
-  ASSERT_EQ(kinds(), "warning");
-  EXPECT_EQ(examine()[0].headline, "member n2 reports: the disk is slow");
-}
-
-TEST_F(ClusterDoctorTest, it_says_that_an_older_version_reports_only_etcd) {
-  EXPECT_EQ(
-      evaluate_health(observed_.responses).summary.gaps(),
-      std::vector<std::string>{"services other than etcd on n1, n2 and n3: an older version does not report them"});
-}
-
 TEST_F(ClusterDoctorTest, members_with_unix_sockets_on_other_machines_are_no_problem) {
   observed_.responses.erase(observed_.responses.begin() + 1, observed_.responses.end());
   observed_.responses[0].endpoint = "unix:/data/1/etcd.sock";

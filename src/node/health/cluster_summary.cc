@@ -223,7 +223,7 @@ std::string ClusterSummary::names_of(const std::vector<NodeId>& members) const {
 /// Compares logs as an election does, because a member may have acknowledged writes that it has not applied.
 std::vector<const NodeReport*> ClusterSummary::survivors_of(const ServiceSummary& service) const {
   std::vector<const NodeReport*> survivors;
-  bool knows_all_logs = true;  // older versions report only a revision
+  bool knows_all_logs = true;  // a member that knows a leader reports only its revision
   for (const NodeReport& node : reports_) {
     const ServiceReport* its = node.find_service(*service.report);
     const bool has_data = its != nullptr && (its->revision > 0 || !its->last_entry.index.is_none());
@@ -256,33 +256,25 @@ std::string ClusterSummary::scope() const {
     services.push_back(service.report->name);
   }
   std::vector<NodeId> whole;
-  std::vector<NodeId> older;
+  std::vector<NodeId> partial;
   for (const NodeReport& node : reports_) {
-    (node.names_all_services || services.size() == 1 ? whole : older).push_back(node.self);
+    (node.names_all_services || services.size() == 1 ? whole : partial).push_back(node.self);
   }
   return list_of_names(services) + " on " + names_of(whole) +
-         (older.empty() ? "" : ", and " + services.front() + " on " + names_of(older));
+         (partial.empty() ? "" : ", and " + services.front() + " on " + names_of(partial));
 }
 
 std::vector<std::string> ClusterSummary::gaps() const {
   std::vector<NodeId> unqueried;
-  std::vector<NodeId> older;
   for (const NodeId member : members_) {
-    const NodeReport* node = report_of(member);
-    if (node == nullptr && is_up(member)) {
+    if (report_of(member) == nullptr && is_up(member)) {
       unqueried.push_back(member);
-    } else if (node != nullptr && !node->names_all_services && node->not_ready.empty()) {
-      older.push_back(member);
     }
   }
   std::vector<std::string> lines;
   if (!unqueried.empty()) {
     lines.push_back("the disks and limits of " + names_of(unqueried) + ": only other members report that " +
                     (unqueried.size() == 1 ? "it is" : "they are") + " connected");
-  }
-  if (!older.empty()) {
-    lines.push_back("services other than " + services_.front().report->name + " on " + names_of(older) +
-                    ": an older version does not report them");
   }
   return lines;
 }

@@ -22,7 +22,7 @@ TEST(Survivors, AreComparedByTermThenIndexThenRevision) {
   EXPECT_EQ(newest_survivor(last, {LogIndex(19), Term(3)}), 2U);
   EXPECT_EQ(newest_survivor(last, {LogIndex(30), Term(1)}), 1U);
   EXPECT_EQ(newest_survivor(last, last), 1U);
-  EXPECT_EQ(newest_survivor({}, last), 1U) << "an older version does not report its log";
+  EXPECT_EQ(newest_survivor({}, last), 1U) << "a member that knows a leader does not report its log";
 }
 
 }  // namespace

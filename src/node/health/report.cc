@@ -114,7 +114,6 @@ void each_field(NodeReport& node, const auto& visit) {
   visit(15, node.responds_slowly);
   visit(16, node.history);
   visit(17, node.disk.has_hung_engine);
-  visit(18, node.disk.is_memory_full);
   visit(19, node.resources);
   visit(20, node.version);
   visit(21, node.max_cluster_version);

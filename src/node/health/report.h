@@ -30,7 +30,7 @@ struct PeerReport {
   peer::LinkError link_error{};  ///< why the peer is not connected
   /// The peer's wall clock minus ours. Trends::complete() unsets it unless it is large and persistent.
   std::optional<Duration> clock_offset{};
-  /// The peer is suspected after being silent for this long. Older versions do not report it.
+  /// The peer is suspected after being silent for this long.
   std::optional<Duration> timeout{};
   std::uint64_t restarts = 0;  ///< restarts within Trends::kRestartMemory; set by Trends
   Incarnation incarnation{};   ///< the peer's incarnation when it was last connected
@@ -97,9 +97,8 @@ struct DiskReport {
   std::uint64_t total_bytes = 0;  ///< 0: unknown
   bool is_nearly_full = false;    ///< this and is_slow are set by Trends
   bool is_slow = false;
-  std::uint64_t reserve_bytes = 0;  ///< 0: the node keeps no reserve, or runs an older version
+  std::uint64_t reserve_bytes = 0;  ///< 0: the node keeps no reserve
   bool is_below_reserve = false;
-  bool is_memory_full = false;  ///< repeats NodeReport::resources, which 0.5 does not know
   /// The time until the free space reaches the reserve, if it keeps shrinking as it has recently. Set by Trends.
   std::optional<Duration> time_left{};
   bool has_hung_engine = false;
@@ -141,21 +140,21 @@ struct NodeReport {
   std::vector<ServiceReport> services{};   ///< the first one owns the cluster's membership
   std::vector<Finding> history{};          ///< rollbacks, forks and quarantines, of this node and of its peers
   std::vector<ResourceUsage> resources{};  ///< only those that have a limit
-  Version version = 0;                     ///< the version that the node runs; 0.5 does not report it
+  Version version = 0;                     ///< the version that the node runs
   Version max_cluster_version = 0;         ///< see service::ServiceConfig
   std::string host_label{};                ///< see node::NodeOptions
 
   // The CLI fills in the next two fields; they are not serialized.
   std::string endpoint{};
-  bool names_all_services = true;  ///< false if services may be missing, because the node runs an older version
+  bool names_all_services = true;  ///< false if services may be missing, because the node is catching up
 
   /// Null if the node does not know that member.
   [[nodiscard]] const PeerReport* find_peer(NodeId node) const;
-  /// Null if the resource has no limit, or the node runs an older version.
+  /// Null if the resource has no limit.
   [[nodiscard]] const ResourceUsage* find_resource(Resource resource) const;
   /// The effective election timeout. Each peer link has its own: this is the one for the leader of the first service,
   /// or else the longest.
-  /// None if the node has no link, or runs an older version.
+  /// None if the node has no link.
   [[nodiscard]] std::optional<Duration> election_timeout() const;
   /// This node's entry for the service that `other` describes, or null.
   [[nodiscard]] const ServiceReport* find_service(const ServiceReport& other) const;

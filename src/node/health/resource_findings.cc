@@ -59,7 +59,7 @@ Finding resource_finding(const NodeReport& node, const ResourceUsage& usage, con
   };
   const std::string users = "member " + node.name + ": " + words.users;
   const std::string fill = std::string(usage.is_full ? " fill " : " nearly fill ") + words.space;
-  const std::string amounts = usage.limit == 0 ? "" : ": " + text_of(usage.used) + " of " + text_of(usage.limit);
+  const std::string amounts = ": " + text_of(usage.used) + " of " + text_of(usage.limit);
   return {.urgency = usage.is_full ? Urgency::now : Urgency::soon,
           .kind = std::string(resource_name(usage.resource)) + (usage.is_full ? "_full" : "_nearly_full"),
           .headline = users + fill + amounts,
@@ -97,8 +97,6 @@ void evaluate_resources(const NodeReport& node, std::vector<Finding>& findings) 
     const ResourceUsage* const usage = node.find_resource(words.resource);
     if (usage != nullptr && usage->is_nearly_full) {
       findings.push_back(resource_finding(node, *usage, words));
-    } else if (words.resource == Resource::memory && node.disk.is_memory_full) {  // 0.5 reports no amounts
-      findings.push_back(resource_finding(node, {.resource = Resource::memory, .is_full = true}, words));
     }
   }
   if (node.disk.is_nearly_full) {  // its finding also has the reserve and the time left

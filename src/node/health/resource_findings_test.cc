@@ -28,12 +28,5 @@ TEST(ResourceFindings, AnnounceEachResourceBeforeItIsFull) {
   }
 }
 
-TEST(ResourceFindings, ReportTheFullMemoryOfAnOlderMember) {
-  std::vector<Finding> findings;
-  evaluate_resources({.name = "n1", .disk = {.is_memory_full = true}}, findings);
-  ASSERT_EQ(findings.size(), 1U);
-  EXPECT_EQ(findings.front().headline, "member n1: keys and znodes fill their share of the memory limit");
-}
-
 }  // namespace
 }  // namespace quorate::health

@@ -14,14 +14,11 @@ export function since() {
   return newest.length ? Math.min(...newest) : 1;
 }
 
-/// Older versions indicate a recovery only in the event's text.
-const withRecovery = (event) => (event.text.startsWith("over: ") ? { ...event, kind: "recovery", text: `${event.text.slice(6)}: resolved` } : event);
-
 export function take(answer) {
   for (const report of answer.members) {
     const known = members.get(report.id) || { id: report.id, events: [], samples: [] };
     known.name = report.name;
-    merge(known.events, report.events.map(withRecovery));
+    merge(known.events, report.events);
     merge(known.samples, report.samples);
     members.set(report.id, known);
   }
