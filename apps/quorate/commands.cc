@@ -234,11 +234,6 @@ int run_quorate(std::vector<std::string> args) {
     std::fputs(help_text(usage_of_quorate()).c_str(), args.empty() ? stderr : stdout);
     return args.empty() ? 2 : 0;
   }
-  // The Helm chart of 0.5 uses this spelling, and an operator may upgrade only its image.
-  if (args[0] == "users") {
-    args[0] = "apply";
-    args.insert(args.begin(), "user");
-  }
   const MainCommand* const command = find_main_command(args[0]);
   return command == nullptr ? unknown_command(args) : command->run(std::span(args).subspan(1));
 }

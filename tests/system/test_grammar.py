@@ -66,7 +66,3 @@ def test_texts_name_only_current_commands(helps):
 
 def test_completion_offers_the_commands_of_the_help(helps):
     assert re.findall(r"^\S+", output_of("__complete", ""), re.M) == subcommands_in(helps[()])
-
-
-def test_the_spelling_in_the_chart_of_the_last_release_still_works():
-    assert output_of("users", "--help") == output_of("user", "apply", "--help")
