@@ -195,8 +195,8 @@ class RestoredFolder {
           " with other members, whose logs may have newer writes. Stop them all. All must import the same data: copy "
           "their directories here, and list them after this one (docs/etcd/moving-from-etcd.md). Run ");
     }
-    // An embedded etcd ignores the fence, and Quorate 0.5 made none. So etcd may have bootstrapped an empty cluster
-    // here by mistake. Do not let that cluster's data replace Quorate's without asking.
+    // An embedded etcd ignores the fence. So etcd may have bootstrapped an empty cluster here by mistake.
+    // Do not let that cluster's data replace Quorate's without asking.
     if (server::is_bootstrapped(data_) && !membership->began_with_restore) {
       return refuse(", next to Quorate's data. To keep Quorate's data, run: " + keep_command() +
                     ". To import etcd's, run ");

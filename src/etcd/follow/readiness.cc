@@ -108,7 +108,7 @@ void check_member(const StandbyCluster::Member& member, const EtcdSetup& etcd, F
   if (!member.error.empty() || member.cluster_version < store::kOffsetsVersion) {
     findings.push_back({"standby-member", name + " is not ready: " +
                                               (member.error.empty() ? "the cluster version is too old" : member.error) +
-                                              ". All members of the standby must run, with Quorate 0.5 or later"});
+                                              ". All members of the standby must run"});
     return;
   }
   const bool lacks_tls = etcd.needs_tls && member.accepts_plaintext;

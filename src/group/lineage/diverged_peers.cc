@@ -84,7 +84,7 @@ bool DivergedPeers::is_outvoted_by(NodeId node, const consensus::Membership& mem
   if (peers_.at(node).has_winning_claim || quorum::has_quorum({members.voters, {}, members.weights}, has_forked)) {
     return true;
   }
-  // If the cluster has grown in the lost time, this node need not wait for a claim, which 0.5 does not send.
+  // If the cluster has grown in the lost time, this node need not wait for a claim.
   const auto unknown_voters = std::ranges::count_if(peers_, [](const auto& one) {
     const auto* const unknown = std::get_if<UnknownMember>(&one.second.state);
     return unknown != nullptr && unknown->is_voter;

@@ -128,7 +128,7 @@ Status RpcClient::log_in_for(std::string_view path) {
   if (Status done = log_in_to_member(); done || status_ != kStatusUnimplemented) {
     return done;
   }
-  // The server is etcd, or an older version.
+  // The server is etcd.
   Status done = log_in_to_cluster(QuorumWait::usual);
   if (!done && !done.error().lacks_rights()) {
     return fail(ErrorCode::refused, authority_ + " is running, but cannot log anyone in without a quorum",

@@ -83,7 +83,7 @@ void PlacementCoordinator::tick(std::uint64_t) {
 }
 
 /// Creates the first range, but not while a member that has started is missing from the range table. Such a member may
-/// run an older version, which must not get replicas and could not follow the key space's voter changes.
+/// run without this key space. It must not get replicas, and could not follow the key space's voter changes.
 void PlacementCoordinator::bootstrap_first_range() {
   const service::ClusterMembers& members = context_.node.member_sync().members();
   const consensus::Membership membership = members.status().membership;
@@ -104,8 +104,7 @@ void PlacementCoordinator::bootstrap_first_range() {
   }
   if (range_table_.cluster_version() >= kFoundingIdVersion) {
     found.founding_id = context_.node.environment().entropy.next();
-  } else if (!has_waited && peer::lowest_version(context_.node.options().host.mesh.version,
-                                                 context_.node.host().links()) >= kFoundingIdVersion) {
+  } else if (!has_waited) {
     return;  // the cluster version is about to rise
   }
   found.voters.resize(std::min(found.voters.size(), wanted));

@@ -213,8 +213,8 @@ std::optional<std::vector<Copy>> UnsafeRecovery::query_nodes(Running& running, c
       continue;
     }
     has_all = false;
-    running.waits_for = node.name + " has not listed its copies of " + subject_text(subject) +
-                        ": it is still applying its log, or runs an older version";
+    running.waits_for =
+        node.name + " has not listed its copies of " + subject_text(subject) + ": it is still applying its log";
     if (asks) {
       range_table_.send(node.id, CopiesRequest{context_.incarnation, query.number, subject.start, end_of(subject)});
     }

@@ -4,7 +4,7 @@
 //
 // Invariants:
 //   1. The fence is durable before a node writes to its log, and before any file of etcd is moved.
-//   2. No part of it is in the folder `member`, where Quorate 0.5 would take it for an incomplete restore.
+//   2. No part of it is in the folder `member`, where a start would take it for an incomplete restore.
 // Blocking.
 
 #include <string>

@@ -143,7 +143,7 @@ Result<ClusterIdentity> join_or_bootstrap(const ServerOptions& server, const con
   const Result<MembersResponse> reported = read_members_response(*bootstrap_result->reported, *listed);
   QUORATE_TRY(reported);
   const ClusterIdentity& theirs = reported->identity;
-  if (theirs.self.is_none()) {  // that server does not use a zoo.cfg, or its version predates this query
+  if (theirs.self.is_none()) {  // that server does not use a zoo.cfg
     return fail(ErrorCode::foreign,
                 "the server at " + reported->by +
                     " belongs to an existing cluster that does not include this server. Nothing was changed. Add this "

@@ -220,17 +220,6 @@ struct LargeSession {
     return bytes;
   }
 
-  /// Leaves the records as version 0.5 sees them.
-  void drop_added_field() {
-    const Buffer key = record_key(group::RecordSpace{GroupId(1), world.generation}.first(), RecordKind::state, {});
-    StateRecord state;
-    EXPECT_TRUE(decode((*world.records.get_blocking(key.view()))->view(), state));
-    state.ending.reset();
-    env::RecordBatch batch;
-    batch.put(key, Buffer::adopt(encode(state)));
-    EXPECT_TRUE(world.records.write(std::move(batch)).has_value());
-  }
-
   World world;
   Client owner = world.connect();
   Client other = world.connect();
@@ -241,31 +230,27 @@ TEST(ZnodeCost, TheEndOfALargeSessionIsSavedInSlicesAndIsAtomicAcrossACrash) {
   LargeSession whole;
   whole.end();
   const auto records = saved_records(whole.world).compared;
-  for (const bool is_old_version : {false, true}) {
-    for (const int batches : {1, 3, 6, 7}) {
-      LargeSession one;
-      one.end();
-      for (int i = 0; i < batches; ++i) {
-        EXPECT_LT(one.save_one_batch(), 3U << 19);
-      }
-      ASSERT_EQ(one.world.store->has_partial_records(), batches < 7);
-      if (is_old_version) {
-        one.drop_added_field();
-      } else if (batches < 7) {
-        const auto log = std::exchange(one.world.log, {});
-        one.world.restart();
-        EXPECT_EQ(one.world.hash(), whole.hash_at_end) << "even without the log";
-        EXPECT_FALSE(one.world.store->is_comparable());
-        one.world.log = log;
-      }
-      one.world.restart();
-      EXPECT_EQ(one.world.hash(), whole.world.hash()) << batches;
-      const SavedRecords saved = saved_records(one.world);
-      EXPECT_TRUE(saved.compared == records) << batches;
-      EXPECT_EQ(saved.acls, 0U);
-      one.world.restart();
-      EXPECT_EQ(one.world.hash(), whole.world.hash()) << batches;
+  for (const int batches : {1, 3, 6, 7}) {
+    LargeSession one;
+    one.end();
+    for (int i = 0; i < batches; ++i) {
+      EXPECT_LT(one.save_one_batch(), 3U << 19);
     }
+    ASSERT_EQ(one.world.store->has_partial_records(), batches < 7);
+    if (batches < 7) {
+      const auto log = std::exchange(one.world.log, {});
+      one.world.restart();
+      EXPECT_EQ(one.world.hash(), whole.hash_at_end) << "even without the log";
+      EXPECT_FALSE(one.world.store->is_comparable());
+      one.world.log = log;
+    }
+    one.world.restart();
+    EXPECT_EQ(one.world.hash(), whole.world.hash()) << batches;
+    const SavedRecords saved = saved_records(one.world);
+    EXPECT_TRUE(saved.compared == records) << batches;
+    EXPECT_EQ(saved.acls, 0U);
+    one.world.restart();
+    EXPECT_EQ(one.world.hash(), whole.world.hash()) << batches;
   }
 }
 

@@ -16,7 +16,7 @@ std::vector<NodeId> MemberVersions::cluster_members() const {
   return node_.member_sync().members().status().membership.all_nodes();
 }
 
-/// The query begins like that of a ReplicaSurvey for no group. So a member of release 0.5 responds without a version.
+/// The query begins like that of a ReplicaSurvey for no group.
 void MemberVersions::ask_for_version(GroupId group, NodeId member) {
   codec::Writer query;
   query.u64(0);
