@@ -72,11 +72,16 @@ struct Attach {
 };
 
 /// Sends `message` once the write `after` is durable, or immediately if `after` is none.
+///
+/// Urgent messages overtake the others, which may wait for seconds on a slow link. Each kind normally keeps its order.
+/// Safety never depends on that. A core uses it to detect loss: it sends a small *probe* after its data, and resends
+/// only what the response shows to be missing.
 struct Send {
   NodeId to;
   Buffer message;
   std::optional<Attach> attach;
   WriteSeq after;
+  bool is_urgent = false;  ///< only for small messages without entries
 };
 
 // ---- outcomes -----------------------------------------------------------------------------------------

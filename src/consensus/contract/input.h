@@ -112,7 +112,7 @@ struct SendDropped {
 
 /// The link to a node is up. A new incarnation means that the node restarted and lost its volatile state; if its disk
 /// was damaged, it may have lost durable state too. After this input no message of an earlier incarnation of that node
-/// arrives.
+/// arrives. With the same incarnation, earlier messages may be lost or may still arrive.
 struct PeerUp {
   NodeId node;
   Incarnation incarnation;

@@ -13,8 +13,16 @@ void StepOutput::set_timer(TimerKind kind, Duration min, Duration max) {
 }
 
 void StepOutput::send(NodeId to, Buffer message, std::optional<Attach> attach, WriteSeq after) {
+  emit(Send{.to = to, .message = std::move(message), .attach = attach, .after = awaited_write(after)});
+}
+
+void StepOutput::send_urgent(NodeId to, Buffer message, WriteSeq after) {
+  emit(Send{.to = to, .message = std::move(message), .attach = {}, .after = awaited_write(after), .is_urgent = true});
+}
+
+WriteSeq StepOutput::awaited_write(WriteSeq after) const {
   after = std::max(after, state_write_seq_);
-  emit(Send{.to = to, .message = std::move(message), .attach = attach, .after = after > durable_ ? after : WriteSeq()});
+  return after > durable_ ? after : WriteSeq();
 }
 
 std::vector<PersistOp>& StepOutput::write() {

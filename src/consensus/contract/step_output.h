@@ -22,6 +22,8 @@ class StepOutput {
   void set_timer(TimerKind kind, Duration min, Duration max);
   /// Sends the message once the write `after` and the hard state are durable.
   void send(NodeId to, Buffer message, std::optional<Attach> attach = std::nullopt, WriteSeq after = {});
+  /// Like send(), for a small message that may overtake those of send().
+  void send_urgent(NodeId to, Buffer message, WriteSeq after = {});
   /// Returns the operation list of this step's Persist, for the caller to append to. The first call in a step creates
   /// the Persist.
   [[nodiscard]] std::vector<PersistOp>& write();
@@ -41,6 +43,9 @@ class StepOutput {
   [[nodiscard]] WriteSeq state_write() const { return state_write_seq_; }  ///< the last write of the hard state
 
  private:
+  /// The write that a message must wait for; none if `after` and the hard state are durable.
+  [[nodiscard]] WriteSeq awaited_write(WriteSeq after) const;
+
   std::vector<Effect> effects_;
   std::optional<std::size_t> open_write_;  ///< index of this step's Persist in effects_
   WriteSeq issued_;

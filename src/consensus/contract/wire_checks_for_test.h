@@ -23,14 +23,14 @@ void expect_later_fields_are_skipped(const std::vector<Message>& messages, Decod
   for (const Message& message : messages) {
     codec::Writer writer;
     writer.bytes(encode(message).view());
-    codec::write_added_field(writer, 5, "skipped");
+    codec::write_added_field(writer, 50, "skipped");
     codec::UnknownField unknown;
     const std::optional<Message> read = decode(writer.view(), kNewestVersion, &unknown);
     ASSERT_TRUE(read.has_value()) << message.index();
     EXPECT_EQ(encode(*read), encode(message));
-    codec::write_critical_field(writer, 7, 9, "");
+    codec::write_critical_field(writer, 52, 9, "");
     EXPECT_FALSE(decode(writer.view(), kNewestVersion, &unknown)) << message.index();
-    EXPECT_EQ(unknown.number, 7U);
+    EXPECT_EQ(unknown.number, 52U);
   }
 }
 

@@ -4,7 +4,7 @@
 // acknowledgement.
 //
 // Invariants: 1. entries are deferred only while the notice timer runs, and are sent no later than when it fires.
-//             2. no heartbeat and no commit notification overtakes deferred entries.
+//             2. deferred entries are sent before the next heartbeat or commit notification.
 //             3. nothing is deferred for a follower with a waiting client or with local readers (local_readers.h).
 
 #include "consensus/leadership/leader_based_core.h"

@@ -37,7 +37,10 @@ void MultiPaxosCore::on(NodeId from, const Prepare& message) {
       message.ballot == state_.promised && (state_.proposer.is_none() || state_.proposer == from);
   if (is_repeated_prepare && leader_.is_none()) {
     trace(TracePoint::promise_repeated, from.value(), requested);
-    promise(from, message.first);
+    if (message.probe != 0) {
+      reset_election_timer(LeaderContact::none);  // the candidate still waits for this node's values
+    }
+    promise(from, message.first, message.probe);
     return;
   }
   trace(TracePoint::prepare_refused, from.value(), requested);
@@ -46,8 +49,9 @@ void MultiPaxosCore::on(NodeId from, const Prepare& message) {
 
 /// Sends a Promise and the slots accepted from `first` on. Decided slots are omitted, because the candidate can request
 /// them. Sometimes this node must not reveal yet that a slot is decided (see decided_reported_to()). It then reports
-/// the value as accepted in the ballot just promised, which forces the candidate to propose that value.
-void MultiPaxosCore::promise(NodeId to, LogIndex first) {
+/// the value as accepted in the ballot just promised, which forces the candidate to propose that value. The response
+/// to a probe has no values, because they may still be on their way.
+void MultiPaxosCore::promise(NodeId to, LogIndex first, std::uint64_t probe) {
   const LogIndex decided = decided_reported_to(to);
   QUORATE_ASSERT(decided >= log_.discarded().index, "discarded slots are reported as decided", decided,
                  log_.discarded().index);
@@ -56,6 +60,10 @@ void MultiPaxosCore::promise(NodeId to, LogIndex first) {
                    .decided = decided,
                    .last = log_.last(),
                    .conditional = is_uncertain()});
+  if (probe != 0) {
+    respond_to_probe(to, probe);
+    return;
+  }
   LogIndex after = std::max(first.previous(), decided);
   for (std::optional<SlotLog::Segment> run = log_.segment_from(after.next()); run;
        run = log_.segment_from(after.next())) {

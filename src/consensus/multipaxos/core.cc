@@ -201,13 +201,19 @@ void MultiPaxosCore::handle(const PeerUp& input) {
     if (is_new_incarnation) {
       trace(TracePoint::follower_restarted, input.node.value());
       follower->on_restarted(chosen_);
+    } else if (follower->has_in_flight()) {
+      follower->on_interrupted();
+      send_probe(*follower);
     }
     follower->resume();
     replicate_to(*follower);
     send_heartbeats(true);  // announces the leader and the decided index to the node
   }
   if (is_preparing()) {
-    request_promises(true);
+    if (PromiseProgress* acceptor = find_acceptor(input.node); acceptor != nullptr) {
+      acceptor->stall.on_interrupted();
+    }
+    probe_acceptors();
   }
   shorten_timeout_when_connected();
 }
@@ -275,6 +281,24 @@ bool MultiPaxosCore::admit_from_leader(NodeId from, const Message& message) {
   return false;
 }
 
+/// Requests the values that have not arrived. The new request has no probe yet, so the responses to repeats of the old
+/// probe have no effect.
+void MultiPaxosCore::on(NodeId from, const ProbeResponse& message) {
+  if (message.probe == 0) {
+    return;
+  }
+  if (learning_ && learning_->from == from && learning_->probe == message.probe) {
+    continue_learning();
+  }
+  PromiseProgress* acceptor = is_preparing() ? find_acceptor(from) : nullptr;
+  if (acceptor != nullptr && acceptor->probe == message.probe && !is_complete(*acceptor)) {
+    trace(TracePoint::promise_requested_again, from.value(), first_unreported(*acceptor).value());
+    acceptor->stall.on_interrupted();
+    acceptor->probe = 0;
+    request_promise(*acceptor);
+  }
+}
+
 // ---- effects --------------------------------------------------------------------------------------------
 
 void MultiPaxosCore::write_state() {
@@ -299,7 +323,11 @@ void MultiPaxosCore::write_decided() {
 }
 
 void MultiPaxosCore::send(NodeId to, const Message& message, WriteSeq after) {
-  output_.send(to, encode(message), std::nullopt, after);
+  output_.send_urgent(to, encode(message), after);
+}
+
+void MultiPaxosCore::respond_to_probe(NodeId to, std::uint64_t probe) {
+  output_.send(to, encode(ProbeResponse{.ballot = state_.promised, .probe = probe}));
 }
 
 // ---- accessors ------------------------------------------------------------------------------------------

@@ -72,13 +72,17 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   // ---- core.cc: messages. admit returns false if the message is stale or its sender must not send it.
   [[nodiscard]] bool admit(NodeId from, const Message& message);
   [[nodiscard]] bool admit_from_leader(NodeId from, const Message& message);
+  void on(NodeId from, const ProbeResponse& message);
 
   // ---- core.cc: effects
   void write_state();
   /// Persists the decided index, if it has advanced since it was last written.
   void write_decided();
-  /// Sends `message` once the write `after` and this node's promised ballot are durable.
+  /// Sends `message` once the write `after` and this node's promised ballot are durable. It is urgent: only values and
+  /// probes are not.
   void send(NodeId to, const Message& message, WriteSeq after = {});
+  /// Responds to a probe, after all values that were sent to `to`.
+  void respond_to_probe(NodeId to, std::uint64_t probe);
 
   // ---- election.cc
   void campaign();
@@ -98,8 +102,11 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   // ---- proposer.cc
   void prepare(bool by_transfer);
   void begin_phase_1();
-  void request_promises(bool again);
+  void request_promise(const PromiseProgress& acceptor);
+  void probe_acceptors();
   [[nodiscard]] PromiseProgress& acceptor_of(NodeId node);
+  [[nodiscard]] PromiseProgress* find_acceptor(NodeId node);
+  [[nodiscard]] LogIndex first_unreported(const PromiseProgress& acceptor) const;
   [[nodiscard]] bool is_complete(const PromiseProgress& acceptor) const;
   [[nodiscard]] bool has_promised(NodeId node, bool unconditionally) const;
   void check_phase_1();
@@ -116,7 +123,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   /// Accepts `from` as the leader of the promised ballot. Returns false if that ballot belongs to another node.
   [[nodiscard]] bool follow(NodeId from);
   void on(NodeId from, const Prepare& message);
-  void promise(NodeId to, LogIndex first);
+  void promise(NodeId to, LogIndex first, std::uint64_t probe = 0);
   void on(NodeId from, const Accept& message, Entries entries);
   [[nodiscard]] bool are_valid_entries(LogIndex first, Entries entries, Term highest) const;
   /// Accepts the entries, skipping duplicates. Returns false if a slot already has another value from the same ballot.
@@ -131,6 +138,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   [[nodiscard]] std::size_t available_slots() const;
   void finish_own_write(LogIndex first, LogIndex last, std::span<const consensus::Proposal> commands = {});
   void replicate_to(Follower& follower);
+  void send_probe(Follower& follower);
   [[nodiscard]] const Buffer& encoded_accept(Term term, LogIndex decided);
   void advance_chosen();
   [[nodiscard]] LogIndex chosen_until(LogIndex slot, std::span<const NodeId> voters) const;
@@ -139,6 +147,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   void send_notices(LogIndex due);
   void start_heartbeats();
   void on_heartbeat_timer();
+  [[nodiscard]] Heartbeat heartbeat_for(const Follower& follower, bool regular) const;
   void send_heartbeats(bool regular);
   [[nodiscard]] LogIndex min_durable_decided() const;
   void on(NodeId from, const Accepted& message);
@@ -148,13 +157,14 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   // ---- learner.cc
   void on(NodeId from, const Decide& message);
   void on(NodeId from, const Heartbeat& message);
-  void respond_to_heartbeat(NodeId from, std::uint64_t round, bool regular);
+  void respond_to_heartbeat(NodeId from, std::uint64_t round, bool regular, WriteSeq after = {});
   void learn_watermark(LogIndex decided);
   void advance_commit();
   void set_commit(LogIndex index);
   void request_decided(NodeId node, LogIndex target);
+  void send_learn_request();
   void continue_learning();
-  /// Runs at regular intervals. Asks for decided slots that are missing here, and repeats an unanswered request.
+  /// Runs at regular intervals. Asks for decided slots that are missing here, and probes an unanswered request.
   void on_learn_tick();
   void write_decided_if_idle();
   [[nodiscard]] LogIndex decided_reported_to(NodeId node) const;
@@ -226,6 +236,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   LogIndex idle_at_;      ///< the value of chosen_ at the last regular heartbeat; detects an idle group
   consensus::Loss loss_;  ///< data lost to disk damage (from PersistedState::loss)
   std::optional<Learning> learning_;
+  std::uint64_t last_probe_ = 0;      ///< numbers the probes of Prepare and LearnRequest
   std::vector<NodeId> snapshots_to_;  ///< the nodes to which a snapshot is being sent
   std::optional<Campaign> campaign_;
 };

@@ -24,6 +24,15 @@ std::string slots(LogIndex first, LogIndex last) {
   return number(first.value()) + (first == last ? "" : ".." + number(last.value()));
 }
 
+std::string probe_words(std::uint64_t probe) { return probe == 0 ? "" : " (probe " + number(probe) + ")"; }
+
+std::string purpose_of(const Heartbeat& heartbeat) {
+  if (heartbeat.is_probe != 0) {
+    return " as a probe";
+  }
+  return heartbeat.regular ? "" : " for reads";
+}
+
 }  // namespace
 
 std::string describe_message(ByteView message) {
@@ -41,7 +50,7 @@ std::string describe_message(ByteView message) {
             },
             [&](const Prepare& m) {
               return "prepare " + ballot + " from slot " + number(m.first.value()) +
-                     (m.by_transfer ? ", by transfer" : "");
+                     (m.by_transfer ? ", by transfer" : "") + probe_words(m.probe);
             },
             [&](const Promise& m) {
               return "promise " + ballot + conditional(m.conditional) + ", decided " + number(m.decided.value()) +
@@ -56,13 +65,13 @@ std::string describe_message(ByteView message) {
             [&](const Decide& m) { return "decided " + number(m.decided.value()) + " in " + ballot; },
             [&](const LearnRequest& m) {
               return "what was decided at " + slots(m.first, m.last) + "?" +
-                     (m.term.is_none() ? "" : " has " + words(m.term));
+                     (m.term.is_none() ? "" : " has " + words(m.term)) + probe_words(m.probe);
             },
             [&](const Learned& m) { return "decided at " + slots(m.first, m.last); },
             [&](const Confirmed& m) { return "decided at " + slots(m.first, m.last) + " is " + words(m.term); },
             [&](const Heartbeat& m) {
-              return "heartbeat in " + ballot + ", round " + number(m.round) + (m.regular ? "" : " for reads") +
-                     ", decided " + number(m.decided.value()) + ", minimum match " + number(m.min_match.value());
+              return "heartbeat in " + ballot + ", round " + number(m.round) + purpose_of(m) + ", decided " +
+                     number(m.decided.value()) + ", minimum match " + number(m.min_match.value());
             },
             [&](const HeartbeatResponse& m) {
               return "heartbeat answered in " + ballot + ", round " + number(m.round) + ", decided " +
@@ -73,6 +82,7 @@ std::string describe_message(ByteView message) {
             [&](const ReadResponse& m) {
               return "read " + number(m.number) + (m.served ? " at " + number(m.index.value()) : " refused");
             },
+            [&](const ProbeResponse& m) { return "probe " + number(m.probe) + " answered"; },
             [&](const CampaignNow&) { return "campaign now, after " + ballot; }},
       *decoded);
 }

@@ -92,7 +92,7 @@ void MultiPaxosCore::campaign() {
   const Buffer bytes = encode(PreVoteRequest{.ballot = ballot, .decided = commit_});
   for (const NodeId node : voters()) {
     if (node != config_.self) {
-      output_.send(node, bytes);
+      output_.send_urgent(node, bytes);
     }
   }
   campaign_->tally.record(config_.self, true);

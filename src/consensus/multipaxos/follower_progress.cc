@@ -16,11 +16,27 @@ LogIndex Follower::durable_match() const { return std::max(durable_decided, std:
 
 LogIndex Follower::next_to_send(LogIndex lowest) {
   next_ = std::max(next_, lowest);
-  if (next_ <= decided_) {
-    next_ = decided_.next();
+  for (;;) {
+    next_ = end_from(next_).next();
+    const auto holds_next = [this](const Range& range) { return range.first <= next_ && next_ <= range.last; };
+    const auto sent = std::ranges::find_if(in_flight_, holds_next);
+    if (sent == in_flight_.end()) {
+      return next_;
+    }
+    next_ = sent->last.next();
   }
-  next_ = accepted_.end_from(next_).next();
-  return next_;
+}
+
+LogIndex Follower::last_to_send(LogIndex first, LogIndex last) const {
+  if (const TermRuns::Run* accepted = accepted_.run_from(first); accepted != nullptr) {
+    last = std::min(last, accepted->first.previous());
+  }
+  for (const Range& range : in_flight_) {
+    if (range.first > first) {
+      last = std::min(last, range.first.previous());
+    }
+  }
+  return last;
 }
 
 bool Follower::may_send(LogIndex slot, const Window& window) const {
@@ -42,7 +58,7 @@ void Follower::on_sent(LogIndex first, LogIndex last) {
 
 bool Follower::on_accepted(LogIndex first, LogIndex last) {
   paused_ = false;
-  has_response_ = true;
+  stall_.on_progress();
   last_accepted_ = std::max(last_accepted_, last);
   in_flight_.erase_if([&](const Range& range) {
     const bool is_acknowledged = range.first >= first && range.last <= last;
@@ -71,6 +87,7 @@ void Follower::on_send_dropped(LogIndex first, LogIndex last) {
     if (range.last < first || range.first > last) {
       return false;
     }
+    next_ = std::min(next_, std::max(first, range.first));
     if (range.first < first) {
       was_shortened = true;
       entries_in_flight_ -= slots_of(first, range.last);
@@ -84,7 +101,6 @@ void Follower::on_send_dropped(LogIndex first, LogIndex last) {
   if (was_shortened) {
     paused_ = false;  // the first part of a message was sent, so the link works
   }
-  next_ = std::min(next_, first);
 }
 
 void Follower::on_restarted(LogIndex chosen) {
@@ -94,45 +110,47 @@ void Follower::on_restarted(LogIndex chosen) {
   in_flight_.clear();
   entries_in_flight_ = 0;
   decided_sent = LogIndex();
-  next_ = chosen.next();
+  first_ = chosen.next();
+  next_ = first_;
   paused_ = false;
-  stalled_ = false;
+  probe_round_ = 0;
+  stall_ = {};
   has_reported_ = false;
 }
 
-void Follower::on_heartbeat_tick() {
-  stalled_ = has_in_flight() && was_in_flight_ && !has_response_;
-  was_in_flight_ = has_in_flight();
-  has_response_ = false;
+void Follower::begin_probe(std::uint64_t round) {
+  probe_round_ = round;
+  for (Range& range : in_flight_) {
+    range.is_probed = true;
+  }
 }
 
-bool Follower::take_stalled() {
-  if (!stalled_ || !has_in_flight()) {
-    stalled_ = false;
-    return false;
-  }
-  stalled_ = false;
-  was_in_flight_ = false;
-  for (const Range& range : in_flight_) {
-    next_ = std::min(next_, range.first);
-  }
-  in_flight_.clear();
-  entries_in_flight_ = 0;
-  return true;
+bool Follower::end_probe() {
+  probe_round_ = 0;
+  const std::size_t lost = in_flight_.erase_if([this](const Range& range) {
+    if (range.is_probed) {
+      next_ = std::min(next_, range.first);
+      entries_in_flight_ -= slots_of(range.first, range.last);
+    }
+    return range.is_probed;
+  });
+  return lost > 0;
 }
 
 void Follower::hash_into(Hasher& hasher) const {
   hasher.add(node_);
+  hasher.add(first_);
   hasher.add(next_);
   hasher.add(decided_);
   accepted_.hash_into(hasher);
   for (const Range& range : in_flight_) {
     hasher.add(range.first);
-    hasher.add(range.last);
+    hasher.add(range.last.value() * 2 + (range.is_probed ? 1 : 0));
   }
-  hasher.add((has_reported_ ? 1U : 0U) | (paused_ ? 2U : 0U) | (has_response_ ? 4U : 0U) | (was_in_flight_ ? 8U : 0U) |
-             (stalled_ ? 16U : 0U) | (is_spare ? 32U : 0U) | (has_deferred ? 64U : 0U) | (has_readers ? 128U : 0U) |
-             (is_in_repair ? 256U : 0U));
+  hasher.add((has_reported_ ? 1U : 0U) | (paused_ ? 2U : 0U) | (is_spare ? 32U : 0U) | (has_deferred ? 64U : 0U) |
+             (has_readers ? 128U : 0U) | (is_in_repair ? 256U : 0U));
+  hasher.add(probe_round_);
+  hasher.add(stall_.hash());
   hasher.add(acknowledged_round);
   hasher.add(durable_decided);
   hasher.add(decided_sent);

@@ -5,8 +5,8 @@
 // Invariants: 1. accepted slots are remembered until the follower restarts.
 //             2. at most window_messages messages and window_entries slots are in flight, but one message is always
 //                allowed.
-//             3. a slot in flight is sent again only when its message is known to be lost, or after two heartbeats
-//                without a response.
+//             3. a slot in flight is sent again only when its message is known to be lost: the runtime has dropped it,
+//                or the follower has responded to a later probe.
 // Slots are independent: a lost message delays no other slot. The leader does not send slots that were decided before
 // its ballot; the follower asks for them. A value inside a leader's state.
 
@@ -16,6 +16,7 @@
 #include "base/fifo.h"
 #include "base/hash.h"
 #include "base/ids.h"
+#include "consensus/leadership/stall_detector.h"
 #include "consensus/multipaxos/term_runs.h"
 
 namespace quorate::multipaxos {
@@ -31,7 +32,7 @@ class Follower {
   /// This limits the gaps in a log.
   static constexpr std::uint64_t kMaxAhead = 1ULL << 16;
 
-  Follower(NodeId node, LogIndex next) : node_(node), next_(next) {}
+  Follower(NodeId node, LogIndex next) : node_(node), first_(next), next_(next) {}
 
   [[nodiscard]] NodeId node() const { return node_; }
   /// The slot after the last one that was sent.
@@ -49,9 +50,17 @@ class Follower {
   [[nodiscard]] bool has_in_flight() const { return !in_flight_.empty(); }
   [[nodiscard]] bool has_waiting_client() const { return awaited > decided_sent; }
   [[nodiscard]] bool has_reported() const { return has_reported_; }
+  /// True if heartbeats reach the follower, but Accepts do not.
+  [[nodiscard]] bool is_blocked() const { return stall_.is_blocked() && has_in_flight(); }
+  /// Returns the last slot from `slot` on that the follower must learn. Later slots reach it in Accepts.
+  [[nodiscard]] LogIndex last_to_learn(LogIndex slot) const {
+    return slot < first_ ? first_.previous() : end_from(slot);
+  }
 
-  /// Returns the next slot to send: not below `lowest`, and not one that the follower is known to have.
+  /// Returns the next slot to send: not below `lowest`, not in flight, and not one that the follower is known to have.
   [[nodiscard]] LogIndex next_to_send(LogIndex lowest);
+  /// Returns `last`, or less if a slot between `first` and `last` is in flight or accepted.
+  [[nodiscard]] LogIndex last_to_send(LogIndex first, LogIndex last) const;
   /// True if a message that begins with `slot` may be sent now.
   [[nodiscard]] bool may_send(LogIndex slot, const Window& window) const;
   /// The maximum number of slots that the next message may carry; at least 1.
@@ -70,11 +79,20 @@ class Follower {
   /// Called on any response from the follower: sending may continue.
   void resume() { paused_ = false; }
 
-  /// Called with every regular heartbeat, to detect that the messages in flight get no responses.
-  void on_heartbeat_tick();
-  /// Returns true if the messages in flight got no response between the last two heartbeats, and clears that flag. All
-  /// of their slots then become eligible for resending.
-  [[nodiscard]] bool take_stalled();
+  /// The link was re-established while messages were in flight.
+  void on_interrupted() { stall_.on_interrupted(); }
+
+  /// Called with every regular heartbeat.
+  void on_heartbeat_tick() { stall_.on_tick(has_in_flight()); }
+  /// True if the messages in flight have had no response for a while, so that a probe is due.
+  [[nodiscard]] bool take_stalled() { return stall_.take_probe() && has_in_flight(); }
+  /// The heartbeat round of the unanswered probe; 0 if there is none.
+  [[nodiscard]] std::uint64_t probe_round() const { return probe_round_; }
+  /// Records that a probe follows the messages in flight. No other heartbeat may use `round`.
+  void begin_probe(std::uint64_t round);
+  /// The follower has responded to the probe. Returns true if earlier messages are lost. Their slots may then be
+  /// resent.
+  [[nodiscard]] bool end_probe();
 
   std::uint64_t acknowledged_round = 0;  ///< the last heartbeat round that the follower acknowledged
   LogIndex durable_decided;              ///< the decided index that the follower has recorded durably
@@ -91,9 +109,11 @@ class Follower {
   struct Range {
     LogIndex first;
     LogIndex last;
+    bool is_probed = false;  ///< it was sent before the unanswered probe
   };
 
   NodeId node_;
+  LogIndex first_;  ///< the leader sends Accepts for all slots from here on
   LogIndex next_;
   LogIndex decided_;        ///< the last decided index that the follower reported
   TermRuns accepted_;       ///< the slots after decided_ that the follower has accepted
@@ -101,10 +121,9 @@ class Follower {
   Fifo<Range> in_flight_;
   std::uint64_t entries_in_flight_ = 0;
   bool has_reported_ = false;
-  bool paused_ = false;        ///< true after a dropped send, until the follower responds
-  bool has_response_ = false;  ///< a message in flight was acknowledged since the last heartbeat
-  bool was_in_flight_ = false;
-  bool stalled_ = false;
+  bool paused_ = false;  ///< true after a dropped send, until the follower responds
+  std::uint64_t probe_round_ = 0;
+  consensus::StallDetector stall_;
 };
 
 }  // namespace quorate::multipaxos

@@ -63,7 +63,7 @@ TEST(multipaxos_follower, a_shortened_message_does_not_pause_the_rest_of_its_win
   EXPECT_TRUE(follower.may_send(at(2), kWindow));
 }
 
-TEST(multipaxos_follower, lost_responses_are_noticed_after_two_heartbeats) {
+TEST(multipaxos_follower, a_probe_is_due_after_two_heartbeats_without_a_response) {
   Follower follower(NodeId(2), at(1));
   follower.on_sent(at(1), at(2));
   follower.on_heartbeat_tick();
@@ -71,7 +71,32 @@ TEST(multipaxos_follower, lost_responses_are_noticed_after_two_heartbeats) {
   follower.on_heartbeat_tick();
   EXPECT_TRUE(follower.take_stalled());
   EXPECT_FALSE(follower.take_stalled());
+  EXPECT_EQ(follower.next_to_send(at(1)), at(3)) << "time alone shows no loss";
+}
+
+TEST(multipaxos_follower, only_slots_that_a_probe_shows_to_be_lost_are_sent_again) {
+  Follower follower(NodeId(2), at(1));
+  follower.on_sent(at(1), at(2));
+  follower.on_sent(at(3), at(3));
+  follower.on_sent(at(4), at(4));
+  follower.begin_probe(7);
+  follower.on_sent(at(5), at(6));
+  follower.on_accepted(at(3), at(3));
+  EXPECT_TRUE(follower.end_probe());
   EXPECT_EQ(follower.next_to_send(at(1)), at(1));
+  EXPECT_EQ(follower.last_to_send(at(1), at(9)), at(2)) << "slot 3 is accepted";
+  follower.on_sent(at(1), at(2));
+  EXPECT_EQ(follower.next_to_send(at(1)), at(4));
+  EXPECT_EQ(follower.last_to_send(at(4), at(9)), at(4)) << "slot 5 is in flight";
+  follower.on_sent(at(4), at(4));
+  EXPECT_EQ(follower.next_to_send(at(1)), at(7));
+}
+
+TEST(multipaxos_follower, a_dropped_response_to_a_learner_does_not_repeat_accepts) {
+  Follower follower(NodeId(2), at(5));
+  follower.on_sent(at(5), at(6));
+  follower.on_send_dropped(at(2), at(4));
+  EXPECT_EQ(follower.next_to_send(at(1)), at(7));
 }
 
 TEST(multipaxos_follower, gets_no_slots_far_ahead_of_its_decided_index) {

@@ -94,13 +94,26 @@ void MultiPaxosCore::replicate_to(Follower& follower) {
     const std::optional<SlotLog::Segment> run = log_.segment_from(slot);
     QUORATE_ASSERT(run && run->first == slot, "a leader has accepted what it proposes", slot, leader_state_->last);
     const std::uint64_t room = std::min<std::uint64_t>(follower.room(window), config_.max_entries_per_message);
-    const LogIndex last(std::min({run->last.value(), leader_state_->last.value(), slot.value() + room - 1}));
+    const LogIndex last =
+        follower.last_to_send(slot, std::min({run->last, leader_state_->last, LogIndex(slot.value() + room - 1)}));
     const LogIndex decided = decided_for(follower);
     output_.send(follower.node(), encoded_accept(run->term, decided),
                  Attach{.first = slot, .last = last, .last_term = run->term});
     follower.decided_sent = std::max(follower.decided_sent, decided);
     follower.on_sent(slot, last);
   }
+}
+
+/// Asks whether the Accepts in flight have arrived, with a heartbeat that stays behind them. Its round identifies the
+/// response. Repeats use the same round, so that they cause only one resend.
+void MultiPaxosCore::send_probe(Follower& follower) {
+  if (follower.probe_round() == 0) {
+    follower.begin_probe(++leader_state_->round);
+  }
+  Heartbeat probe = heartbeat_for(follower, false);
+  probe.round = follower.probe_round();
+  probe.is_probe = 1;
+  output_.send(follower.node(), encode(probe));
 }
 
 const Buffer& MultiPaxosCore::encoded_accept(Term term, LogIndex decided) {
@@ -241,20 +254,23 @@ void MultiPaxosCore::on_heartbeat_timer() {
   on_transfer_tick();
 }
 
+Heartbeat MultiPaxosCore::heartbeat_for(const Follower& follower, bool regular) const {
+  return {.ballot = state_.promised,
+          .round = leader_state_->round,
+          .decided = decided_for(follower),
+          .own_from = leader_state_->own_from,
+          .min_match = min_match_,
+          .regular = regular,
+          .next_version = next_version_field(config_.version)};
+}
+
 void MultiPaxosCore::send_heartbeats(bool regular) {
   send_deferred();
   ++leader_state_->round;
   mark_reads_begun();
   for (Follower& follower : leader_state_->followers) {
-    const LogIndex decided = decided_for(follower);
-    send(follower.node(), Heartbeat{.ballot = state_.promised,
-                                    .round = leader_state_->round,
-                                    .decided = decided,
-                                    .own_from = leader_state_->own_from,
-                                    .min_match = min_match_,
-                                    .regular = regular,
-                                    .next_version = next_version_field(config_.version)});
-    follower.decided_sent = std::max(follower.decided_sent, decided);
+    send(follower.node(), heartbeat_for(follower, regular));
+    follower.decided_sent = std::max(follower.decided_sent, decided_for(follower));
   }
   confirm_round();
 }
@@ -265,7 +281,11 @@ void MultiPaxosCore::on(NodeId from, const HeartbeatResponse& message) {
     trace(TracePoint::stale_message_ignored, from.value(), Ballot::of(message.ballot).round);
     return;
   }
-  follower->acknowledged_round = std::max(follower->acknowledged_round, message.round);
+  if (follower->is_blocked()) {
+    trace(TracePoint::follower_blocked, from.value());  // if a quorum needs it, check_quorum() ends this leadership
+  } else {
+    follower->acknowledged_round = std::max(follower->acknowledged_round, message.round);
+  }
   note_readers(*follower, message.has_readers != 0);
   follower->is_in_repair = message.is_in_repair != 0;
   follower->on_decided(std::min(message.decided, chosen_));
@@ -274,16 +294,20 @@ void MultiPaxosCore::on(NodeId from, const HeartbeatResponse& message) {
     return;
   }
   confirm_round();
-  if (!message.regular) {
-    return;  // heartbeats for reads are frequent, so the code below runs only for regular ones
-  }
   if (follower = find_follower(from); follower == nullptr) {
     return;
   }
-  follower->resume();
-  if (follower->take_stalled()) {
+  if (message.round != 0 && message.round == follower->probe_round() && follower->end_probe()) {
     trace(TracePoint::stalled_follower_resent, from.value(), follower->match().next().value());
+    replicate_to(*follower);
   }
+  if (!message.regular) {
+    return;  // heartbeats for reads are frequent, so the code below runs only for regular ones
+  }
+  if (follower->take_stalled()) {
+    send_probe(*follower);
+  }
+  follower->resume();
   replicate_to(*follower);
 }
 

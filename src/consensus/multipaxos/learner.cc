@@ -33,17 +33,19 @@ void MultiPaxosCore::on(NodeId from, const Heartbeat& message) {
     on_learn_tick();
     resend_reads();
   }
-  respond_to_heartbeat(from, message.round, message.regular);
+  respond_to_heartbeat(from, message.round, message.regular, message.is_probe != 0 ? log_write_seq_ : WriteSeq());
 }
 
-void MultiPaxosCore::respond_to_heartbeat(NodeId from, std::uint64_t round, bool regular) {
-  send(from, HeartbeatResponse{.ballot = state_.promised,
-                               .round = round,
-                               .decided = commit_,
-                               .durable_decided = durable_decided_,
-                               .regular = regular,
-                               .has_readers = has_readers_ ? 1U : 0U,
-                               .is_in_repair = is_damaged() ? 1U : 0U});
+void MultiPaxosCore::respond_to_heartbeat(NodeId from, std::uint64_t round, bool regular, WriteSeq after) {
+  send(from,
+       HeartbeatResponse{.ballot = state_.promised,
+                         .round = round,
+                         .decided = commit_,
+                         .durable_decided = durable_decided_,
+                         .regular = regular,
+                         .has_readers = has_readers_ ? 1U : 0U,
+                         .is_in_repair = is_damaged() ? 1U : 0U},
+       after);
 }
 
 /// Handles the leader's decided index. Up to `decided`, a value accepted in the leader's ballot is the decided value,
@@ -117,9 +119,16 @@ void MultiPaxosCore::request_decided(NodeId node, LogIndex target) {
   const bool is_repeated = learning_ && learning_->from == node && learning_->requested == last;
   trace(is_repeated ? TracePoint::learn_repeated : TracePoint::learn_requested, node.value(), first.value());
   learning_ = Learning{.from = node, .target = target, .requested = last, .chosen_at_tick = chosen_};
-  send(node,
-       LearnRequest{
-           .ballot = state_.promised, .first = first, .last = last, .term = log_.term_at(first).value_or(Term())});
+  send_learn_request();
+}
+
+void MultiPaxosCore::send_learn_request() {
+  const LogIndex first = chosen_.next();
+  send(learning_->from, LearnRequest{.ballot = state_.promised,
+                                     .first = first,
+                                     .last = learning_->requested,
+                                     .term = log_.term_at(first).value_or(Term()),
+                                     .probe = learning_->probe});
 }
 
 /// Requests the next window of decided slots. Only one request is outstanding, and the next is sent as soon as the
@@ -142,6 +151,9 @@ void MultiPaxosCore::on_learn_tick() {
     learning_.reset();
   } else if (learning_ && learning_->chosen_at_tick != chosen_) {
     learning_->chosen_at_tick = chosen_;
+  } else if (learning_ && learning_->requested > chosen_) {
+    learning_->probe = learning_->probe == 0 ? ++last_probe_ : learning_->probe;
+    send_learn_request();
   } else if (learning_ && learning_->target > chosen_) {
     request_decided(learning_->from, learning_->target);
   } else if (is_behind_leader) {
@@ -163,14 +175,22 @@ LogIndex MultiPaxosCore::decided_reported_to(NodeId node) const {
 }
 
 void MultiPaxosCore::on(NodeId from, const LearnRequest& message) {
+  if (message.probe != 0) {
+    respond_to_probe(from, message.probe);
+    return;
+  }
   if (message.first <= log_.discarded().index) {
     send_snapshot(from, message.first);
     return;
   }
   // The leader lets a follower learn a membership change that is chosen but not yet committed: the commit waits until
-  // the new voters have recorded the change, and one of them may have missed the Accept.
+  // the new voters have recorded the change, and one of them may have restarted since the Accept. Heartbeats overtake
+  // Accepts, so a follower also asks for slots that are on their way. The leader leaves them out.
   const Follower* const follower = leader_state_ ? find_follower(from) : nullptr;
-  const LogIndex end = std::min(message.last, follower != nullptr ? decided_for(*follower) : decided_reported_to(from));
+  const LogIndex available = follower != nullptr
+                                 ? std::min(decided_for(*follower), follower->last_to_learn(message.first))
+                                 : decided_reported_to(from);
+  const LogIndex end = std::min(message.last, available);
   if (message.first > end) {
     trace(TracePoint::stale_message_ignored, from.value(), Ballot::of(message.ballot).round);
     return;

@@ -32,7 +32,8 @@ inline std::vector<Message> one_of_each() {
           DecideAck{ballot, one},
           ReadRequest{ballot, Incarnation(~0ULL), 9},
           ReadResponse{ballot, Incarnation(4), 9, one, true},
-          CampaignNow{ballot}};
+          CampaignNow{ballot},
+          ProbeResponse{ballot, 9}};
 }
 
 }  // namespace quorate::multipaxos

@@ -47,22 +47,28 @@ void MultiPaxosCore::begin_phase_1() {
     }
   }
   trace(TracePoint::prepare_started, round(), campaign_->first.value());
-  request_promises(false);
+  for (const PromiseProgress& acceptor : campaign_->acceptors) {
+    request_promise(acceptor);
+  }
   output_.set_timer(TimerKind::retry, config_.heartbeat_interval, config_.heartbeat_interval);
 }
 
-/// Sends Prepare to the acceptors. With `again`, it asks only those whose report is incomplete, and only for the
-/// missing slots.
-void MultiPaxosCore::request_promises(bool again) {
-  for (const PromiseProgress& acceptor : campaign_->acceptors) {
-    if (again && is_complete(acceptor)) {
-      continue;
+/// Sends Prepare for the slots that the acceptor has not reported.
+void MultiPaxosCore::request_promise(const PromiseProgress& acceptor) {
+  send(acceptor.node, Prepare{.ballot = state_.promised,
+                              .first = first_unreported(acceptor),
+                              .by_transfer = campaign_->by_transfer,
+                              .probe = acceptor.probe});
+}
+
+/// Asks the acceptors whose report is incomplete whether the rest is still on its way. That also keeps them from
+/// campaigning, so it ends if their values never arrive.
+void MultiPaxosCore::probe_acceptors() {
+  for (PromiseProgress& acceptor : campaign_->acceptors) {
+    if (!is_complete(acceptor) && !acceptor.stall.is_blocked()) {
+      acceptor.probe = acceptor.probe == 0 ? ++last_probe_ : acceptor.probe;
+      request_promise(acceptor);
     }
-    const LogIndex first = std::max(campaign_->first, acceptor.reported.end_from(campaign_->first).next());
-    if (again) {
-      trace(TracePoint::promise_requested_again, acceptor.node.value(), first.value());
-    }
-    send(acceptor.node, Prepare{.ballot = state_.promised, .first = first, .by_transfer = campaign_->by_transfer});
   }
 }
 
@@ -70,7 +76,7 @@ void MultiPaxosCore::on_retry_timer() {
   if (!is_preparing()) {
     return;
   }
-  request_promises(true);
+  probe_acceptors();
   if (learning_) {
     on_learn_tick();
   }
@@ -89,6 +95,15 @@ PromiseProgress& MultiPaxosCore::acceptor_of(NodeId node) {
   return *all.insert(at, PromiseProgress(node));
 }
 
+PromiseProgress* MultiPaxosCore::find_acceptor(NodeId node) {
+  const auto at = std::ranges::find(campaign_->acceptors, node, &PromiseProgress::node);
+  return at == campaign_->acceptors.end() ? nullptr : &*at;
+}
+
+LogIndex MultiPaxosCore::first_unreported(const PromiseProgress& acceptor) const {
+  return acceptor.reported.end_from(campaign_->first).next();
+}
+
 void MultiPaxosCore::on(NodeId from, const Promise& message) {
   if (!is_preparing() || message.first < campaign_->first) {
     trace(TracePoint::promise_late, from.value(), Ballot::of(message.ballot).round);
@@ -102,6 +117,10 @@ void MultiPaxosCore::on(NodeId from, const Promise& message) {
   if (message.decided >= campaign_->first) {
     // An acceptor omits decided slots from its promise. Mark them as reported anyway: the candidate can fetch them.
     acceptor.reported.set(campaign_->first, message.decided, kReported);
+  }
+  if (!is_complete(acceptor)) {
+    // Large values may need longer than an election timeout. A new ballot would only have them sent again.
+    reset_election_timer(LeaderContact::none);
   }
   check_phase_1();
 }
@@ -130,7 +149,12 @@ void MultiPaxosCore::on(NodeId from, const PromisedRun& message, Entries entries
       found = {message.accepted, entry};
     }
   }
-  acceptor_of(from).reported.set(message.after.next(), entries.back().id.index, kReported);
+  PromiseProgress& acceptor = acceptor_of(from);
+  const LogIndex missing = first_unreported(acceptor);
+  acceptor.reported.set(message.after.next(), entries.back().id.index, kReported);
+  if (first_unreported(acceptor) > missing) {
+    acceptor.stall.on_progress();
+  }
   check_phase_1();
 }
 

@@ -28,7 +28,9 @@ struct PromiseProgress {
   bool conditional = false;   ///< the node may have lost its log tail; its promise counts only if all voters promise
   LogIndex decided;
   LogIndex last;
-  TermRuns reported;  ///< slots for which the node has reported either a value or the absence of one
+  TermRuns reported;        ///< slots for which the node has reported either a value or the absence of one
+  std::uint64_t probe = 0;  ///< the number of the probes that follow the last request; 0: none was sent
+  consensus::StallDetector stall;
 };
 
 /// A value found in phase 1, with the highest ballot in which it was accepted.
@@ -85,6 +87,7 @@ struct Learning {
   LogIndex target;          ///< the index that this replica wants to reach
   LogIndex requested;       ///< the last slot of the most recent LearnRequest
   LogIndex chosen_at_tick;  ///< `chosen_` at the last timer tick; if it has not advanced, no response has arrived
+  std::uint64_t probe = 0;  ///< the number of the probes that follow that request; 0: none was sent
 };
 
 /// A membership change that is accepted but not committed.

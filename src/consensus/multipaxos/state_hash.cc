@@ -29,6 +29,8 @@ void add_campaign(Hasher& hasher, const Campaign& campaign, WriteSeq durable) {
     hasher.add((acceptor.has_reported ? 1U : 0U) | (acceptor.conditional ? 2U : 0U));
     hasher.add(acceptor.decided);
     hasher.add(acceptor.last);
+    hasher.add(acceptor.probe);
+    hasher.add(acceptor.stall.hash());
     acceptor.reported.hash_into(hasher);
   }
   for (const auto& [slot, found] : campaign.found) {
@@ -93,7 +95,9 @@ void MultiPaxosCore::hash_into(Hasher& hasher) const {
     hasher.add(learning_->target);
     hasher.add(learning_->requested);
     hasher.add(learning_->chosen_at_tick);
+    hasher.add(learning_->probe);
   }
+  hasher.add(last_probe_);
   for (const NodeId node : snapshots_to_) {
     hasher.add(node);
   }

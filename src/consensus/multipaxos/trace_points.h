@@ -125,6 +125,7 @@ QUORATE_TRACE_POINTS(TracePoint,
                                                  ///< a: the removed member, which gets no more messages
                      removed_leader_retires,     ///< a removed leader starts to transfer leadership; a: round
                      own_disk_hangs,             ///< on the leader; a: sequence number of the stalled write (R-29)
+                     follower_blocked,           ///< on the leader; a: a follower that gets heartbeats, no Accepts
                      discard_refused,            ///< a: the slot up to which the runtime wanted to discard
                      transfer_refused            ///< a: the target; too few voters are reachable to elect a leader
 )

@@ -20,6 +20,7 @@ constexpr auto kFields = [](auto& io, auto& m) {
   } else if constexpr (std::is_same_v<M, Prepare>) {
     io.number(m.first);
     io.flag(m.by_transfer);
+    io.added(consensus::kProbeField, consensus::kProbeVersion, m.probe);
   } else if constexpr (std::is_same_v<M, Promise>) {
     io.number(m.first);
     io.number(m.decided);
@@ -45,12 +46,18 @@ constexpr auto kFields = [](auto& io, auto& m) {
     io.number(m.first);
     io.number(m.last);
     io.number(m.term);
+    if constexpr (std::is_same_v<M, LearnRequest>) {
+      io.added(consensus::kProbeField, consensus::kProbeVersion, m.probe);
+    }
+  } else if constexpr (std::is_same_v<M, ProbeResponse>) {
+    io.number(m.probe);
   } else if constexpr (std::is_same_v<M, Heartbeat>) {
     io.number(m.round);
     io.number(m.decided);
     io.number(m.own_from);
     io.number(m.min_match);
     io.flag(m.regular);
+    io.added(consensus::kProbeField, consensus::kProbeVersion, m.is_probe);
     io.added(consensus::kNextVersionField, kNextVersion, m.next_version);
   } else if constexpr (std::is_same_v<M, HeartbeatResponse>) {
     io.number(m.round);

@@ -39,6 +39,8 @@ struct Prepare {
   LogIndex first;
   /// The campaign was started by CampaignNow, so acceptors respond even while the leader is alive.
   bool by_transfer = false;
+  /// If not 0, this repeats an earlier Prepare. An acceptor that has already promised sends ProbeResponse, no values.
+  std::uint64_t probe = 0;
 };
 /// Phase 1b: the sender will accept nothing below `ballot`. PromisedRun messages follow. They carry the sender's
 /// accepted values from `first` on, except those that it knows to be decided.
@@ -94,6 +96,7 @@ struct LearnRequest {
   /// The term of the value that the sender has accepted at `first`. If that is the decided value, the response is
   /// Confirmed and carries no entries.
   Term term;
+  std::uint64_t probe = 0;  ///< if not 0, this repeats an earlier request, and the response is ProbeResponse
 };
 /// Carries the decided values from `first` to `last`, or a prefix of them, as attached entries. The response to one
 /// request may take several messages, and ends at `until`.
@@ -112,6 +115,13 @@ struct Confirmed {
   Term term;
 };
 
+/// Follows all values that the sender has sent to the receiver. A value that has not arrived by now is lost. Release
+/// 0.6 does not know probes: it sends the values again instead.
+struct ProbeResponse {
+  Term ballot;
+  std::uint64_t probe = 0;  ///< copied from the Prepare or LearnRequest
+};
+
 // ---- heartbeats -----------------------------------------------------------------------------------------
 
 struct Heartbeat {
@@ -122,6 +132,7 @@ struct Heartbeat {
   LogIndex own_from;
   LogIndex min_match;
   bool regular = false;            ///< true if sent by the heartbeat timer, false if sent for a read
+  std::uint64_t is_probe = 0;      ///< 1: it follows the Accepts in flight, and its response must follow their Accepted
   std::uint64_t next_version = 0;  ///< a dummy field for upgrade tests (kNextVersion); 0: not sent
 };
 struct HeartbeatResponse {
@@ -161,7 +172,7 @@ struct CampaignNow {
 
 using Message = std::variant<PreVoteRequest, PreVoteResponse, Prepare, Promise, PromisedRun, Refused, Accept, Accepted,
                              Decide, LearnRequest, Learned, Confirmed, Heartbeat, HeartbeatResponse, DecideAck,
-                             ReadRequest, ReadResponse, CampaignNow>;
+                             ReadRequest, ReadResponse, CampaignNow, ProbeResponse>;
 
 [[nodiscard]] Buffer encode(const Message& message);
 

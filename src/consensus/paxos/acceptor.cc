@@ -35,6 +35,10 @@ void PaxosCore::refuse(NodeId to, ByteView name, const Ballot& ballot, const Cel
 }
 
 void PaxosCore::on(NodeId from, const Prepare& message) {
+  if (message.probe != 0) {
+    respond_to_probe(from, message.cell, message.probe);
+    return;
+  }
   if (!may_vote(from, message.cell, message.ballot)) {
     return;
   }

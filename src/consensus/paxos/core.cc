@@ -7,11 +7,24 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/match.h"
 #include "consensus/contract/received_message.h"
 
 namespace quorate::paxos {
 
 using namespace consensus;  // NOLINT(google-build-using-namespace): these files use the contract's names throughout
+
+namespace {
+
+/// False for messages with values, and for the probes and probe responses that must stay behind them.
+bool is_urgent(const Message& message) {
+  return std::visit(Match{[](const Prepare& one) { return one.probe == 0; },
+                          [](const Promise& one) { return one.value.empty(); }, [](const Accepted&) { return true; },
+                          [](const Refused&) { return true; }, [](const auto&) { return false; }},
+                    message);
+}
+
+}  // namespace
 
 PaxosCore::PaxosCore(const CoreConfig& config, PersistedState&& state)
     : config_(config),
@@ -93,7 +106,7 @@ void PaxosCore::handle(const TimerFired& input) {
   switch (input.kind) {
     case TimerKind::election: on_round_timeout(); break;
     case TimerKind::retry: on_back_off_timer(); break;
-    case TimerKind::heartbeat: repeat_recovery_requests(); break;
+    case TimerKind::heartbeat: on_recovery_timer(); break;
     case TimerKind::notice: break;
   }
 }
@@ -122,10 +135,10 @@ void PaxosCore::handle(const PeerUp& input) {
     return;
   }
   if (recovery_) {
-    send_recovery_request(input.node, recovery_->reported[input.node]);
+    send_recovery_request(input.node, /*is_probe=*/true);
   }
-  for (const auto& [name, attempt] : attempts_) {
-    resend_request(input.node, name, attempt);  // messages sent before the link was up are lost
+  for (auto& [name, attempt] : attempts_) {
+    send_probe(input.node, name, attempt);
   }
 }
 
@@ -135,10 +148,23 @@ void PaxosCore::trace(TracePoint point, std::uint64_t a, std::uint64_t b) {
   emit(Trace{{.name = consensus::trace_name<kTracePrefix>(point), .a = a, .b = b}});
 }
 
+void PaxosCore::send(NodeId to, const Message& message, WriteSeq after) {
+  if (is_urgent(message)) {
+    output_.send_urgent(to, encode(message), after);
+  } else {
+    output_.send(to, encode(message), std::nullopt, after);
+  }
+}
+
 void PaxosCore::send_to_voters(const Message& message) {
   const Buffer bytes = encode(message);
   for (const NodeId voter : voters()) {
-    if (voter != config_.self) {
+    if (voter == config_.self) {
+      continue;
+    }
+    if (is_urgent(message)) {
+      output_.send_urgent(voter, bytes);
+    } else {
       output_.send(voter, bytes);
     }
   }

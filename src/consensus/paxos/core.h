@@ -62,8 +62,10 @@ class PaxosCore final : public consensus::CellCore {
   void emit(consensus::Effect effect) { output_.emit(std::move(effect)); }
   void report(consensus::CellOutcome outcome) { outcomes_.push_back(std::move(outcome)); }
   void trace(TracePoint point, std::uint64_t a = 0, std::uint64_t b = 0);
-  void send(NodeId to, const Message& message, WriteSeq after = {}) {
-    output_.send(to, encode(message), std::nullopt, after);
+  void send(NodeId to, const Message& message, WriteSeq after = {});
+  /// Responds to a probe, after all earlier responses.
+  void respond_to_probe(NodeId to, ByteView name, std::uint64_t probe) {
+    send(to, ProbeResponse{name, probe}, output_.issued());
   }
   void send_to_voters(const Message& message);
   void write(const Buffer& name, Cell& cell);
@@ -72,7 +74,7 @@ class PaxosCore final : public consensus::CellCore {
   // ---- proposer.cc
   void begin(const consensus::CellProposal& proposal);
   void begin_round(const Buffer& name, Attempt& attempt);
-  void repeat_round(const Buffer& name, const Attempt& attempt);
+  void probe_voters(const Buffer& name, Attempt& attempt);
   void check_phase_1(const Buffer& name, Attempt& attempt);
   void begin_phase_2(const Buffer& name, Attempt& attempt);
   void check_phase_2(const Buffer& name, Attempt& attempt);
@@ -82,11 +84,13 @@ class PaxosCore final : public consensus::CellCore {
   void on_back_off_timer();
   void keep_timers();
   void back_off();
-  void resend_request(NodeId voter, const Buffer& name, const Attempt& attempt);
+  void send_probe(NodeId voter, const Buffer& name, Attempt& attempt);
+  void resend_request(NodeId voter, const Buffer& name, Attempt& attempt);
   [[nodiscard]] quorum::Outcome outcome_of(const Attempt& attempt) const;
   void on(NodeId from, const Promise& message);
   void on(NodeId from, const Accepted& message);
   void on(NodeId from, const Refused& message);
+  void on(NodeId from, const ProbeResponse& message);
 
   // ---- acceptor.cc
   [[nodiscard]] Ballot promised(const Cell& cell) const { return std::max(cell.promised, floor_); }
@@ -107,13 +111,15 @@ class PaxosCore final : public consensus::CellCore {
 
   // ---- recovery.cc
   void begin_recovery(std::uint64_t round);
-  void send_recovery_request(NodeId node, const RecoveryProgress::NodeProgress& reported);
-  void repeat_recovery_requests();
+  void send_recovery_request(NodeId node, bool is_probe);
+  void on_recovery_timer();
+  void query_voters(bool is_probe);
   void check_recovery();
   void write_recovered_state();
   void finish_recovery();
   void on(NodeId from, const RecoveryRequest& message);
   void on(NodeId from, const RecoveryResponse& message);
+  void on_recovery_probed(NodeId from, std::uint64_t probe);
   void on_recovery_refused(NodeId from, const Refused& message);
 
   // ---- accessors
@@ -136,6 +142,7 @@ class PaxosCore final : public consensus::CellCore {
 
   // ---- volatile
   std::uint64_t highest_round_ = 0;  ///< the highest round promised here
+  std::uint64_t last_probe_ = 0;     ///< numbers the probes
   ByCell<Attempt> attempts_;
   Fifo<OwnVote> own_votes_;
   bool awaits_responses_ = false;  ///< the timer for missing responses is armed

@@ -31,6 +31,8 @@ std::string accepted_words(const Ballot& accepted, ByteView value) {
   return accepted.is_none() ? "accepted nothing" : "accepted " + text(value) + " in " + words(accepted);
 }
 
+std::string probe_words(std::uint64_t probe) { return probe == 0 ? "" : " (probe " + number(probe) + ")"; }
+
 std::string describe_cells(const RecoveryResponse& response) {
   std::string all;
   for (const ReportedCell& one : response.cells) {
@@ -48,25 +50,27 @@ std::string describe_message(ByteView message) {
     return "(no message)";
   }
   return std::visit(
-      Match{[](const Prepare& m) { return "prepare " + words(m.ballot) + " for " + text(m.cell); },
-            [](const Promise& m) {
-              return "promise " + words(m.ballot) + " for " + text(m.cell) + ", " + accepted_words(m.accepted, m.value);
-            },
-            [](const Accept& m) { return "accept " + text(m.cell) + "=" + text(m.value) + " in " + words(m.ballot); },
-            [](const Accepted& m) { return "accepted " + text(m.cell) + " in " + words(m.ballot); },
-            [](const Refused& m) {
-              return "refused " + words(m.ballot) + " for " + (m.cell.empty() ? "all cells" : text(m.cell)) +
-                     ", has promised " + words(m.promised);
-            },
-            [](const Decided& m) { return "decided " + text(m.cell) + "=" + text(m.value); },
-            [](const RecoveryRequest& m) {
-              return "prepare " + words(m.ballot) + " for all cells" +
-                     (m.after.empty() ? "" : ", tell of those behind " + text(m.after));
-            },
-            [](const RecoveryResponse& m) {
-              return "promise " + words(m.ballot) + " for all cells" + (m.conditional ? " if all others do" : "") +
-                     describe_cells(m);
-            }},
+      Match{
+          [](const Prepare& m) { return "prepare " + words(m.ballot) + " for " + text(m.cell) + probe_words(m.probe); },
+          [](const Promise& m) {
+            return "promise " + words(m.ballot) + " for " + text(m.cell) + ", " + accepted_words(m.accepted, m.value);
+          },
+          [](const Accept& m) { return "accept " + text(m.cell) + "=" + text(m.value) + " in " + words(m.ballot); },
+          [](const Accepted& m) { return "accepted " + text(m.cell) + " in " + words(m.ballot); },
+          [](const Refused& m) {
+            return "refused " + words(m.ballot) + " for " + (m.cell.empty() ? "all cells" : text(m.cell)) +
+                   ", has promised " + words(m.promised);
+          },
+          [](const Decided& m) { return "decided " + text(m.cell) + "=" + text(m.value); },
+          [](const RecoveryRequest& m) {
+            return "prepare " + words(m.ballot) + " for all cells" +
+                   (m.after.empty() ? "" : ", tell of those behind " + text(m.after)) + probe_words(m.probe);
+          },
+          [](const ProbeResponse& m) { return "probe " + number(m.probe) + " answered"; },
+          [](const RecoveryResponse& m) {
+            return "promise " + words(m.ballot) + " for all cells" + (m.conditional ? " if all others do" : "") +
+                   describe_cells(m);
+          }},
       *decoded);
 }
 

@@ -19,7 +19,8 @@ inline std::vector<Message> one_of_each() {
           Refused{"cell", kOther, kBallot},
           Decided{"cell", "value"},
           RecoveryRequest{kBallot, "after"},
-          RecoveryResponse{kBallot, "after", true, true, {{"a", kOther, "x", false}, {"b", Ballot(), "", true}}}};
+          RecoveryResponse{kBallot, "after", true, true, {{"a", kOther, "x", false}, {"b", Ballot(), "", true}}},
+          ProbeResponse{"cell", 9}};
 }
 
 }  // namespace quorate::paxos

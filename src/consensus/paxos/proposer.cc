@@ -59,31 +59,43 @@ void PaxosCore::begin_round(const Buffer& name, Attempt& attempt) {
   attempt.found = {};
   attempt.value = {};
   attempt.tally.clear();
+  attempt.probes.clear();
   attempt.refused_for = {};
   attempt.is_old = false;
   attempt.reads.insert(attempt.reads.end(), attempt.late_reads.begin(), attempt.late_reads.end());
   attempt.late_reads.clear();
   trace(TracePoint::prepare_started, round);
-  send_to_voters(Prepare{name.view(), attempt.ballot, next_version_field(config_.version)});
+  send_to_voters(Prepare{name.view(), attempt.ballot, 0, next_version_field(config_.version)});
   promise_own(name, attempt);
 }
 
-/// Resends the current phase's request to the voters that have not responded, in case a message was lost.
-void PaxosCore::repeat_round(const Buffer& name, const Attempt& attempt) {
-  trace(TracePoint::round_repeated, attempt.ballot.round);
+void PaxosCore::probe_voters(const Buffer& name, Attempt& attempt) {
   for (const NodeId voter : voters()) {
     if (voter != config_.self) {
-      resend_request(voter, name, attempt);
+      send_probe(voter, name, attempt);
     }
   }
 }
 
-void PaxosCore::resend_request(NodeId voter, const Buffer& name, const Attempt& attempt) {
+/// Asks a voter that has not responded whether a message is lost. A large value may still be on its way, in either
+/// direction. Repeats use the same number, so that they cause only one resend.
+void PaxosCore::send_probe(NodeId voter, const Buffer& name, Attempt& attempt) {
+  if (attempt.tally.vote_of(voter) == quorum::Vote::none && attempt.phase != Phase::waiting) {
+    std::uint64_t& probe = attempt.probes[voter];
+    probe = probe == 0 ? ++last_probe_ : probe;
+    send(voter, Prepare{name.view(), attempt.ballot, probe});
+  }
+}
+
+/// Called when the voter has responded to a probe. Resends the current phase's request, unless it has voted.
+void PaxosCore::resend_request(NodeId voter, const Buffer& name, Attempt& attempt) {
+  attempt.probes.erase(voter);
   if (attempt.tally.vote_of(voter) != quorum::Vote::none || attempt.phase == Phase::waiting) {
     return;
   }
+  trace(TracePoint::round_repeated, attempt.ballot.round);
   if (attempt.phase == Phase::preparing) {
-    send(voter, Prepare{name.view(), attempt.ballot, next_version_field(config_.version)});
+    send(voter, Prepare{name.view(), attempt.ballot, 0, next_version_field(config_.version)});
   } else {
     send(voter, Accept{name.view(), attempt.ballot, attempt.value.view()});
   }
@@ -118,6 +130,7 @@ void PaxosCore::check_phase_1(const Buffer& name, Attempt& attempt) {
 void PaxosCore::begin_phase_2(const Buffer& name, Attempt& attempt) {
   attempt.phase = Phase::accepting;
   attempt.tally.clear();
+  attempt.probes.clear();
   attempt.is_old = false;
   send_to_voters(Accept{name.view(), attempt.ballot, attempt.value.view()});
   accept_own(name, attempt);
@@ -186,6 +199,9 @@ void PaxosCore::on(NodeId from, const Promise& message) {
       at != attempts_.end() && at->second.phase == Phase::preparing && at->second.ballot == message.ballot;
   if (!is_of_this_round || !is_voter(from)) {
     trace(TracePoint::promise_late, from.value(), message.ballot.round);
+    if (at != attempts_.end() && at->second.ballot == message.ballot && at->second.probes.contains(from)) {
+      resend_request(from, at->first, at->second);  // release 0.6 responds to a probe with a Promise
+    }
     return;
   }
   Attempt& attempt = at->second;
@@ -219,6 +235,21 @@ void PaxosCore::on(NodeId from, const Refused& message) {
   trace(TracePoint::refusal_heard, from.value(), message.promised.round);
   at->second.refused_for = std::max(at->second.refused_for, message.promised);
   count(from, at->first, at->second, false);
+}
+
+void PaxosCore::on(NodeId from, const ProbeResponse& message) {
+  if (message.cell.empty()) {
+    on_recovery_probed(from, message.probe);
+    return;
+  }
+  const auto at = attempts_.find(message.cell);
+  if (at == attempts_.end()) {
+    return;
+  }
+  if (const auto sent = at->second.probes.find(from);
+      sent != at->second.probes.end() && sent->second == message.probe) {
+    resend_request(from, at->first, at->second);
+  }
 }
 
 /// Counts the votes of this replica's own acceptor that have become durable. Like any vote, they must not count sooner.
@@ -282,7 +313,7 @@ void PaxosCore::on_round_timeout() {
       continue;
     }
     if (attempt.refused_for.is_none()) {
-      repeat_round(name, attempt);
+      probe_voters(name, attempt);
     } else {
       trace(TracePoint::round_overtaken, attempt.ballot.round);
       begin_round(name, attempt);

@@ -47,16 +47,23 @@ void PaxosCore::begin_recovery(std::uint64_t round) {
   recovery_.emplace();
   recovery_->ballot = {.round = round + kMaxRoundsLost, .proposer = config_.self, .incarnation = config_.incarnation};
   trace(TracePoint::recovery_started, recovery_->ballot.round);
-  repeat_recovery_requests();
+  query_voters(/*is_probe=*/false);
 }
 
-void PaxosCore::send_recovery_request(NodeId node, const RecoveryProgress::NodeProgress& reported) {
-  if (!reported.complete) {
-    send(node, RecoveryRequest{recovery_->ballot, reported.after.view()});
+void PaxosCore::send_recovery_request(NodeId node, bool is_probe) {
+  RecoveryProgress::NodeProgress& reported = recovery_->reported[node];
+  if (reported.complete) {
+    return;
   }
+  if (!is_probe) {
+    reported.probe = 0;
+  } else if (reported.probe == 0) {
+    reported.probe = ++last_probe_;
+  }
+  send(node, RecoveryRequest{recovery_->ballot, reported.after.view(), reported.probe});
 }
 
-void PaxosCore::repeat_recovery_requests() {
+void PaxosCore::on_recovery_timer() {
   if (!recovery_) {
     return;
   }
@@ -66,13 +73,23 @@ void PaxosCore::repeat_recovery_requests() {
     begin_recovery(recovery_->refused_for);
     return;
   }
+  query_voters(/*is_probe=*/true);
+}
+
+void PaxosCore::query_voters(bool is_probe) {
   for (const NodeId voter : voters()) {
     if (voter != config_.self) {
-      send_recovery_request(voter, recovery_->reported[voter]);
+      send_recovery_request(voter, is_probe);
     }
   }
   output_.set_timer(TimerKind::heartbeat, config_.heartbeat_interval, 2 * config_.heartbeat_interval);
   check_recovery();
+}
+
+void PaxosCore::on_recovery_probed(NodeId from, std::uint64_t probe) {
+  if (recovery_ && is_voter(from) && recovery_->reported[from].probe == probe) {
+    send_recovery_request(from, /*is_probe=*/false);
+  }
 }
 
 void PaxosCore::on_recovery_refused(NodeId from, const Refused& message) {
@@ -111,7 +128,7 @@ void PaxosCore::on(NodeId from, const RecoveryResponse& message) {
   }
   reported.complete = message.last;
   reported.conditional = message.conditional;
-  send_recovery_request(from, reported);
+  send_recovery_request(from, /*is_probe=*/false);
   check_recovery();
 }
 
@@ -162,6 +179,10 @@ void PaxosCore::finish_recovery() {
 // ---- the responding nodes ---------------------------------------------------------------------------------
 
 void PaxosCore::on(NodeId from, const RecoveryRequest& message) {
+  if (message.probe != 0) {
+    respond_to_probe(from, {}, message.probe);
+    return;
+  }
   if (message.ballot.proposer != from || !is_voter(config_.self)) {
     trace(TracePoint::unexpected_proposer, from.value(), message.ballot.round);
     return;

@@ -49,7 +49,8 @@ struct Attempt {
   quorum::Tally tally;                 ///< the responses in this phase
   Ballot refused_for;                  ///< the highest promised ballot that a refusal has reported
   bool is_old = false;                 ///< the attempt was already waiting for responses when the timer last fired
-  std::vector<RequestId> reads;        ///< reads that arrived before the round began: this round can serve them
+  std::map<NodeId, std::uint64_t> probes;  ///< per voter, the number of the probes that follow the last request
+  std::vector<RequestId> reads;            ///< reads that arrived before the round began: this round can serve them
   std::vector<RequestId> late_reads;
 };
 
@@ -67,6 +68,7 @@ struct RecoveryProgress {
     Buffer after;  ///< the node has reported all cells up to and including this cell name
     bool complete = false;
     bool conditional = false;
+    std::uint64_t probe = 0;  ///< the number of the probes that follow the last request; 0: none was sent
   };
   struct AcceptedValue {
     Ballot accepted;

@@ -24,6 +24,10 @@ void add(Hasher& hasher, const Attempt& attempt) {
     hasher.add(node.value() * 2 + (granted ? 1 : 0));
   }
   add(hasher, attempt.refused_for);
+  for (const auto& [node, probe] : attempt.probes) {
+    hasher.add(node);
+    hasher.add(probe);
+  }
   for (const auto* reads : {&attempt.reads, &attempt.late_reads}) {
     hasher.add(reads->size());
     for (const RequestId request_id : *reads) {
@@ -41,6 +45,7 @@ void PaxosCore::hash_into(Hasher& hasher) const {
   hasher.add(config_.self);
   add(hasher, floor_);
   hasher.add(highest_round_);
+  hasher.add(last_probe_);
   hasher.add(cells_.size());
   for (const auto& [name, cell] : cells_) {
     hasher.add(name.view());
@@ -76,6 +81,7 @@ void PaxosCore::hash_into(Hasher& hasher) const {
   for (const auto& [node, reported] : recovery_->reported) {
     hasher.add(node);
     hasher.add(reported.after.view());
+    hasher.add(reported.probe);
     hasher.add((reported.complete ? 1U : 0U) | (reported.conditional ? 2U : 0U));
   }
   for (const auto& [name, found] : recovery_->found) {

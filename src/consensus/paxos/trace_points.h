@@ -21,7 +21,7 @@ QUORATE_TRACE_POINTS(
     chosen,              ///< a: round
     refusal_heard,       ///< a: the sender, b: round of the higher ballot
     backed_off,          ///< too many voters refused (P-04); a: round of the higher ballot
-    round_repeated,      ///< responses timed out, so the request is resent; a: round
+    round_repeated,      ///< a probe has shown a loss, so the request is resent; a: round
     round_overtaken,     ///< a voter refused and too few others responded, so a new round starts; a: old round
     proposal_joins,      ///< a proposal joins the attempt that is already open for its cell
     proposal_too_late,   ///< a proposal arrived for a cell that is already decided

@@ -25,6 +25,7 @@ class FieldWriter {
   void cell(ByteView name) { writer_.sized_bytes(name); }
   void any_cell(ByteView name) { writer_.sized_bytes(name); }
   void value(ByteView bytes) { writer_.sized_bytes(bytes); }
+  void number(std::uint64_t value) { writer_.varint(value); }
   void flag(bool value) { writer_.u8(value ? 1 : 0); }
   template <class Items, class Each>
   void list(const Items& items, Each each) {
@@ -73,6 +74,7 @@ class FieldReader : public consensus::MessageReader {
     bytes = reader_.sized_bytes();
     require(bytes.size() <= kMaxValueBytes);
   }
+  void number(std::uint64_t& value) { value = reader_.varint(); }
   void flag(bool& value) {
     const std::uint8_t raw = reader_.u8();
     require(raw <= 1);
@@ -99,6 +101,10 @@ constexpr auto kFields = [](auto& io, auto& m) {
   if constexpr (std::is_same_v<M, RecoveryRequest>) {
     io.ballot(m.ballot);
     io.any_cell(m.after);
+    io.added(consensus::kProbeField, consensus::kProbeVersion, m.probe);
+  } else if constexpr (std::is_same_v<M, ProbeResponse>) {
+    io.any_cell(m.cell);
+    io.number(m.probe);
   } else if constexpr (std::is_same_v<M, RecoveryResponse>) {
     io.ballot(m.ballot);
     io.any_cell(m.after);
@@ -126,6 +132,7 @@ constexpr auto kFields = [](auto& io, auto& m) {
     } else if constexpr (std::is_same_v<M, Accept>) {
       io.value(m.value);
     } else if constexpr (std::is_same_v<M, Prepare>) {
+      io.added(consensus::kProbeField, consensus::kProbeVersion, m.probe);
       io.added(consensus::kNextVersionField, kNextVersion, m.next_version);
     }
   }

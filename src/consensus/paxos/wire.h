@@ -30,6 +30,7 @@ inline constexpr std::size_t kMaxValueBytes = 1536 * 1024;  ///< largest value; 
 struct Prepare {
   ByteView cell;
   Ballot ballot;
+  std::uint64_t probe = 0;         ///< if not 0, the message is a probe, and asks only for a ProbeResponse
   std::uint64_t next_version = 0;  ///< a dummy field for upgrade tests (kNextVersion); 0: not sent
 };
 /// Phase 1b: the sender will accept nothing below `ballot`.
@@ -66,7 +67,8 @@ struct Decided {
 /// Phase 1a for all cells at once, from an acceptor that lost its state (P-06).
 struct RecoveryRequest {
   Ballot ballot;
-  ByteView after;  ///< asks for the cells after this name
+  ByteView after;           ///< asks for the cells after this name
+  std::uint64_t probe = 0;  ///< as in Prepare
 };
 /// The accepted value of the sender in one cell.
 struct ReportedCell {
@@ -85,7 +87,15 @@ struct RecoveryResponse {
   std::vector<ReportedCell> cells;
 };
 
-using Message = std::variant<Prepare, Promise, Accept, Accepted, Refused, Decided, RecoveryRequest, RecoveryResponse>;
+/// Follows the responses to all requests that arrived before the probe. If one is missing by now, it or its request is
+/// lost. Release 0.6 does not know probes: it responds as to an ordinary request.
+struct ProbeResponse {
+  ByteView cell;  ///< empty if the probe was a RecoveryRequest
+  std::uint64_t probe = 0;
+};
+
+using Message = std::variant<Prepare, Promise, Accept, Accepted, Refused, Decided, RecoveryRequest, RecoveryResponse,
+                             ProbeResponse>;
 
 [[nodiscard]] Buffer encode(const Message& message);
 

@@ -40,9 +40,8 @@ void ReplicatedLogCore<Types>::send_append(Progress& follower) {
   QUORATE_ASSERT(previous_term.has_value(), "the log has the entry before the next append", previous,
                  log_.discarded().index, log_.last_index());
   const Window window{.messages = config_.window_messages, .entries = config_.window_entries};
-  const bool may_carry = follower.may_send(window) || follower.mode() == Progress::Mode::probe;
   const std::uint64_t room =
-      may_carry ? std::min<std::uint64_t>(follower.room(window), config_.max_entries_per_message) : 0;
+      follower.may_send(window) ? std::min<std::uint64_t>(follower.room(window), config_.max_entries_per_message) : 0;
   const std::uint64_t count = std::min(room, log_.last_index().value() - previous.value());
   const LogIndex last(previous.value() + count);
   std::optional<Attach> attach;
@@ -76,12 +75,13 @@ void ReplicatedLogCore<Types>::on(NodeId from, const AppendAccepted& message) {
   if (follower->mode() == Progress::Mode::snapshot && message.match >= log_.discarded().index) {
     follower->probe_from(std::max(follower->match(), message.match).next());  // the snapshot is no longer needed
   }
-  if (follower->mode() == Progress::Mode::probe) {
+  if (follower->mode() == Progress::Mode::probe && message.match.next() >= follower->next()) {
     trace(Point::probe_to_replicate, from.value(), message.match.value());
   } else if (message.match < follower->match()) {
     trace(Point::late_ack_ignored, from.value(), message.match.value());
   }
   follower->has_loss = message.loss != 0;
+  follower->quiesced_at = LogIndex();  // if Quiesce has overtaken the append, the append has woken the follower
   const bool counts_now = update_counts_for_quorum(*follower, message.uncounted);
   if (follower->on_accepted(message.match) || counts_now) {
     advance_commit();
@@ -154,6 +154,9 @@ void ReplicatedLogCore<Types>::handle_append_entries(NodeId from, EntryId previo
 
 /// Rejects an append, with a hint that names the last entry at which the logs can still agree. The hint lets the leader
 /// skip a whole conflicting term per rejection (Raft paper, end of 5.3).
+///
+/// The rejection must not overtake acknowledgements that wait for the disk. The leader would take one of them for the
+/// response to its resend, and would then resend again for each further append that it had sent after the gap.
 template <class Types>
 void ReplicatedLogCore<Types>::reject_append(NodeId from, EntryId previous) {
   if (previous.index > log_.last_index()) {
@@ -162,10 +165,11 @@ void ReplicatedLogCore<Types>::reject_append(NodeId from, EntryId previous) {
     trace(Point::append_rejected_conflict, previous.index.value(),
           log_.term_at(previous.index).value_or(Term()).value());
   }
-  send(from, AppendRejected{.term = hard_.term,
-                            .rejected = previous.index,
-                            .hint = log_.last_at_or_below(previous.index, previous.term),
-                            .loss = repair_.loss_to_report(config_)});
+  const AppendRejected rejection{.term = hard_.term,
+                                 .rejected = previous.index,
+                                 .hint = log_.last_at_or_below(previous.index, previous.term),
+                                 .loss = repair_.loss_to_report(config_)};
+  send(from, rejection, log_write_seq_);
 }
 
 template <class Types>

@@ -92,10 +92,8 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
 
   // ---- effects
   void write_state() { output_.write_state(encode(hard_)); }
-  /// Sends `message` as soon as the write `after` and the hard state are durable.
-  void send(NodeId to, const Message& message, WriteSeq after = {}) {
-    output_.send(to, encode(message), std::nullopt, after);
-  }
+  /// Sends `message` as soon as the write `after` and the hard state are durable. All messages but appends are urgent.
+  void send(NodeId to, const Message& message, WriteSeq after = {}) { output_.send_urgent(to, encode(message), after); }
   /// Builds the context for one call into `quiescence_` or `repair_`.
   [[nodiscard]] StepContext context();
 
@@ -145,7 +143,7 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   void respond_to_heartbeat(NodeId from, std::uint64_t round, bool regular);
   void on(NodeId from, const CommitNotice& message);
   void on(NodeId from, const Quiesce& message);
-  void settle_tail(LogIndex leader_commit);
+  void settle_tail();
   void finish_repair();
   void learn_commit(LogIndex leader_commit);
   void set_commit(LogIndex index);
@@ -277,6 +275,8 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   /// The log is known to match that of the current term's leader up to this index, which is at least commit_. A
   /// follower never commits beyond this index, and never truncates at or below it.
   LogIndex verified_;
+  /// The highest commit index that the current term's leader has announced. It may arrive before its entries.
+  LogIndex leader_commit_;
   std::uint64_t quick_campaigns_ = 0;  ///< remaining quick election attempts (CoreConfig::campaigns_at_once)
   Quiescence quiescence_;
   LogRepair repair_;
@@ -456,8 +456,8 @@ void ReplicatedLogCore<Types>::handle(const PeerUp& input) {
     if (is_new_incarnation) {
       trace(Point::follower_restarted, input.node.value(), follower->match().value());
       follower->on_restarted();
-    } else if (follower->mode() != Progress::Mode::snapshot) {
-      follower->on_reconnected();
+    } else {
+      follower->on_reconnected(log_.last_index());
     }
     replicate_to(*follower, true);
   }

@@ -49,7 +49,7 @@ void ReplicatedLogCore<Types>::adopt_term(Term term, NodeId leader, RoleCause ca
   hard_ = {term, NodeId()};
   write_state();
   verified_ = commit_;  // the new leader's log may differ: only committed entries are known to be in it
-  repair_.on_new_term();
+  leader_commit_ = LogIndex();
   // A learner stays quiesced, so that reset_election_timer() starts no timer for it.
   quiescence_.set_quiesced(config_.may_quiesce && !may_campaign());
   become_follower(leader, cause);
@@ -84,6 +84,7 @@ void ReplicatedLogCore<Types>::begin_campaign(Term term, bool by_transfer) {
   trace(Point::campaign_started, hard_.term.value());
   write_state();
   verified_ = commit_;
+  leader_commit_ = LogIndex();
   quiescence_.set_quiesced(false);
   change_role(Role::candidate, NodeId(), by_transfer ? RoleCause::transferred_leadership : RoleCause::would_be_elected);
   campaign_.emplace();

@@ -79,12 +79,12 @@ void ReplicatedLogCore<Types>::on(NodeId from, const Quiesce& message) {
 /// log must match the leader's and reach the leader's commit index. The entry at that index must be of the leader's
 /// term, because only then does the index cover all earlier commits (Raft paper, 5.4.3).
 template <class Types>
-void ReplicatedLogCore<Types>::settle_tail(LogIndex leader_commit) {
+void ReplicatedLogCore<Types>::settle_tail() {
   if (!uncertain_tail_) {
     return;
   }
-  const bool is_unverified = verified_ != log_.last_index() || leader_commit > verified_;
-  if (is_unverified || log_.term_at(leader_commit) != hard_.term) {
+  const bool is_unverified = verified_ != log_.last_index() || leader_commit_ > verified_;
+  if (is_unverified || log_.term_at(leader_commit_) != hard_.term) {
     return;
   }
   // The lost end of the log may have held a vote in this term. Record a vote for the leader, to rule out voting twice.
@@ -108,16 +108,17 @@ void ReplicatedLogCore<Types>::finish_repair() {
   repair_ = LogRepair();
 }
 
-/// A follower accepts a commit index only as far as its log equals the leader's.
+/// A follower accepts a commit index only as far as its log equals the leader's. The rest takes effect when the
+/// entries arrive.
 template <class Types>
 void ReplicatedLogCore<Types>::learn_commit(LogIndex leader_commit) {
-  const LogIndex known = std::min(leader_commit, verified_);
+  leader_commit_ = std::max(leader_commit_, leader_commit);
+  const LogIndex known = std::min(leader_commit_, verified_);
   if (known > commit_) {
     set_commit(known);
   }
-  settle_tail(leader_commit);
-  repair_.on_leader_commit(leader_commit);
-  if (repair_.is_damaged() && repair_.is_complete(context(), verified_)) {
+  settle_tail();
+  if (repair_.is_damaged() && repair_.is_complete(context(), verified_, leader_commit_)) {
     finish_repair();
   }
 }

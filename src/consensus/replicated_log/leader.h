@@ -113,7 +113,7 @@ void ReplicatedLogCore<Types>::send_notices(LogIndex due) {
       bytes = encode(Message(CommitNotice{.term = hard_.term, .commit = commit_}));
     }
     follower.commit_sent = commit_;
-    output_.send(follower.node(), bytes);
+    output_.send_urgent(follower.node(), bytes);
   }
 }
 
@@ -169,7 +169,7 @@ void ReplicatedLogCore<Types>::send_heartbeats(bool regular) {
     if (regular) {
       follower.quiesced_at = LogIndex();
     }
-    output_.send(follower.node(), bytes);
+    output_.send_urgent(follower.node(), bytes);
   }
   confirm_round();
 }
@@ -186,7 +186,9 @@ void ReplicatedLogCore<Types>::on(NodeId from, const HeartbeatResponse& message)
   if (update_counts_for_quorum(*follower, message.uncounted)) {
     advance_commit();
   }
-  if (follower->counts) {
+  if (follower->is_blocked()) {
+    trace(Point::follower_blocked, from.value());  // if a quorum needs it, check_quorum() ends this leadership
+  } else if (follower->counts) {
     follower->acknowledged_round = std::max(follower->acknowledged_round, message.round);
   }
   confirm_round();
@@ -204,7 +206,7 @@ void ReplicatedLogCore<Types>::on(NodeId from, const HeartbeatResponse& message)
   must_probe |= !follower->has_in_flight() && message.verified < follower->match();
   if (message.verified < follower->match() && quiescence_.is_quiesced_with(context(), *follower)) {
     // The follower rejected Quiesce. It must confirm its log again before it is sent another Quiesce.
-    follower->on_reconnected();
+    follower->probe_from(follower->next());
   }
   replicate_to(*follower, must_probe);
 }

@@ -56,14 +56,14 @@ std::vector<NodeId> LogRepair::voters_to_query(const StepContext& replica) const
   return nodes;
 }
 
-bool LogRepair::is_complete(const StepContext& replica, LogIndex verified) const {
+bool LogRepair::is_complete(const StepContext& replica, LogIndex verified, LogIndex leader_commit) const {
   const bool has_lost_tail = loss_.kind == Loss::Kind::tail;
   const EntryId last = replica.log.last();
   if (has_lost_tail && std::pair(last.term, last.index) >= std::pair(loss_.end.term, loss_.end.index)) {
     return true;
   }
   const bool has_all_committed =
-      !replica.leader.is_none() && leader_commit_ <= verified && replica.log.term_at(leader_commit_) == replica.term;
+      !replica.leader.is_none() && leader_commit <= verified && replica.log.term_at(leader_commit) == replica.term;
   const bool may_still_be_counted = replica.config.may_quiesce && has_lost_tail && loss_.end.term == replica.term;
   return has_all_committed && !may_still_be_counted && (may_vote() || voters_to_query(replica).empty());
 }
@@ -75,7 +75,6 @@ void LogRepair::hash_into(Hasher& hasher) const {
   hasher.add(static_cast<std::uint64_t>(loss_.kind));
   hasher.add(loss_.end.index);
   hasher.add(loss_.end.term);
-  hasher.add(leader_commit_);
   for (const NodeId node : terms_reported_) {
     hasher.add(node);
   }

@@ -54,11 +54,9 @@ class LogRepair {
   /// If the replica has lost the record of its votes, asks the other voters for their terms and sets the retry timer.
   void request_terms(const StepContext& replica) const;
   void on_read_response(const StepContext& replica, NodeId from, const ReadResponse& message);
-  void on_leader_commit(LogIndex index) { leader_commit_ = std::max(leader_commit_, index); }
-  void on_new_term() { leader_commit_ = LogIndex(); }
   /// True if the damaged replica has caught up far enough to count as repaired. `verified` is the index up to which its
-  /// log matches the leader's.
-  [[nodiscard]] bool is_complete(const StepContext& replica, LogIndex verified) const;
+  /// log matches the leader's, and `leader_commit` is that leader's commit index.
+  [[nodiscard]] bool is_complete(const StepContext& replica, LogIndex verified, LogIndex leader_commit) const;
 
   void hash_into(Hasher& hasher) const;
 
@@ -67,7 +65,6 @@ class LogRepair {
   [[nodiscard]] std::vector<NodeId> voters_to_query(const StepContext& replica) const;
 
   Loss loss_;
-  LogIndex leader_commit_;              ///< the highest commit index that the leader of this term has sent
   std::vector<NodeId> terms_reported_;  ///< the nodes that have reported their term in this incarnation, sorted
 };
 

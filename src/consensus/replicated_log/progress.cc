@@ -34,9 +34,15 @@ void Progress::on_sent(LogIndex last) {
 }
 
 bool Progress::on_accepted(LogIndex match) {
-  paused_ = false;
   const bool is_new = match > match_;
-  match_ = std::max(match_, match);
+  if (is_new) {
+    match_ = match;
+    stall_.on_progress();
+  }
+  if (mode_ == Mode::probe && match.next() < next_) {
+    return is_new;  // the response to an earlier append; the probe is still in flight
+  }
+  paused_ = false;
   if (mode_ == Mode::probe) {
     mode_ = Mode::replicate;
     next_ = match_.next();
@@ -64,14 +70,13 @@ void Progress::probe_from(LogIndex next) {
   next_ = next;
   in_flight_.clear();
   paused_ = false;
-  stalled_ = false;
 }
 
 void Progress::await_snapshot() {
   mode_ = Mode::snapshot;
   in_flight_.clear();
   paused_ = false;
-  stalled_ = false;
+  stall_ = {};
 }
 
 void Progress::on_send_dropped(LogIndex first) {
@@ -92,24 +97,21 @@ void Progress::on_send_dropped(LogIndex first) {
   }
 }
 
+void Progress::on_reconnected(LogIndex leader_last) {
+  if (mode_ != Mode::snapshot && match_ < leader_last) {
+    stall_.on_interrupted();
+  }
+  if (mode_ == Mode::replicate && in_flight_.empty()) {
+    probe_from(match_.next());
+  }
+}
+
 void Progress::on_restarted() {
   const LogIndex next = first_unconfirmed();
   match_ = LogIndex();
-  match_at_tick_ = LogIndex();
+  stall_ = {};
   commit_sent = LogIndex();
   probe_from(next);
-}
-
-void Progress::on_heartbeat_tick() {
-  stalled_ = has_in_flight() && in_flight_at_tick_ && match_ == match_at_tick_;
-  match_at_tick_ = match_;
-  in_flight_at_tick_ = has_in_flight();
-}
-
-bool Progress::take_stalled() {
-  const bool stalled = stalled_ && has_in_flight();
-  stalled_ = false;
-  return stalled;
 }
 
 void Progress::hash_into(Hasher& hasher) const {
@@ -120,12 +122,11 @@ void Progress::hash_into(Hasher& hasher) const {
   for (const Range& range : in_flight_) {
     hasher.add(range.last);
   }
-  hasher.add(static_cast<std::uint64_t>(paused_) | static_cast<std::uint64_t>(stalled_) << 1 |
-             static_cast<std::uint64_t>(in_flight_at_tick_) << 2 | static_cast<std::uint64_t>(counts) << 3 |
+  hasher.add(static_cast<std::uint64_t>(paused_) | static_cast<std::uint64_t>(counts) << 3 |
              static_cast<std::uint64_t>(has_loss) << 4 | static_cast<std::uint64_t>(is_spare) << 5 |
              static_cast<std::uint64_t>(has_deferred) << 6 | static_cast<std::uint64_t>(has_readers) << 7 |
              quiesced_at.value() << 8);
-  hasher.add(match_at_tick_);
+  hasher.add(stall_.hash());
   hasher.add(acknowledged_round);
   hasher.add(commit_sent);
   hasher.add(has_waiting_client() ? awaited : LogIndex());

@@ -5,12 +5,14 @@
 //                accepted                                    rejected before the log's start
 //     probe ------------------> replicate          probe ------------------------------------------> snapshot
 //           <------------------                          <------------------------------------------
-//       rejected, stalled, link up                  delivered or not; accepted after the log's start
+//       rejected, restarted, link up                delivered or not; accepted after the log's start
 //
 // Invariants: 1. match < next (I-15).
 //             2. match never decreases until the follower restarts or loses its log.
 //             3. at most window_messages appends and window_entries entries are in flight, but one append is always
 //                allowed.
+//             4. entries in flight are sent again only if a response shows that they are lost. To ask, the leader sends
+//                an empty append after them.
 // A value inside a leader's state.
 
 #include <cstddef>
@@ -19,6 +21,7 @@
 #include "base/fifo.h"
 #include "base/hash.h"
 #include "base/ids.h"
+#include "consensus/leadership/stall_detector.h"
 
 namespace quorate::consensus {
 
@@ -30,7 +33,7 @@ struct Window {
 class Progress {
  public:
   enum class Mode : std::uint8_t {
-    probe,      ///< one append at a time, to find the index where the logs agree
+    probe,      ///< one append with entries, to find the index where the logs agree; it is repeated without them
     replicate,  ///< appends are sent without waiting for responses; `next` runs ahead
     snapshot,   ///< the follower needs discarded entries: no appends until the snapshot transfer has ended
   };
@@ -47,7 +50,7 @@ class Progress {
   [[nodiscard]] bool has_in_flight() const { return !in_flight_.empty(); }
   [[nodiscard]] bool has_waiting_client() const { return awaited > commit_sent; }
 
-  /// True if an append may be sent now.
+  /// True if an append with entries may be sent now.
   [[nodiscard]] bool may_send(const Window& window) const;
   /// How many entries the next append may carry: 1 or more.
   [[nodiscard]] std::uint64_t room(const Window& window) const;
@@ -68,17 +71,20 @@ class Progress {
   /// may be resent at once. If the whole message was dropped (queue full, link down), the leader first waits for any
   /// response from the follower.
   void on_send_dropped(LogIndex first);
-  /// The link was re-established, so appends in flight may be lost.
-  void on_reconnected() { probe_from(first_unconfirmed()); }
+  /// The link was re-established. Appends in flight may be lost, or may still arrive. If there are none, the follower
+  /// must confirm its log again. `leader_last` is the end of the leader's log.
+  void on_reconnected(LogIndex leader_last);
   /// Resets the match index, because the follower has lost its volatile state and must confirm its log again.
   void on_restarted();
-  /// The follower has responded, so an outstanding probe may be repeated.
-  void resume() { paused_ = false; }
+  /// The follower has responded, so the entries of a dropped send may be sent.
+  void resume() { paused_ = paused_ && mode_ == Mode::probe; }
 
-  /// Called with every regular heartbeat, to detect appends in flight that have stalled.
-  void on_heartbeat_tick();
-  /// Returns true if the appends in flight made no progress between the last two heartbeats, and clears that flag.
-  [[nodiscard]] bool take_stalled();
+  /// Called with every regular heartbeat.
+  void on_heartbeat_tick() { stall_.on_tick(has_in_flight()); }
+  /// True if the appends in flight have made no progress for a while, so that a probe is due.
+  [[nodiscard]] bool take_stalled() { return stall_.take_probe() && has_in_flight(); }
+  /// True if heartbeats reach the follower, but entries do not.
+  [[nodiscard]] bool is_blocked() const { return stall_.is_blocked(); }
 
   bool counts = true;                    ///< counts toward quorums; false if it lost its votes and acks to disk damage
   bool has_loss = false;                 ///< the follower's last response reported data lost to disk damage
@@ -109,9 +115,7 @@ class Progress {
   };
   Fifo<Range> in_flight_;  ///< the index range of each unacknowledged append in replicate mode, ascending
   bool paused_ = false;    ///< true after a probe or a dropped send, until the follower responds
-  bool stalled_ = false;
-  LogIndex match_at_tick_;
-  bool in_flight_at_tick_ = false;
+  StallDetector stall_;
 };
 
 }  // namespace quorate::consensus

@@ -23,7 +23,23 @@ TEST(progress, probes_one_append_at_a_time) {
   EXPECT_FALSE(progress.may_send(kWindow));
   EXPECT_EQ(progress.next(), LogIndex(4));
   progress.resume();
-  EXPECT_TRUE(progress.may_send(kWindow));
+  progress.on_reconnected(LogIndex(6));
+  EXPECT_FALSE(progress.may_send(kWindow)) << "its entries may still be in flight";
+  progress.on_accepted(LogIndex(2));
+  EXPECT_FALSE(progress.may_send(kWindow)) << "the response to an earlier append";
+}
+
+TEST(progress, is_blocked_after_three_reconnections_without_progress) {
+  Progress progress = replicating();
+  progress.on_sent(LogIndex(5));
+  for (int i = 0; i < 3; ++i) {
+    EXPECT_FALSE(progress.is_blocked());
+    progress.on_reconnected(LogIndex(5));
+    progress.on_accepted(LogIndex(3));
+  }
+  EXPECT_TRUE(progress.is_blocked());
+  progress.on_accepted(LogIndex(4));
+  EXPECT_FALSE(progress.is_blocked());
 }
 
 TEST(progress, a_response_opens_the_window) {

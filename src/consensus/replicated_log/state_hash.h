@@ -27,6 +27,7 @@ void ReplicatedLogCore<Types>::hash_into(Hasher& hasher) const {
   hasher.add(hard_.vote);
   log_.hash_into(hasher);
   hasher.add(verified_);
+  hasher.add(leader_commit_ > commit_ || uncertain_tail_ || repair_.is_damaged() ? leader_commit_ : LogIndex());
   repair_.hash_into(hasher);
   if (campaign_) {
     campaign_->votes.hash_into(hasher);

@@ -48,12 +48,12 @@ struct StepContext {
   Buffer (*const encode_message)(const ContextMessage&);
   std::string_view (*const name_of_point)(ReplicatedLogPoint);
 
-  void send(NodeId to, const ContextMessage& message) const { output.send(to, encode_message(message)); }
+  void send(NodeId to, const ContextMessage& message) const { output.send_urgent(to, encode_message(message)); }
   void send_to_voters(const Buffer& bytes) const {
     const Membership& members = memberships.current();
     for (const NodeId node : members.all_nodes()) {
       if (node != config.self && members.is_voter(node)) {
-        output.send(node, bytes);
+        output.send_urgent(node, bytes);
       }
     }
   }

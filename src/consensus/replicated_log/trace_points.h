@@ -116,6 +116,7 @@ QUORATE_TRACE_POINTS(ReplicatedLogPoint,
                      quiesce_refused,                ///< a: the leader,
                                                      ///< b: index up to which the logs are known to match
                      waits_for_links,                ///< too few voters are connected for an election; a: term
+                     follower_blocked,               ///< on the leader; a: a follower that gets heartbeats, no entries
                      follower_lost_log               ///< on the leader;
                                                      ///< a: the follower, b: its match index before the loss
 )

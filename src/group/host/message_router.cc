@@ -122,7 +122,7 @@ void MessageRouter::announce_change(GroupId group) {
   }
   const Buffer message = Buffer::copy_of(kReplicaChanged);
   for (const auto& [node, incarnation] : latest_) {
-    (void)mesh_->send(node, peer::Channel::consensus, group, {&message, 1});
+    (void)mesh_->send_urgent(node, peer::Channel::consensus, group, {&message, 1});
   }
 }
 

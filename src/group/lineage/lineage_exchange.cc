@@ -80,7 +80,7 @@ void LineageExchange::send_summary(NodeId node, bool wants_summary, bool has_for
   if (node_.mesh->checks_history_with(node)) {
     std::vector<Buffer> parts;
     encode_message({}, {}, node_.message.head, parts, encode_summary(peer_of(node), wants_summary, has_forked_voter));
-    (void)node_.mesh->send(node, peer::Channel::consensus, group_, parts);
+    (void)node_.mesh->send_urgent(node, peer::Channel::consensus, group_, parts);
   }
 }
 

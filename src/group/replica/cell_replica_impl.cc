@@ -104,7 +104,9 @@ void CellReplicaImpl::send(const Send& effect) {
   QUORATE_ASSERT(!effect.attach.has_value(), "a core of cells has no entries to attach", group_);
   parts_.clear();
   encode_message(effect.message.view(), {}, scratch_, parts_);
-  if (node_.mesh != nullptr) {
+  if (node_.mesh != nullptr && effect.is_urgent) {
+    (void)node_.mesh->send_urgent(effect.to, peer::Channel::consensus, group_, parts_);
+  } else if (node_.mesh != nullptr) {
     (void)node_.mesh->send(effect.to, peer::Channel::consensus, group_, parts_);
   }
   parts_.clear();

@@ -24,6 +24,10 @@ void Outbox::send(Send message) {
   if (stopped_) {
     return;
   }
+  if (message.is_urgent) {
+    pass_to_links(message);
+    return;
+  }
   if (const auto queue = std::ranges::find(queues_, message.to, &PeerQueue::to);
       queue != queues_.end() && !queue->parked.empty()) {
     park(*queue, std::move(message));
@@ -99,11 +103,11 @@ void Outbox::back_off(PeerQueue& queue) {
   }
 }
 
-/// A core knows no sizes, and sends a whole window of messages to a member that catches up. If one is shortened, the
-/// member would reject the following ones because of the gap. Returns true for those, and reports them as dropped too.
+/// A core knows no sizes, and sends several messages in a row. If one is shortened, the member would reject the
+/// following ones because of the gap. Returns true for those, and reports them as dropped too.
 bool Outbox::extend_dropped(NodeId to, const Attach& attach) {
   for (consensus::SendDropped& gap : dropped_) {
-    if (gap.to == to && gap.last.next() == attach.first && owner_.is_catch_up(gap.first)) {
+    if (gap.to == to && gap.last.next() == attach.first) {
       gap.last = attach.last;
       return true;
     }
@@ -174,7 +178,9 @@ void Outbox::pass_to_links(const Send& message) {
   auto& [entries, parts, head] = node_.message;
   encode_message(message.message.view(), entries, head, parts,
                  node_.mesh == nullptr ? std::string() : lineage_.attachment_for(message.to));
-  const bool sent = node_.mesh != nullptr && node_.mesh->send(message.to, peer::Channel::consensus, group_, parts);
+  const bool sent = node_.mesh != nullptr &&
+                    (message.is_urgent ? node_.mesh->send_urgent(message.to, peer::Channel::consensus, group_, parts)
+                                       : node_.mesh->send(message.to, peer::Channel::consensus, group_, parts));
   parts.clear();
   if (!message.attach.has_value()) {
     return;

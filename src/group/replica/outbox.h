@@ -2,8 +2,8 @@
 // Sends a replica's messages: attaches the log entries that each message names, and passes it to the peer links.
 //
 // Invariants:
-// 1. Messages to one node keep their order. A message that waits for the disk or the pacer delays later ones to the
-//    same node, but none to other nodes.
+// 1. Urgent messages never wait. The others keep their order per node: one that waits for the disk or the pacer delays
+//    later ones to the same node, but none to other nodes.
 // 2. A message carries exactly the entries that the core named, or a prefix of them if they are too large. If they are
 //    missing, nothing is sent.
 // 3. Attached entries that were not sent are reported by take_dropped(), in a later loop iteration than the send. So a

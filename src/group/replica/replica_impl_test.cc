@@ -391,6 +391,32 @@ TEST_F(ReplicaImplTest, OnlyTheBeginningOfATooLargeAttachmentIsSent) {
   EXPECT_EQ(reported(), (Events{"dropped 3-5"}));
 }
 
+TEST_F(ReplicaImplTest, AnUrgentMessageOvertakesOneThatFetches) {
+  log_.put(1, 1, "old");
+  log_.memory_from = LogIndex(2);
+  start();
+  effects([](FakeCore::Script& core) {
+    core.emit(Send{NodeId(2), Buffer::copy_of("append"), Attach{LogIndex(1), LogIndex(1), Term(1)}, WriteSeq()});
+    core.emit(Send{NodeId(2), Buffer::copy_of("heartbeat"), std::nullopt, WriteSeq(), /*is_urgent=*/true});
+  });
+  EXPECT_EQ(happened(), (Events{"fetch 1-1", "send 2 heartbeat +0"}));
+}
+
+TEST_F(ReplicaImplTest, NewEntriesAreNotSentAfterAGapThatShorteningLeft) {
+  for (std::uint64_t i = 1; i <= 6; ++i) {
+    log_.put(i, 1, std::string(15, 'x'));
+  }
+  start();
+  effects([](FakeCore::Script& core) {
+    core.emit(Send{NodeId(2), Buffer::copy_of("first"), Attach{LogIndex(1), LogIndex(5), Term(1)}, WriteSeq()});
+    core.emit(Send{NodeId(2), Buffer::copy_of("second"), Attach{LogIndex(6), LogIndex(6), Term(1)}, WriteSeq()});
+  });
+  EXPECT_EQ(happened(), Events{"send 2 first +2"});
+  (void)reported();
+  loop_.pass(1ms);
+  EXPECT_EQ(reported(), Events{"dropped 3-6"});
+}
+
 TEST_F(ReplicaImplTest, OverlappingUnsentEntriesAreReportedOnce) {
   for (std::uint64_t i = 1; i <= 6; ++i) {
     log_.put(i, 1, std::string(15, 'x'));

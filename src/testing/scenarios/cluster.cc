@@ -326,6 +326,16 @@ void Cluster::deliver(std::size_t index) {
   step(packet.to, Receive{.from = packet.from, .message = packet.message.view(), .entries = packet.entries});
 }
 
+void Cluster::deliver_urgent() {
+  for (;;) {
+    const auto urgent = std::ranges::find_if(network, &Packet::is_urgent);
+    if (urgent == network.end()) {
+      return;
+    }
+    deliver(static_cast<std::size_t>(urgent - network.begin()));
+  }
+}
+
 void Cluster::settle() {
   constexpr int kLimit = 20000;
   for (int i = 0; i < kLimit; ++i) {

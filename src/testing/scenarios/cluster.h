@@ -37,6 +37,7 @@ struct Packet {
   Buffer message;
   std::vector<consensus::Entry> entries;
   std::uint64_t id = 0;  ///< the message's serial number in the cluster; a duplicate has the same id
+  bool is_urgent = false;
 };
 
 /// A leader wants to send a snapshot to a follower.
@@ -100,6 +101,8 @@ class Cluster {
   void damage_cells(NodeId node, const std::string& cell);
   /// Delivers the packet at `index` of the network.
   void deliver(std::size_t index);
+  /// Delivers urgent packets until there are none.
+  void deliver_urgent();
   /// The id of a snapshot of `source` at `index`. If its log has no entry there, the id of its last discarded entry.
   [[nodiscard]] EntryId snapshot_id(NodeId source, LogIndex index) const;
   /// Offers the snapshot to `to`. Returns true if `to` then requests it.

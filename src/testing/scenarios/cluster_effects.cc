@@ -166,7 +166,12 @@ void Cluster::handle_read(NodeId id, const ServeRead& read) {
 }
 
 void Cluster::handle_send(NodeId id, Node& node, const Send& send) {
-  Packet packet{.from = id, .to = send.to, .message = send.message, .entries = {}, .id = ++last_packet_id_};
+  Packet packet{.from = id,
+                .to = send.to,
+                .message = send.message,
+                .entries = {},
+                .id = ++last_packet_id_,
+                .is_urgent = send.is_urgent};
   if (send.attach) {
     const auto last = node.written.log.find(send.attach->last);
     if (last == node.written.log.end() || last->second.id.term != send.attach->last_term ||

@@ -174,6 +174,7 @@ void Transcript::make_odd_node(const Tokens& tokens) {
   odd.core.pre_vote = tokens.at(2) != "no-pre-vote";
   odd.core.campaigns_at_once = tokens.at(2) == "at-once";
   odd.core.version = tokens.at(2) == "next-version" ? kNextVersion : odd.core.version;
+  odd.core.version = tokens.at(2) == "oldest-version" ? kOldestVersion : odd.core.version;
   cluster_->add_node(to_node(tokens.at(1)), odd);
 }
 
@@ -296,6 +297,8 @@ bool Transcript::do_network(const std::string& verb, const Tokens& tokens) {
   const std::uint64_t count = tokens.size() > 2 ? to_number(tokens[2]) : 0;
   if (verb == "deliver") {
     deliver(take(tokens.at(1), count));
+  } else if (verb == "overtake") {
+    cluster_->deliver_urgent();
   } else if (verb == "drop") {
     (void)take(tokens.at(1), count);
   } else if (verb == "repeat") {

@@ -6,8 +6,8 @@
 // - nodes 3 [absent n3] [learner n3] [no-pre-vote] [no-check-quorum] [window M E] [per-message E] [manual]
 //   [notice-delay MS] [quorums N M] [weight n1 G W]..: creates a group of n1, n2, n3. "weight" gives n1 the weight W in
 //   voter group G. With [quiesce] the group may quiesce. With [defer] spare followers get their entries in batches.
-// - node n3 no-pre-vote|next-version|at-once: n3 alone has no pre-vote, runs as kNextVersion, or campaigns at once. Use
-//   it before "start".
+// - node n3 no-pre-vote|next-version|oldest-version|at-once: n3 alone has no pre-vote, runs as kNextVersion or
+//   kOldestVersion, or campaigns at once. Use it before "start".
 // - preload n1 term 2 [vote n2] log 1:x 2:y: fills n1's disk before "start". The protocol's hard state comes first,
 //   then term:payload for each entry from index 1. The payload members=n1,n2 makes a configuration entry.
 // - start [n1..], restart n1 [uncertain], crash n1 [keep K]
@@ -20,6 +20,7 @@
 // - propose n1 x y, propose-for n2 n1 x (a client of n2 waits), read n1 r, transfer n1 n2
 // - manual n1, auto n1, persist n1 [K]: after "manual", n1's writes become durable only by "persist" (all, or K)
 // - deliver n1->n2 [K], drop n1->n2 [K], repeat n1->n2, garble n1->n2, settle, quietly settle
+// - overtake: delivers only urgent packets, until there are none; the others stay in the network, as on a slow link
 // - extend n1->n2 [critical [members]]: adds an unknown field to the messages on that link, or to their memberships
 // - claim n1->n2 n3: the packets on that link claim to come from n3
 // - hold n1->n2 NAME, release NAME: removes the packets from that link, and puts them back later

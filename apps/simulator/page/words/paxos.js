@@ -9,7 +9,7 @@ export const PAXOS = {
   chosen: "The value is chosen: a majority has accepted it in the same ballot, {a}.{n}.",
   refusal_heard: "{n} learns of a higher ballot from {na}.",
   backed_off: "{n} abandons its ballot, because another proposer has a higher one. It backs off for a random time to avoid an endless duel.",
-  round_repeated: "{n} got too few responses, so it retries.",
+  round_repeated: "{n} learns that a message was lost, so it retries.",
   round_overtaken: "{n} needs a higher ballot: another proposer was faster.",
   proposal_joins: "{n} is already proposing a value for this key, so the new proposal waits for the result.",
   proposal_too_late: "A value has already been chosen, so the new value has no effect.",

@@ -33,7 +33,7 @@ export const RAFT = {
   late_ack_ignored: "{n} ignores a stale acknowledgment from {na}.",
   probe_to_replicate: "{n} has found that {na}'s log matches its own up to index {b}. It now sends entries without waiting for each response.",
   window_full: "{n} pauses sending to {na} until {na} acknowledges some of the entries in flight.",
-  stalled_follower_probed: "{na} is missing entries that were already sent, so {n} probes for the end of its log.",
+  stalled_follower_probed: "{na} has not acknowledged entries that were already sent, so {n} asks whether they arrived.",
   send_dropped: "{n} will resend the entries from index {b} onward to {na}.",
   follower_restarted: "{n} detects that {na} has restarted, and probes for the end of its log.",
   commit_notice_sent: "Entry {a} is committed: {n} knows that a majority has it on disk, and notifies the others.",
@@ -93,5 +93,6 @@ export const RAFT = {
   leader_distrusted: "{n} no longer treats {na} as its leader: {na} is down, has restarted or has started an election.",
   quiesce_refused: "{n} does not quiesce yet: it is missing entries from {na}.",
   waits_for_links: "{n} does not start an election: too few voters are connected.",
+  follower_blocked: "{n} ignores the heartbeat response of {na}, because its entries do not reach {na}.",
   follower_lost_log: "{n} learns that {na} has lost its log, and discards {na}'s earlier acknowledgments.",
 };

@@ -63,6 +63,7 @@ const SCRIPTED = {
   "cut-one": "The link from {x} is cut: its messages are lost. The other direction still works.",
   heal: "All links are repaired.",
   deliver: "A message from {x} arrives and has no effect.",
+  overtake: "Only small messages arrive. Entries are still on their way.",
   settle: "The cluster is idle: no messages are in flight.",
   drop: "The messages from {x} are lost.",
   hold: "The messages from {x} are delayed.",
