@@ -58,7 +58,10 @@ void Follower::on_sent(LogIndex first, LogIndex last) {
 
 bool Follower::on_accepted(LogIndex first, LogIndex last) {
   paused_ = false;
-  stall_.on_progress();
+  // Only the oldest message counts. Otherwise its loss would go unnoticed for as long as later ones arrive.
+  if (in_flight_.empty() || (first <= in_flight_.front().last && in_flight_.front().first <= last)) {
+    stall_.on_progress();
+  }
   last_accepted_ = std::max(last_accepted_, last);
   in_flight_.erase_if([&](const Range& range) {
     const bool is_acknowledged = range.first >= first && range.last <= last;

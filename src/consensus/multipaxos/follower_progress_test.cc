@@ -63,15 +63,17 @@ TEST(multipaxos_follower, a_shortened_message_does_not_pause_the_rest_of_its_win
   EXPECT_TRUE(follower.may_send(at(2), kWindow));
 }
 
-TEST(multipaxos_follower, a_probe_is_due_after_two_heartbeats_without_a_response) {
+TEST(multipaxos_follower, a_probe_is_due_after_two_heartbeats_without_a_response_to_the_oldest_message) {
   Follower follower(NodeId(2), at(1));
   follower.on_sent(at(1), at(2));
   follower.on_heartbeat_tick();
   EXPECT_FALSE(follower.take_stalled());
+  follower.on_sent(at(3), at(3));
+  follower.on_accepted(at(3), at(3));
   follower.on_heartbeat_tick();
   EXPECT_TRUE(follower.take_stalled());
   EXPECT_FALSE(follower.take_stalled());
-  EXPECT_EQ(follower.next_to_send(at(1)), at(3)) << "time alone shows no loss";
+  EXPECT_EQ(follower.next_to_send(at(1)), at(4)) << "time alone shows no loss";
 }
 
 TEST(multipaxos_follower, only_slots_that_a_probe_shows_to_be_lost_are_sent_again) {
