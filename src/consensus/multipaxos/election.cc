@@ -38,8 +38,8 @@ void MultiPaxosCore::change_role(Role role, NodeId leader, RoleCause cause) {
     leader_state_.reset();
   }
   if (role != Role::candidate && role != Role::pre_candidate) {
-    if (campaign_ && role_ != Role::leader) {
-      learning_.reset();
+    if (from == Role::candidate) {
+      learning_.reset();  // not after a pre-vote: the leader's response may still be on its way
     }
     campaign_.reset();
   }
