@@ -30,9 +30,11 @@ void ReplicatedLogCore<Types>::replicate_to(Progress& follower, bool even_empty)
 /// Sends the append that begins at next(), with as many entries as the window allows.
 template <class Types>
 void ReplicatedLogCore<Types>::send_append(Progress& follower) {
-  if (follower.next() <= log_.discarded().index) {
+  const bool is_discarded = follower.next() <= log_.discarded().index;
+  if (is_discarded) {
     // The entry at next() is no longer in the log: it was discarded because the follower had acknowledged it earlier.
-    // Probe from the first index of the log instead, the lowest that can still be sent.
+    // Probe from the first index of the log instead, the lowest that can still be sent. That probe has no entries: it
+    // will probably be rejected, and it is repeated whenever the log is discarded further.
     follower.probe_from(log_.discarded().index.next());
   }
   const LogIndex previous = follower.next().previous();
@@ -40,8 +42,9 @@ void ReplicatedLogCore<Types>::send_append(Progress& follower) {
   QUORATE_ASSERT(previous_term.has_value(), "the log has the entry before the next append", previous,
                  log_.discarded().index, log_.last_index());
   const Window window{.messages = config_.window_messages, .entries = config_.window_entries};
+  const bool may_carry = follower.may_send(window) && !is_discarded;
   const std::uint64_t room =
-      follower.may_send(window) ? std::min<std::uint64_t>(follower.room(window), config_.max_entries_per_message) : 0;
+      may_carry ? std::min<std::uint64_t>(follower.room(window), config_.max_entries_per_message) : 0;
   const std::uint64_t count = std::min(room, log_.last_index().value() - previous.value());
   const LogIndex last(previous.value() + count);
   std::optional<Attach> attach;
