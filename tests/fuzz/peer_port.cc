@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "net/peer/frame.h"
+#include "net/peer/framing/frame.h"
 #include "net/peer/handshake.h"
 #include "net/peer/heartbeat.h"
 #include "net/peer/known_incarnations.h"

@@ -7,7 +7,7 @@
 
 #include "cluster/http_client.h"
 #include "net/client/tcp_connect.h"
-#include "net/peer/frame.h"
+#include "net/peer/framing/frame.h"
 #include "net/peer/handshake.h"
 
 namespace quorate {

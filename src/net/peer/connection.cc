@@ -20,10 +20,14 @@ Duration Connection::response_timeout(Duration usual) const {
   return stream_->is_encrypted() ? std::max(usual, kCertificateCheckLimit) : usual;
 }
 
-void Connection::send(FrameBatch& batch) {
-  if (!closed_ && stream_ != nullptr && !batch.empty()) {
-    stream_->send(batch.chunks());
+void Connection::send(std::span<const Buffer> chunks) {
+  if (!closed_ && stream_ != nullptr && !chunks.empty()) {
+    stream_->send(chunks);
   }
+}
+
+void Connection::send(FrameBatch& batch) {
+  send(batch.chunks());
   batch.clear();
 }
 

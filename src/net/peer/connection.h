@@ -10,13 +10,14 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 
 #include "base/bytes.h"
 #include "base/time.h"
 #include "env/transport.h"
-#include "net/peer/frame.h"
+#include "net/peer/framing/frame.h"
 #include "net/peer/handshake.h"
 
 namespace quorate::peer {
@@ -58,6 +59,8 @@ class Connection final : public env::StreamEvents {
   void set_owner(ConnectionOwner& owner) { owner_ = &owner; }
   void allow_messages(std::size_t max_frame_bytes) { reader_.set_limit(max_frame_bytes); }
 
+  /// Sends whole frames.
+  void send(std::span<const Buffer> chunks);
   void send(FrameBatch& batch);
   /// Sends a single frame.
   void send(FrameType type, Incarnation sender, std::string body);

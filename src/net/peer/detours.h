@@ -20,7 +20,7 @@
 #include <vector>
 
 #include "env/transport.h"
-#include "net/peer/frame.h"
+#include "net/peer/framing/frame.h"
 
 namespace quorate::peer {
 

@@ -53,6 +53,8 @@ std::vector<AnnouncedAddress> DirectProbe::candidates() const {
   if (link_.is_up()) {
     std::erase_if(all, [this](const AnnouncedAddress& one) { return one.incarnation != link_.incarnation(); });
     all.push_back({"", link_.incarnation()});
+  } else if (link_.is_silent()) {
+    all.push_back({"", Incarnation()});  // the peer may have restarted
   }
   return all;
 }
@@ -105,7 +107,8 @@ void DirectProbe::send_probe() {
 }
 
 void DirectProbe::on_frame(Connection& /*connection*/, Frame& frame) {
-  if (frame.type != FrameType::probe || frame.sender != incarnation_) {
+  const bool is_expected_process = incarnation_.is_none() || frame.sender == incarnation_;
+  if (frame.type != FrameType::probe || !is_expected_process) {
     retry();
     return;
   }

@@ -1,7 +1,7 @@
 #pragma once
 // Looks for a direct path to a peer while the link is down or uses a detour. It connects, and sends probes that the
-// peer echoes. It tries the announced addresses in turn and, during a detour, also the configured one. Other nodes
-// ignore the probes, so a wrong address has no effect.
+// peer echoes. It tries the announced addresses in turn and, during a detour or a silence, also the configured one.
+// Other nodes ignore the probes, so a wrong address has no effect.
 //
 // A link that is down may take the connection after the first echo. A detour is replaced only after the connection has
 // worked for several silence limits. Otherwise a flapping path would interrupt the link again and again.
@@ -37,7 +37,7 @@ class DirectProbe final : private ConnectionOwner {
   void reset();
   /// Stops probing, and returns the open connection.
   [[nodiscard]] std::unique_ptr<Connection> take_connection();
-  /// The process that must echo the probes.
+  /// The process that must echo the probes; none: any process of the peer.
   [[nodiscard]] Incarnation incarnation() const { return incarnation_; }
 
  private:

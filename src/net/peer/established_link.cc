@@ -1,22 +1,28 @@
 #include "net/peer/established_link.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/assert.h"
 #include "base/total_size.h"
 #include "net/peer/detours.h"
-#include "net/peer/heartbeat.h"
 
 namespace quorate::peer {
 namespace {
 
-constexpr std::size_t kSmallMessage = 4096;
-constexpr std::size_t kBulkPart = 4;
+constexpr Version kFirstVersionWithPositions = 6;
+/// The error of a clock offset is up to half the round trip, so a slower heartbeat gives none.
+constexpr Duration kMaxRoundTripForClockOffset = std::chrono::seconds(1);
 constexpr int kSilenceLimitsOfABusyLoop = 10;
 constexpr std::int64_t kMaxOffsetMs = 1'000'000'000'000;  // 31 years: a larger offset would overflow a Duration
 
 std::uint64_t stamp(Instant now) { return static_cast<std::uint64_t>(now.time_since_epoch().count()); }
+
+/// The peer may have more memory than this node, and may use half of its queue for bulk data.
+Reassembler make_reassembler(const MeshConfig& config) {
+  return {config.max_frame_bytes, std::max(config.max_queue_bytes, 3 * config.max_frame_bytes)};
+}
 
 }  // namespace
 
@@ -25,32 +31,94 @@ EstablishedLink::EstablishedLink(MeshContext& context, NodeId peer, EstablishedL
       owner_(owner),
       status_{.node = peer},
       down_since_(context.clock.now()),
+      queue_({context.config.instance.incarnation, context.config.max_queue_bytes, context.config.heartbeat_interval,
+              context.config.silence_limit}),
+      reassembler_(make_reassembler(context.config)),
       timeout_(context.config.heartbeat_interval, context.config.silence_limit, context.wrong_suspicions) {}
 
+// ---- up and down --------------------------------------------------------------------------------------------
+
 void EstablishedLink::start(Connection& connection, const Terms& terms) {
-  QUORATE_ASSERT(!is_up(), "a link has one connection", peer());
-  const Instant now = context_.clock.now();
+  QUORATE_ASSERT(connection_ == nullptr, "a link has one connection", peer());
+  if (terms.instance != status_.instance || terms.version != status_.version) {
+    queue_.discard();
+    reassembler_ = make_reassembler(context_.config);
+  }
   connection_ = &connection;
   checks_history_ = terms.checks_history;
+  sends_heartbeats_ = terms.sends_heartbeats;
   status_.instance = terms.instance;
   status_.version = terms.version;
-  status_.relay = terms.relay;
+  relay_ = terms.relay;
+  if (terms.relay.is_none()) {
+    start_keepalive();
+  }
+  come_up();
+  const Instant now = up_since_;
+  reassembler_.restart();
+  std::vector<Buffer> repeated;
+  const std::uint64_t position = queue_.restart(now, has_positions(), repeated);
+  if (!repeated.empty()) {
+    trace("peer.frames_repeated", total_size(repeated));
+  }
+  append_heartbeat(FrameType::heartbeat, now, position);
+  chunks_.insert(chunks_.end(), repeated.begin(), repeated.end());
+  write_chunks();
+}
+
+void EstablishedLink::resume() {
+  QUORATE_ASSERT(is_silent_, "only a silent link resumes", peer());
+  come_up();
+  send_heartbeat(FrameType::heartbeat);
+}
+
+void EstablishedLink::come_up() {
+  const Instant now = context_.clock.now();
+  is_silent_ = is_suspected_ = is_busy_ = false;
   status_.unreachable += now - down_since_;
-  up_since_ = last_heard_ = next_gossip_ = now;
-  is_suspected_ = is_busy_ = false;
+  up_since_ = last_heard_ = last_heartbeat_ = next_gossip_ = now;
   timeout_.on_link_up(now);
   round_trips_ = heartbeat_delays_ = {};
   echo_ = 0;
   last_acknowledged_ = Instant::min();
-  if (terms.relay.is_none()) {
-    start_keepalive();
-  }
   context_.gossip_changed();
-  if (terms.sends_heartbeats) {
-    send_heartbeat(FrameType::heartbeat, now);
-  }
-  next_heartbeat_ = terms.sends_heartbeats ? now + context_.config.heartbeat_interval : Instant::max();
+  request_flush();
+  next_heartbeat_ = sends_heartbeats_ ? now + context_.config.heartbeat_interval : Instant::max();
   timer_.arm(std::min(next_heartbeat_, check_silence(now)));
+}
+
+void EstablishedLink::suspend() {
+  go_down();
+  is_silent_ = true;
+}
+
+void EstablishedLink::stop() {
+  if (is_up()) {
+    go_down();
+  }
+  is_silent_ = false;
+  connection_ = nullptr;
+  ++status_.closed_connections;
+}
+
+void EstablishedLink::go_down() {
+  packets_.clear();
+  due_heartbeat_.reset();
+  saturated_since_.reset();
+  gossip_.reset();
+  ++status_.losses;
+  down_since_ = context_.clock.now();
+  timer_.arm(std::max(expires_at(), down_since_));
+}
+
+/// Counts from the last acknowledgement, not from the last byte. On a path that drops only large packets, each new
+/// connection would otherwise begin with the same frames, and stall again.
+Instant EstablishedLink::expires_at() const {
+  return queue_.last_progress() + kSilenceLimitsUntilClose * context_.config.silence_limit;
+}
+
+bool EstablishedLink::has_positions() const {
+  return std::min(status_.version, context_.config.version) >= kFirstVersionWithPositions;
 }
 
 /// Sets the frame that another thread sends while this node's loop is blocked. The frame is a heartbeat, so that the
@@ -65,19 +133,12 @@ void EstablishedLink::start_keepalive() {
                               .limit = kSilenceLimitsOfABusyLoop * config.silence_limit});
 }
 
-void EstablishedLink::stop() {
-  connection_ = nullptr;
-  batch_.clear();
-  gossip_.reset();
-  timer_.cancel();
-  status_.relay = NodeId();
-  ++status_.losses;
-  down_since_ = context_.clock.now();
-}
-
 LinkStatus EstablishedLink::status() const {
   LinkStatus status = status_;
   status.up = is_up();
+  status.relay = is_up() ? relay_ : NodeId();
+  status.queued_bytes = queue_.waiting_bytes();
+  status.acknowledged_bytes = queue_.acknowledged_bytes();
   status.timeout = context_.config.suspects_early ? timeout_.at(context_.clock.now()) : context_.config.silence_limit;
   if (!is_up()) {
     status.unreachable += context_.clock.now() - down_since_;
@@ -86,13 +147,15 @@ LinkStatus EstablishedLink::status() const {
 }
 
 bool EstablishedLink::can_relay() const {
-  return gossip_ && gossip_->uses_detours && context_.config.uses_detours && status_.relay.is_none();
+  return gossip_ && gossip_->uses_detours && context_.config.uses_detours && relay_.is_none();
 }
 
 Duration EstablishedLink::busy_for() const {
   const Instant until = last_heard_ + kHeartbeatsPerKeepalive * context_.config.heartbeat_interval;
   return is_up() && is_busy_ ? std::max(until - context_.clock.now(), Duration()) : Duration();
 }
+
+// ---- receiving ----------------------------------------------------------------------------------------------
 
 void EstablishedLink::on_bytes_received(std::size_t bytes) {
   status_.received_bytes += bytes;
@@ -110,6 +173,10 @@ void EstablishedLink::on_bytes_received(std::size_t bytes) {
     trace("peer.suspicion_wrong");
     timeout_.on_wrong_suspicion(now, silence);
   }
+  // The peer's heartbeat may be behind a large frame. It must not take the missing response for silence.
+  if (now - last_heartbeat_ > 2 * context_.config.heartbeat_interval) {
+    send_heartbeat(FrameType::heartbeat_response);
+  }
 }
 
 void EstablishedLink::on_frame(Frame& frame) {
@@ -120,7 +187,8 @@ void EstablishedLink::on_frame(Frame& frame) {
   }
   is_busy_ = false;
   switch (frame.type) {
-    case FrameType::message: deliver(frame); return;
+    case FrameType::message:
+    case FrameType::fragment: deliver(frame); return;
     case FrameType::heartbeat:
     case FrameType::heartbeat_response: handle_heartbeat(frame); return;
     case FrameType::relay:
@@ -141,7 +209,13 @@ void EstablishedLink::deliver(Frame& frame) {
     owner_.on_damaged("a message for unknown channel " + std::to_string(frame.channel));
     return;
   }
-  context_.events.on_message(peer(), static_cast<Channel>(frame.channel), frame.group, std::move(frame.body));
+  switch (reassembler_.add(frame)) {
+    case Reassembler::Found::message:
+      context_.events.on_message(peer(), static_cast<Channel>(frame.channel), frame.group, std::move(frame.body));
+      return;
+    case Reassembler::Found::nothing: return;
+    case Reassembler::Found::damaged: owner_.on_damaged("a fragment with impossible sizes"); return;
+  }
 }
 
 void EstablishedLink::handle_heartbeat(const Frame& frame) {
@@ -156,19 +230,21 @@ void EstablishedLink::handle_heartbeat(const Frame& frame) {
   if (heartbeat->disk && checks_history_) {
     context_.known_incarnations.note_progress(peer(), *heartbeat->disk);
   }
+  if (heartbeat->positions && has_positions()) {
+    reassembler_.on_position(heartbeat->positions->next);
+    queue_.on_acknowledged(now, heartbeat->positions->received);
+    if (queue_.waiting_bytes() > 0) {
+      request_flush();
+    }
+  }
   const std::uint64_t elapsed = stamp(now) - heartbeat->echo;
   if (heartbeat->echo != 0 && heartbeat->echo <= stamp(now) && heartbeat->held <= elapsed) {
-    last_acknowledged_ = std::max(last_acknowledged_, now - Duration(static_cast<Duration::rep>(elapsed)));
+    const Instant sent_at = now - Duration(static_cast<Duration::rep>(elapsed));
+    last_acknowledged_ = std::max(last_acknowledged_, sent_at);
     owner_.on_acknowledged();
-    max_delay = status_.round_trip = Duration(static_cast<Duration::rep>(elapsed - heartbeat->held));
-    status_.round_trips.add(status_.round_trip);
-    round_trips_.add(status_.round_trip);
-    timeout_.on_delay(now, status_.round_trip);
-    if (heartbeat->wall_ms) {
-      const auto ahead =
-          static_cast<std::int64_t>(*heartbeat->wall_ms - static_cast<std::uint64_t>(context_.clock.wall().unix_ms));
-      status_.clock_offset =
-          std::chrono::milliseconds(std::clamp(ahead, -kMaxOffsetMs, kMaxOffsetMs)) + status_.round_trip / 2;
+    max_delay = Duration(static_cast<Duration::rep>(elapsed - heartbeat->held));
+    if (sent_at >= up_since_) {  // an earlier one measures the outage
+      measure_round_trip(*heartbeat, sent_at, max_delay);
     }
   }
   if (heartbeat->wall_ms && !heartbeat->is_keepalive) {
@@ -176,13 +252,28 @@ void EstablishedLink::handle_heartbeat(const Frame& frame) {
   }
   echo_ = heartbeat->sent_at;
   echo_since_ = now;
-  // A peer that sends heartbeats and reads nothing must not make the queue grow without limit.
-  const bool is_full = batch_.bytes() + connection_->unsent_bytes() > context_.config.max_queue_bytes;
-  if (frame.type == FrameType::heartbeat && !is_full) {
-    send_heartbeat(FrameType::heartbeat_response, now);
+  if (frame.type == FrameType::heartbeat) {
+    send_heartbeat(FrameType::heartbeat_response);
   }
   if (!heartbeat->gossip.empty() && context_.config.gossips) {
     handle_gossip(heartbeat->gossip, heartbeat->sent_at);
+  }
+}
+
+void EstablishedLink::measure_round_trip(const Heartbeat& heartbeat, Instant sent_at, Duration round_trip) {
+  const Instant now = context_.clock.now();
+  status_.round_trip = round_trip;
+  status_.round_trips.add(round_trip);
+  timeout_.on_delay(now, round_trip);
+  queue_.on_round_trip(now, sent_at, round_trip);
+  // The peers choose leaders and relays by this figure. Bulk data would follow the leader, and so would its delay.
+  if (!heartbeat.is_saturated && queue_.waiting_bytes() == 0) {
+    round_trips_.add(round_trip);
+  }
+  if (heartbeat.wall_ms && round_trip <= kMaxRoundTripForClockOffset) {
+    const auto ahead =
+        static_cast<std::int64_t>(*heartbeat.wall_ms - static_cast<std::uint64_t>(context_.clock.wall().unix_ms));
+    status_.clock_offset = std::chrono::milliseconds(std::clamp(ahead, -kMaxOffsetMs, kMaxOffsetMs)) + round_trip / 2;
   }
 }
 
@@ -202,68 +293,85 @@ void EstablishedLink::handle_gossip(ByteView bytes, std::uint64_t sent_at) {
   context_.detours->check_routes();  // last, because it may end this link too
 }
 
+// ---- sending ------------------------------------------------------------------------------------------------
+
 void EstablishedLink::send_gossip() {
-  if (is_up() && has_room(Channel::service, kSmallMessage)) {
+  if (is_up()) {
     next_gossip_ = context_.clock.now();
-    send_heartbeat(FrameType::heartbeat, next_gossip_);
+    send_heartbeat(FrameType::heartbeat);
   }
 }
 
+void EstablishedLink::send_heartbeat(FrameType type) {
+  if (due_heartbeat_ != FrameType::heartbeat) {  // a heartbeat is also a response
+    due_heartbeat_ = type;
+  }
+  request_flush();
+}
+
 /// `sent_at` uses this node's monotonic clock; the peer only echoes the value.
-void EstablishedLink::send_heartbeat(FrameType type, Instant now) {
+void EstablishedLink::append_heartbeat(FrameType type, Instant now, std::uint64_t position) {
   std::string gossip;
   if (context_.config.gossips && now >= next_gossip_) {
     gossip = encode_gossip(context_.mesh->own_gossip());
     next_gossip_ = now + context_.gossip_slowdown * context_.config.silence_limit;
   }
-  const DiskProgress disk = context_.known_incarnations.own().ancestry.progress();
-  const Buffer part = encode_heartbeat({.sent_at = stamp(now),
-                                        .echo = echo_,
-                                        .held = echo_ == 0 ? 0 : stamp(now) - stamp(echo_since_),
-                                        .wall_ms = static_cast<std::uint64_t>(context_.clock.wall().unix_ms),
-                                        .gossip = gossip,
-                                        .disk = checks_history_ ? std::optional(disk) : std::nullopt});
-  batch_.add(Frame{.type = type, .sender = context_.config.instance.incarnation}, {&part, 1});
-  request_flush();
-}
-
-/// True if the message fits into the send queue, which all groups share. Entries and snapshots can be resent, so they
-/// may use only part of it. The rest is reserved for heartbeats and forwarded requests, which must not be dropped.
-bool EstablishedLink::has_room(Channel channel, std::size_t bytes) const {
-  const std::size_t limit = context_.config.max_queue_bytes;
-  const std::size_t queued = batch_.bytes() + connection_->unsent_bytes();
-  const bool is_bulk = channel != Channel::service && bytes > kSmallMessage;
-  if (is_bulk && queued > 0 && queued + bytes + kFrameHeaderBytes > limit / kBulkPart) {
-    return false;
+  Heartbeat heartbeat{.sent_at = stamp(now),
+                      .echo = echo_,
+                      .held = echo_ == 0 ? 0 : stamp(now) - stamp(echo_since_),
+                      .wall_ms = static_cast<std::uint64_t>(context_.clock.wall().unix_ms),
+                      .gossip = gossip,
+                      .is_saturated = queue_.waiting_bytes() > 0};
+  if (checks_history_) {
+    heartbeat.disk = context_.known_incarnations.own().ancestry.progress();
   }
-  return queued + bytes + kFrameHeaderBytes <= limit;
+  if (has_positions()) {
+    heartbeat.positions = {.next = position, .received = reassembler_.received()};
+  }
+  const Buffer body = encode_heartbeat(heartbeat);
+  FrameBatch batch;
+  batch.add(Frame{.type = type, .sender = context_.config.instance.incarnation}, {&body, 1});
+  std::ranges::copy(batch.chunks(), std::back_inserter(chunks_));
+  queue_.on_heartbeat_sent(now, /*is_request=*/type == FrameType::heartbeat);
+  last_heartbeat_ = now;
+  due_heartbeat_.reset();
 }
 
-bool EstablishedLink::send(Channel channel, GroupId group, std::span<const Buffer> parts) {
+bool EstablishedLink::is_connection_writable() const {
+  return connection_->unsent_bytes() <= context_.config.max_queue_bytes;
+}
+
+bool EstablishedLink::send(Channel channel, GroupId group, std::span<const Buffer> parts, bool is_urgent) {
+  const SendQueue::LaneId lane{static_cast<std::uint8_t>(channel), group};
   const std::size_t bytes = total_size(parts);
-  if (!is_up() || bytes > context_.config.max_frame_bytes || !has_room(channel, bytes)) {
+  const bool is_small = bytes <= SendQueue::kMaxSmallBytes;
+  const bool is_bulk = !is_small && channel != Channel::service;
+  const bool fits = is_up() && bytes <= context_.config.max_frame_bytes &&
+                    queue_.has_room(lane, bytes, is_bulk, connection_->unsent_bytes());
+  if (!fits) {
     ++status_.dropped_frames;
     trace(is_up() ? "peer.queue_full" : "peer.sent_while_down", bytes);
     return false;
   }
-  batch_.add(Frame{.type = FrameType::message,
-                   .channel = static_cast<std::uint8_t>(channel),
-                   .group = group,
-                   .sender = context_.config.instance.incarnation},
-             parts);
+  if (is_urgent && is_small) {
+    queue_.add_urgent(lane, parts);
+  } else {
+    queue_.add(context_.clock.now(), lane, parts);
+  }
   request_flush();
   return true;
 }
 
-/// The packets of other members may use only half of the queue.
+/// Packets do not wait for this link's window, because the link that takes the detour has its own. Those of other
+/// members may use only half of the queue.
 bool EstablishedLink::send_packet(FrameType type, NodeId node, std::span<const Buffer> parts) {
   const std::size_t limit = context_.config.max_queue_bytes / (type == FrameType::relayed ? 2 : 1);
-  if (!is_up() || batch_.bytes() + connection_->unsent_bytes() > limit) {
+  if (!is_up() || packets_.bytes() + connection_->unsent_bytes() > limit) {
     ++status_.dropped_frames;
     return false;
   }
-  batch_.add(Frame{.type = type, .group = GroupId(node.value()), .sender = context_.config.instance.incarnation},
-             parts);
+  packets_.add(Frame{.type = type, .group = GroupId(node.value()), .sender = context_.config.instance.incarnation},
+               parts);
   request_flush();
   return true;
 }
@@ -277,14 +385,39 @@ void EstablishedLink::request_flush() {
 
 void EstablishedLink::flush(std::uint64_t /*token*/) {
   flush_requested_ = false;
-  if (is_up()) {
-    status_.sent_bytes += batch_.bytes();
-    connection_->send(batch_);
+  if (!is_up()) {
+    return;
   }
+  const Instant now = context_.clock.now();
+  std::ranges::copy(packets_.chunks(), std::back_inserter(chunks_));
+  packets_.clear();
+  while (queue_.take(now, chunks_)) {
+    append_heartbeat(FrameType::heartbeat, now, queue_.sent());
+  }
+  if (const std::optional<FrameType> due = std::exchange(due_heartbeat_, {}); due && is_connection_writable()) {
+    append_heartbeat(*due, now, queue_.sent());
+  }
+  status_.saturated += now - saturated_since_.value_or(now);
+  saturated_since_ = queue_.waiting_bytes() > 0 ? std::optional(now) : std::nullopt;
+  write_chunks();
 }
+
+void EstablishedLink::write_chunks() {
+  status_.sent_bytes += total_size(chunks_);
+  connection_->send(chunks_);
+  chunks_.clear();
+}
+
+// ---- silence ------------------------------------------------------------------------------------------------
 
 void EstablishedLink::on_timer(std::uint64_t /*token*/) {
   const Instant now = context_.clock.now();
+  if (!is_up()) {
+    trace("peer.messages_expired");
+    queue_.discard();
+    reassembler_.discard();
+    return;
+  }
   // Measure the silence up to the timer's deadline, not up to `now`. All frames that arrived by the deadline have been
   // read, but later ones may still be waiting in the socket if the loop was busy.
   if (timer_.deadline() - last_heard_ >= context_.config.silence_limit) {
@@ -295,7 +428,7 @@ void EstablishedLink::on_timer(std::uint64_t /*token*/) {
   if (now >= next_heartbeat_) {
     status_.late_heartbeats += now - next_heartbeat_ > context_.config.heartbeat_interval ? 1 : 0;
     heartbeat_delays_.add(now - next_heartbeat_);
-    send_heartbeat(FrameType::heartbeat, now);
+    send_heartbeat(FrameType::heartbeat);
     next_heartbeat_ = now + context_.config.heartbeat_interval;
   }
   timer_.arm(std::min(next_heartbeat_, check_silence(now)));

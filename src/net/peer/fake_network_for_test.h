@@ -176,6 +176,8 @@ class FakeNetwork : public env::Transport {
 
   /// Returns the chunks that arrive instead of the one that was sent. Empty function: the chunk itself.
   std::function<std::vector<std::string>(const std::string&)> bend;
+  /// If set, it takes each chunk, and later calls arrive().
+  std::function<void(FakeStream* to, std::string)> carry;
   bool black_hole = false;  ///< connections hang, chunks are lost, nothing closes
   std::map<std::string, env::AcceptEvents*> listeners;
   std::map<std::string, int> connects;
@@ -222,6 +224,10 @@ inline void FakeStream::send(std::span<const Buffer> chunks) {
   std::string bytes;
   for (const Buffer& chunk : chunks) {
     bytes += chunk.view();
+  }
+  if (network_.carry) {
+    network_.carry(other, std::move(bytes));
+    return;
   }
   const std::vector<std::string> arriving = network_.bend ? network_.bend(bytes) : std::vector<std::string>{bytes};
   for (const std::string& one : arriving) {

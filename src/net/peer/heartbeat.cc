@@ -9,6 +9,8 @@ namespace {
 constexpr std::uint8_t kKeepaliveFlag = 1;
 constexpr std::uint8_t kGossipFlag = 2;
 constexpr std::uint8_t kDiskFlag = 4;
+constexpr std::uint8_t kPositionsFlag = 8;
+constexpr std::uint8_t kSaturatedFlag = 16;
 
 }  // namespace
 
@@ -17,13 +19,15 @@ Buffer encode_heartbeat(const Heartbeat& heartbeat) {
   body.u64(heartbeat.sent_at);
   body.u64(heartbeat.echo);
   body.u64(heartbeat.held);
-  const bool has_flags = heartbeat.is_keepalive || !heartbeat.gossip.empty() || heartbeat.disk;
-  if (heartbeat.wall_ms || has_flags) {
+  const auto flags = static_cast<std::uint8_t>(
+      (heartbeat.is_keepalive ? kKeepaliveFlag : 0) | (heartbeat.gossip.empty() ? 0 : kGossipFlag) |
+      (heartbeat.disk ? kDiskFlag : 0) | (heartbeat.positions ? kPositionsFlag : 0) |
+      (heartbeat.is_saturated ? kSaturatedFlag : 0));
+  if (heartbeat.wall_ms || flags != 0) {
     body.u64(heartbeat.wall_ms.value_or(0));
   }
-  if (has_flags) {
-    body.u8((heartbeat.is_keepalive ? kKeepaliveFlag : 0) | (heartbeat.gossip.empty() ? 0 : kGossipFlag) |
-            (heartbeat.disk ? kDiskFlag : 0));
+  if (flags != 0) {
+    body.u8(flags);
   }
   if (!heartbeat.gossip.empty()) {
     body.sized_bytes(heartbeat.gossip);
@@ -31,6 +35,10 @@ Buffer encode_heartbeat(const Heartbeat& heartbeat) {
   if (heartbeat.disk) {
     body.varint(heartbeat.disk->position);
     body.varint(heartbeat.disk->repairs);
+  }
+  if (heartbeat.positions) {
+    body.varint(heartbeat.positions->next);
+    body.varint(heartbeat.positions->received);
   }
   return body.take_buffer();
 }
@@ -47,8 +55,14 @@ std::optional<Heartbeat> decode_heartbeat(ByteView body) {
   const std::uint8_t flags = reader.u8();
   heartbeat.is_keepalive = reader.ok() && (flags & kKeepaliveFlag) != 0;
   heartbeat.gossip = (flags & kGossipFlag) != 0 ? reader.sized_bytes() : ByteView();
-  if (const DiskProgress disk{reader.varint(), reader.varint()}; (flags & kDiskFlag) != 0 && reader.ok()) {
-    heartbeat.disk = disk;
+  heartbeat.is_saturated = (flags & kSaturatedFlag) != 0;
+  if ((flags & kDiskFlag) != 0) {
+    const DiskProgress disk{reader.varint(), reader.varint()};
+    heartbeat.disk = reader.ok() ? std::optional(disk) : std::nullopt;
+  }
+  if ((flags & kPositionsFlag) != 0) {
+    const LinkPositions positions{reader.varint(), reader.varint()};
+    heartbeat.positions = reader.ok() ? std::optional(positions) : std::nullopt;
   }
   return heartbeat;
 }

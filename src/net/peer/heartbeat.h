@@ -9,14 +9,22 @@
 
 namespace quorate::peer {
 
+/// Positions in the two directions of a link (framing/send_queue.h).
+struct LinkPositions {
+  std::uint64_t next = 0;      ///< of the sender's next frame with a message or a fragment
+  std::uint64_t received = 0;  ///< acknowledges the other direction up to here
+};
+
 struct Heartbeat {
   std::uint64_t sent_at = 0;  ///< the sender's clock in nanoseconds; only the sender interprets it
   std::uint64_t echo = 0;     ///< `sent_at` of the last heartbeat or response that the sender received; 0: none
   std::uint64_t held = 0;     ///< nanoseconds from receiving the echoed frame to sending this frame
-  std::optional<std::uint64_t> wall_ms{};  ///< the sender's wall clock; older versions do not send it
-  bool is_keepalive = false;               ///< true if sent for a busy event loop; the other fields are then 0
-  ByteView gossip{};                       ///< see gossip.h; empty in most heartbeats
-  std::optional<DiskProgress> disk{};      ///< of the sender; set if both nodes check their history
+  std::optional<std::uint64_t> wall_ms{};    ///< the sender's wall clock; older versions do not send it
+  bool is_keepalive = false;                 ///< true if sent for a busy event loop; the other fields are then 0
+  ByteView gossip{};                         ///< see gossip.h; empty in most heartbeats
+  std::optional<DiskProgress> disk{};        ///< of the sender; set if both nodes check their history
+  std::optional<LinkPositions> positions{};  ///< set if both nodes run version 6 or later
+  bool is_saturated = false;                 ///< messages of the sender wait for its window
 };
 
 [[nodiscard]] Buffer encode_heartbeat(const Heartbeat& heartbeat);

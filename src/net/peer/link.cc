@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.h"
 #include "base/text.h"
 #include "env/address.h"
 
@@ -77,7 +78,7 @@ void Link::close() {
 
 void Link::exclude(const Refusal& refusal) {
   exclusion_ = refusal;
-  if (state_ == State::recording || state_ == State::accepted || is_up()) {
+  if (has_process()) {
     connection_->send(FrameType::refusal, context_.config.instance.incarnation, encode_refusal(refusal));
     go_down({refusal.text, refusal.code, peer_.node}, false);
   }
@@ -142,7 +143,7 @@ bool Link::may_abandon_attempt() const {
   const ProcessInstance* const known = context_.known_incarnations.find(peer_.node);
   const bool may_be_copy = !has_tried_address_ && known != nullptr && known->incarnation != probe_.incarnation();
   const bool is_connecting_directly = state_ == State::connecting && relay_.is_none();
-  return !may_be_copy && (state_ == State::waiting || is_connecting_directly);
+  return !may_be_copy && (state_ == State::waiting || is_silent() || is_connecting_directly);
 }
 
 /// If this handshake fails, the probe rests until the next ordinary attempt. So it cannot keep the link from a detour.
@@ -151,8 +152,8 @@ void Link::switch_to_direct(std::uint64_t /*token*/) {
     return;
   }
   std::unique_ptr<Connection> direct = probe_.take_connection();
-  if (is_up()) {
-    trace("peer.detour_ended");
+  if (is_up() || is_silent()) {
+    trace(is_up() ? "peer.detour_ended" : "peer.silent_connection_replaced");
     go_down({"the direct connection works again"}, false);
     probe_.stop();
   } else {
@@ -277,10 +278,11 @@ std::optional<Refusal> Link::validate_direction(const Hello& hello) {
 }
 
 /// True if the hello comes from a second process that claims to be the connected peer. Returns false if that process
-/// has a different data directory id, because validate_incarnation() refuses it anyway.
+/// has a different data directory id, because validate_incarnation() refuses it anyway, or if the connected one is
+/// silent.
 bool Link::is_contested_by(const Hello& hello) const {
-  const bool has_process = state_ == State::recording || state_ == State::accepted || state_ == State::up;
-  return has_process && hello.instance != peer_instance_ && hello.instance.data_dir_id == peer_instance_.data_dir_id;
+  return has_process() && !is_silent() && hello.instance != peer_instance_ &&
+         hello.instance.data_dir_id == peer_instance_.data_dir_id;
 }
 
 /// After this node starts, a duplicate of the peer, running on a copy of its data directory, may connect before the
@@ -312,7 +314,7 @@ void Link::challenge() {
   challenged_at_ = context_.clock.now();
   trace("peer.challenged");
   if (is_up()) {
-    established_.send_heartbeat(FrameType::heartbeat, *challenged_at_);
+    established_.send_heartbeat(FrameType::heartbeat);
   }
 }
 
@@ -393,23 +395,33 @@ void Link::report_rejection(const LinkError& error) {
   }
 }
 
+bool Link::has_process() const {
+  return state_ == State::recording || state_ == State::accepted || is_up() || is_silent();
+}
+
 void Link::come_up() {
   state_ = State::up;
-  timer_.cancel();
-  last_error_ = reported_rejection_ = {};
-  direct_failed_at_.reset();
   failed_detours_ = 0;
   refused_crossing_ = false;
-  probe_.reset();
   if (!relay_.is_none()) {
     trace("peer.detour_up", relay_.value());
-    probe_.start(context_.config.silence_limit);
   }
   established_.start(*connection_, {.instance = peer_instance_,
                                     .version = peer_version_,
                                     .relay = relay_,
                                     .checks_history = peer_disk_.has_value(),
                                     .sends_heartbeats = !accepted_});
+  report_up();
+}
+
+void Link::report_up() {
+  timer_.cancel();
+  last_error_ = reported_rejection_ = {};
+  direct_failed_at_.reset();
+  probe_.reset();
+  if (!relay_.is_none()) {
+    probe_.start(context_.config.silence_limit);
+  }
   trace("peer.link_up", peer_instance_.incarnation.value());
   context_.events.on_link_event(peer_.node, LinkEvent::established);
   context_.events.on_peer_up(peer_.node, reported_incarnation_);
@@ -417,9 +429,11 @@ void Link::come_up() {
 }
 
 void Link::go_down(const LinkError& error, bool backs_off) {
-  const bool was_up = state_ == State::up;
+  const bool was_up = is_up();
+  const bool was_established = was_up || is_silent();
   context_.destroy_later(std::move(connection_));
-  if (was_up) {
+  if (was_established) {
+    trace("peer.connection_closed");
     established_.stop();
   }
   state_ = State::waiting;
@@ -430,16 +444,20 @@ void Link::go_down(const LinkError& error, bool backs_off) {
   }
   last_error_ = error;
   timer_.cancel();
-  if (was_up && context_.clock.now() - established_.up_since() >= context_.config.reconnect_max) {
+  if (was_established && context_.clock.now() - established_.up_since() >= context_.config.reconnect_max) {
     back_off_ = min_back_off();  // the link was stable for a while, so reset the backoff
   }
   schedule_connect(backs_off);
   end_challenge();
   if (was_up) {
-    context_.gossip_changed();
-    trace("peer.link_down", peer_instance_.incarnation.value());
-    context_.events.on_peer_down(peer_.node, reported_incarnation_, error.text);
+    report_down();
   }
+}
+
+void Link::report_down() {
+  context_.gossip_changed();
+  trace("peer.link_down", peer_instance_.incarnation.value());
+  context_.events.on_peer_down(peer_.node, reported_incarnation_, std::string(last_error_.text));
 }
 
 void Link::schedule_connect(bool backs_off) {
@@ -481,7 +499,38 @@ void Link::on_damaged(std::string_view what) {
 
 void Link::on_silent(Duration silence) {
   note_unreachable();
-  go_down({"silent for " + std::to_string(silence / std::chrono::milliseconds(1)) + " ms"}, false);
+  state_ = State::silent;
+  last_error_ = {"silent for " + std::to_string(silence / std::chrono::milliseconds(1)) + " ms"};
+  established_.suspend();
+  has_tried_address_ = true;
+  probe_.stop();
+  probe_.start(Duration());
+  // If the peer has failed, the other members notice that at about the same time. Their gossip needs a moment.
+  arm(context_.clock.now() + 2 * context_.config.heartbeat_interval);
+  end_challenge();
+  report_down();
+}
+
+void Link::check_silent_connection() {
+  const Instant now = context_.clock.now();
+  const Instant failed_at = now - context_.config.silence_limit;
+  const bool has_detour = !context_.detours->routes_to(peer_.node, failed_at).empty();
+  if (!has_detour && now < established_.expires_at()) {
+    arm(now + context_.config.heartbeat_interval);
+    return;
+  }
+  note_unreachable();
+  go_down(LinkError(last_error_), false);
+}
+
+void Link::on_bytes_received(Connection& /*connection*/, std::size_t bytes) {
+  if (is_silent()) {
+    state_ = State::up;
+    trace("peer.silence_ended");
+    established_.resume();
+    report_up();
+  }
+  established_.on_bytes_received(bytes);
 }
 
 void Link::on_late_refusal(const Frame& frame) {
@@ -495,6 +544,7 @@ void Link::on_late_refusal(const Frame& frame) {
 void Link::on_frame(Connection& /*connection*/, Frame& frame) {
   switch (state_) {
     case State::up: established_.on_frame(frame); return;
+    case State::silent: QUORATE_UNREACHABLE("the bytes of the frame have ended the silence", peer_.node);
     case State::accepted: handle_accepted(frame); return;
     // While the peer's instance is being recorded, all frames are ignored. That includes a refusal, because the peer
     // closes the connection after it anyway.
@@ -512,6 +562,10 @@ void Link::arm(Instant deadline) {
 }
 
 void Link::on_timer(std::uint64_t /*token*/) {
+  if (is_silent()) {
+    check_silent_connection();
+    return;
+  }
   if (state_ == State::connecting && connection_->is_opening_within_limits()) {
     return;
   }

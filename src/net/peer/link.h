@@ -6,7 +6,8 @@
 //  waiting ---------> connecting -------------> handshaking -------------> recording --------------------------> up
 //           adopt()             their instance is recorded, hello            their first frame
 //  waiting ---------> recording ---------------------------------> accepted -------------------> up
-//  any state: closed, damaged, silent, refused ---> waiting
+//  up <---> silent ---> waiting: after kSilenceLimitsUntilClose, or when there is another way to the peer
+//  any state: closed, damaged, refused ---> waiting
 //  any state: close() ---> closed
 //
 // While there is no link, both nodes connect, because one of them may have a stale address. They back off with jitter.
@@ -14,8 +15,11 @@
 // After a direct connection has failed, the next attempt takes a detour if there is one. The states are the same.
 // Meanwhile a DirectProbe tries the addresses that the peer has announced. Its connection enters at `handshaking`.
 //
+// A silent link counts as down, so elections begin. But its connection stays open: TCP is probably just waiting to
+// retransmit. It gives way to a new process of the peer, to a probe's connection that works, and to a detour.
+//
 // Invariants:
-// 1. The EstablishedLink runs exactly while the state is `up`.
+// 1. The EstablishedLink has the connection exactly while the state is `up` or `silent`.
 // 2. on_peer_up and on_peer_down alternate.
 // 3. Another process of the peer can take over the link only after the current process's connection has ended.
 // Owned by the mesh, on the loop.
@@ -30,7 +34,7 @@
 #include "net/peer/detours.h"
 #include "net/peer/direct_probe.h"
 #include "net/peer/established_link.h"
-#include "net/peer/frame.h"
+#include "net/peer/framing/frame.h"
 #include "net/peer/handshake.h"
 #include "net/peer/mesh.h"
 
@@ -77,6 +81,7 @@ class Link final : public ConnectionOwner, private EstablishedLinkOwner {
 
   [[nodiscard]] const Peer& peer() const { return peer_; }
   [[nodiscard]] bool is_up() const { return state_ == State::up; }
+  [[nodiscard]] bool is_silent() const { return state_ == State::silent; }
   [[nodiscard]] Incarnation incarnation() const { return peer_instance_.incarnation; }
   /// Empty unless the link is up and direct.
   [[nodiscard]] std::string local_ip() const { return is_up() ? connection_->local_ip() : ""; }
@@ -84,12 +89,10 @@ class Link final : public ConnectionOwner, private EstablishedLinkOwner {
   [[nodiscard]] LinkStatus status() const;
 
  private:
-  enum class State : std::uint8_t { waiting, connecting, handshaking, recording, accepted, up, closed };
+  enum class State : std::uint8_t { waiting, connecting, handshaking, recording, accepted, up, silent, closed };
 
   void on_connected(Connection& connection) override;
-  void on_bytes_received(Connection& /*connection*/, std::size_t bytes) override {
-    established_.on_bytes_received(bytes);
-  }
+  void on_bytes_received(Connection& connection, std::size_t bytes) override;
   void on_frame(Connection& connection, Frame& frame) override;
   void on_lost(Connection& connection, const Loss& loss) override;
   void on_acknowledged() override;
@@ -111,7 +114,12 @@ class Link final : public ConnectionOwner, private EstablishedLinkOwner {
   void handle_accepted(Frame& frame);
   /// Writes the peer's ProcessInstance to disk. The handshake continues only when that write is durable.
   void record_instance(const Hello& hello);
+  /// True if the peer's hello was accepted on the present connection.
+  [[nodiscard]] bool has_process() const;
   void come_up();
+  void report_up();
+  void report_down();
+  void check_silent_connection();
   void end_challenge();
   /// Closes the connection. `backs_off`: use the maximum backoff, because an early retry cannot succeed.
   void go_down(const LinkError& error, bool backs_off);
@@ -142,7 +150,7 @@ class Link final : public ConnectionOwner, private EstablishedLinkOwner {
   LinkError reported_rejection_;
   std::optional<Instant> challenged_at_;
 
-  /// `connect_timer_` is armed only while the link is waiting, and `timer_` only until its connection is up.
+  /// `connect_timer_` is armed only while the link is waiting, and `timer_` only while it is not up.
   env::Timer connect_timer_{context_.loop, Callback<>::to<&Link::connect>(this)};
   env::Timer timer_{context_.loop, Callback<>::to<&Link::on_timer>(this)};
   bool has_tried_address_ = false;

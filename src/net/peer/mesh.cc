@@ -95,7 +95,11 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
   }
   bool send(NodeId to, Channel channel, GroupId group, std::span<const Buffer> parts) override {
     Link* link = find(to);
-    return link != nullptr && link->established().send(channel, group, parts);
+    return link != nullptr && link->established().send(channel, group, parts, /*is_urgent=*/false);
+  }
+  bool send_urgent(NodeId to, Channel channel, GroupId group, std::span<const Buffer> parts) override {
+    Link* link = find(to);
+    return link != nullptr && link->established().send(channel, group, parts, /*is_urgent=*/true);
   }
   [[nodiscard]] bool is_up(NodeId node) const override {
     const Link* link = find(node);

@@ -5,9 +5,10 @@
 // 1. A frame is delivered only if its checksum matches and the handshake named this cluster, this node and a known
 //    peer.
 // 2. Queues are bounded in bytes. Messages beyond the limit are dropped and counted: links do not guarantee delivery.
-// 3. Each pair has one heartbeat. A peer is down after a reset, or after a silence longer than the limit.
+// 3. Each pair has one heartbeat. A peer is down after a reset, or after a silence longer than the limit. If its
+//    process is back within kSilenceLimitsUntilClose, it gets each message that was accepted for it, once.
 // 4. A peer whose disk is older than this node has seen it learns that before the link comes up, or is refused.
-// 5. All messages of a loop iteration are sent in one write per peer.
+// 5. All messages of a loop iteration that fit into the link's window are sent in one write per peer.
 // Either node of a pair may open the connection, directly or through a third member (detours.h).
 // Format: docs/internals/formats/peer.md.
 // Owned by the node's host, on the loop.
@@ -39,6 +40,10 @@ namespace quorate::peer {
 
 /// A keepalive means that the peer's event loop is busy, not dead. It is valid for this many heartbeat intervals.
 inline constexpr int kHeartbeatsPerKeepalive = 3;
+
+/// A link that is down keeps its messages, and a silent connection stays open, until the peer has acknowledged nothing
+/// for this many silence limits. That is longer than a client's request waits with the default timeouts.
+inline constexpr int kSilenceLimitsUntilClose = 8;
 
 /// Identifies the component of the receiving node that a message is for.
 enum class Channel : std::uint8_t {
@@ -125,6 +130,10 @@ struct LinkStatus {
   Duration timeout{};                     ///< the silence after which the peer is suspected; at most the silence limit
   std::uint64_t wrong_suspicions = 0;     ///< how often a suspected peer recovered before its link went down
   std::vector<NodeId> possible_relays{};  ///< only if the link has a relay: all members that could be it
+  std::size_t queued_bytes = 0;           ///< messages that wait for the link's window
+  std::uint64_t acknowledged_bytes = 0;   ///< bytes of messages that the peer has acknowledged
+  Duration saturated{};                   ///< total time during which messages waited for the window
+  std::uint64_t closed_connections = 0;   ///< how often an established connection ended
 };
 
 /// The minimum of this node's version (`own`) and the versions of all connected peers.

@@ -5,12 +5,13 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <gtest/gtest.h>
 
 #include "net/peer/fake_network_for_test.h"
-#include "net/peer/frame.h"
+#include "net/peer/framing/frame.h"
 #include "net/peer/handshake.h"
 #include "net/peer/members_query.h"
 #include "net/peer/meshes_for_test.h"
@@ -618,6 +619,7 @@ TEST_F(MeshTest, EntriesAndSnapshotsLeaveRoomForOthers) {
   const std::string big(6'000, 'q');
   EXPECT_TRUE(one->send(NodeId(2), big));
   EXPECT_FALSE(one->send(NodeId(2), big)) << "a quarter of the queue";
+  EXPECT_TRUE(one->send(NodeId(2), big, Channel::snapshot)) << "one lane does not keep the others out";
   EXPECT_FALSE(one->send(NodeId(2), big, Channel::snapshot));
   EXPECT_TRUE(one->send(NodeId(2), "a heartbeat"));
   EXPECT_TRUE(one->send(NodeId(2), big, Channel::service));
@@ -713,6 +715,7 @@ TEST_F(MeshTest, AFlippedBitAnywhereEndsTheConnectionAndIsCounted) {
     flip = false;
     network.run(seconds(3));
     ASSERT_TRUE(one->mesh->is_up(NodeId(2))) << "byte " << at;
+    EXPECT_EQ(std::exchange(two->messages, {}), std::vector<std::string>{"1 consensus 1: payload"}) << "byte " << at;
   }
 }
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "net/peer/frame.h"
+#include "net/peer/framing/frame.h"
 #include "net/peer/handshake.h"
 #include "net/peer/meshes_for_test.h"
 

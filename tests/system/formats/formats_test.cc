@@ -43,7 +43,7 @@
 #include "group/message.h"
 #include "group/repair/payload_repair_message.h"
 #include "group/snapshot/message.h"
-#include "net/peer/frame.h"
+#include "net/peer/framing/frame.h"
 #include "net/peer/handshake.h"
 #include "net/peer/heartbeat.h"
 #include "node/member_table/member_state_machine.h"

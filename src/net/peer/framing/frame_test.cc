@@ -1,4 +1,4 @@
-#include "net/peer/frame.h"
+#include "net/peer/framing/frame.h"
 
 #include <random>
 #include <string>

@@ -24,19 +24,20 @@ inline constexpr std::size_t kFrameHeaderBytes = 32;
 enum class FrameType : std::uint8_t {
   hello = 1,               ///< identifies the sender: the first frame of either side
   refusal = 2,             ///< sent instead of a hello; says why the peer is refused
-  heartbeat = 3,           ///< sent by the side that connected
-  heartbeat_response = 4,  ///< sent at once by the side that accepted the connection
+  heartbeat = 3,           ///< asks for a heartbeat_response
+  heartbeat_response = 4,  ///< sent at once
   message = 5,             ///< a message for one channel and group
   members_request = 6,     ///< sent instead of a hello by a joining node, to request the member list
   members = 7,             ///< the response to members_request; the last frame of its connection
   relay = 8,               ///< a packet of a detour, to its relay; Frame::group is the id of the target
   relayed = 9,             ///< a packet of a detour, from its relay; Frame::group is the id of the origin
   probe = 10,              ///< tests a direct connection before its hello; the other side echoes it
+  fragment = 11,           ///< a part of a message (fragment.h)
 };
 
 struct Frame {
   FrameType type = FrameType::message;
-  std::uint8_t channel = 0;  ///< 0 unless the frame is a message
+  std::uint8_t channel = 0;  ///< 0 unless the frame is a message or a fragment
   GroupId group;
   Incarnation sender;  ///< the incarnation of the process that sent it
   Buffer body;

@@ -1,4 +1,4 @@
-#include "net/peer/frame.h"
+#include "net/peer/framing/frame.h"
 
 #include <algorithm>
 #include <utility>
@@ -117,7 +117,7 @@ bool FrameReader::read_header(ByteView bytes, Header& header) {
   } else if (header.body_bytes > max_body_bytes_) {
     damaged("a frame of " + std::to_string(header.body_bytes) + " bytes exceeds the limit of " +
             std::to_string(max_body_bytes_));
-  } else if (header.type < 1 || header.type > static_cast<std::uint8_t>(FrameType::probe) || header.reserved != 0) {
+  } else if (header.type < 1 || header.type > static_cast<std::uint8_t>(FrameType::fragment) || header.reserved != 0) {
     damaged("a frame of unknown type " + std::to_string(header.type));
   }
   return damage_.empty();
