@@ -73,6 +73,24 @@ bool read_item(codec::Reader& reader, Item& item) {
   return reader.ok() && item.kind != ItemKind();
 }
 
+bool is_urgent(const Item& item) {
+  constexpr std::size_t kMaxUrgentBytes = 1024;
+  if (item.bytes.size() > kMaxUrgentBytes) {
+    return false;
+  }
+  switch (item.kind) {
+    case ItemKind::hello:
+    case ItemKind::refuse:
+    case ItemKind::response: return true;
+    case ItemKind::query:
+      return item.detail == static_cast<std::uint8_t>(QueryKind::renew) ||
+             item.detail == static_cast<std::uint8_t>(QueryKind::time_to_live);
+    case ItemKind::propose:
+    case ItemKind::propose_in_term: break;
+  }
+  return false;
+}
+
 bool SequenceWindow::accept(std::uint64_t sequence) {
   constexpr std::uint64_t kWidth = 64;
   if (sequence == 0) {

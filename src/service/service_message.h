@@ -1,6 +1,6 @@
 #pragma once
 // Messages between the services of one group's nodes: writes for the leader, its refusals, and queries that only the
-// leader can serve. One message holds all items of a loop iteration for one node.
+// leader can serve. One message holds the urgent items of a loop iteration for one node, and one the others.
 //
 // Invariants:
 //   1. A message names the incarnations of both sides, and has a sequence number that is unique for that pair. So the
@@ -53,6 +53,10 @@ struct Item {
 };
 
 inline constexpr std::size_t kMaxItemHead = 2 + 4 * codec::kMaxVarintBytes;
+
+/// True if the item may overtake forwarded writes: it is short, and is a hello, a refusal, a response or a lease query.
+/// A message holds either only such items or none.
+[[nodiscard]] bool is_urgent(const Item& item);
 
 void write_head(codec::Writer& writer, const MessageHead& head);
 void write_item(codec::Writer& writer, const Item& item);

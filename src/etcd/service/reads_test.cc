@@ -91,6 +91,22 @@ TEST(Reads, RoundsWithoutAResponseAreStartedAgain) {
   EXPECT_EQ(cluster.traces.counts["service.round_without_response"], 1);
 }
 
+TEST(Reads, ARoundThatWasStartedAgainStillServesItsReads) {
+  Cluster cluster;
+  cluster.drops_reads = false;
+  cluster.elect(1);
+  cluster.wait_for_catch_up(2);
+  cluster.has_quorum = false;
+  Submitted& read = cluster.range(2, "a");
+  cluster.settle();
+  const RequestId first_round = cluster.reads.back().request_id;
+  cluster.pass(3s);
+  ASSERT_GT(cluster.traces.counts["service.round_without_response"], 0);
+  cluster[2].events().on_read_ready(first_round);
+  cluster.settle();
+  EXPECT_TRUE(read.ok());
+}
+
 TEST(Reads, ARoundThatWaitsForTheStateMachineIsNotStartedAgain) {
   Cluster cluster;
   cluster.drops_reads = false;

@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "base/bytes.h"
 #include "base/ids.h"
@@ -69,6 +70,10 @@ class Replica {
 
   /// Sends bytes to the same group's service on another node. False if not sent.
   virtual bool send_service_message(NodeId to, Buffer message) = 0;
+  /// The same for a small message that may overtake the others (peer::Mesh::send_urgent()).
+  virtual bool send_urgent_service_message(NodeId to, Buffer message) {
+    return send_service_message(to, std::move(message));
+  }
 
   /// Gives `to` a view of the group's records for a backup. This happens in a later loop iteration, when the engine has
   /// everything that is applied now. Needs no leader. `to` is not called if the replica stops first.

@@ -125,6 +125,10 @@ class ReplicaImpl final : public CoreDriver,
   bool send_service_message(NodeId to, Buffer message) override {
     return send(to, peer::Channel::service, std::move(message));
   }
+  bool send_urgent_service_message(NodeId to, Buffer message) override {
+    return !stopped_ && node_.mesh != nullptr &&
+           node_.mesh->send_urgent(to, peer::Channel::service, group_, {&message, 1});
+  }
   void pin_records(Callback<PinnedRecords> to) override;
   [[nodiscard]] std::uint64_t memory_bytes() const {
     return state_machine_.memory_bytes() + state_machine_.restored_memory_bytes();

@@ -362,8 +362,8 @@ bool EstablishedLink::send(Channel channel, GroupId group, std::span<const Buffe
   return true;
 }
 
-/// Packets do not wait for this link's window, because the link that takes the detour has its own. Those of other
-/// members may use only half of the queue.
+/// Packets do not wait for this link's window, because the link that takes the detour has its own. The packets of
+/// other members may use only half of the queue.
 bool EstablishedLink::send_packet(FrameType type, NodeId node, std::span<const Buffer> parts) {
   const std::size_t limit = context_.config.max_queue_bytes / (type == FrameType::relayed ? 2 : 1);
   if (!is_up() || packets_.bytes() + connection_->unsent_bytes() > limit) {

@@ -612,11 +612,11 @@ TEST_F(MeshTest, AFullQueueDropsAndCounts) {
 
 TEST_F(MeshTest, EntriesAndSnapshotsLeaveRoomForOthers) {
   MeshConfig small = config(NodeId(1), 11, {NodeId(2)});
-  small.max_queue_bytes = 40'000;
+  small.max_queue_bytes = 60'000;
   one = start(small);
   two = start(config(NodeId(2), 22, {NodeId(1)}));
   network.run(seconds(1));
-  const std::string big(6'000, 'q');
+  const std::string big(9'000, 'q');
   EXPECT_TRUE(one->send(NodeId(2), big));
   EXPECT_FALSE(one->send(NodeId(2), big)) << "a quarter of the queue";
   EXPECT_TRUE(one->send(NodeId(2), big, Channel::snapshot)) << "one lane does not keep the others out";

@@ -170,8 +170,9 @@ void Lessor::on_query(NodeId from, Incarnation incarnation, const Item& item, co
   route(*added);
 }
 
+/// The response to any attempt will do. Over a slow link, each one arrives after the next attempt has begun.
 void Lessor::on_response(Request& request, const Item& item, const Buffer& message) {
-  if (request.stage == Stage::forwarded && request.attempt == item.attempt) {
+  if (request.stage == Stage::forwarded) {
     context_.finish(request, Response{.revision = request.revision, .body = message.slice_of(item.bytes)});
   }
 }

@@ -188,19 +188,46 @@ TEST(Lessor, TheLeaderRefusesAMalformedQuery) {
   EXPECT_TRUE(cluster.reads.empty());
 }
 
-TEST(Lessor, RepliesToEarlierAttemptsAreIgnored) {
+TEST(Lessor, RefusalsOfEarlierAttemptsAndResponsesOfFormerLeadersAreIgnored) {
   Cluster cluster;
   cluster.hold_rounds();
   Request& request = *cluster[2].engine.find_waiting(cluster.renew(2).ticket);
-  const Buffer body = Buffer::copy_of("stale");
-  const auto stage_after_replies_to = [&](std::uint64_t attempt) {
-    cluster.lessor(2).on_response(request, {.attempt = attempt, .bytes = body.view()}, body);
-    cluster.lessor(2).on_refused(request, {.attempt = attempt});
-    return request.stage;
-  };
-  EXPECT_EQ(stage_after_replies_to(request.attempt - 1), Stage::forwarded);
+  cluster.lessor(2).on_refused(request, {.attempt = request.attempt - 1});
+  EXPECT_EQ(request.stage, Stage::forwarded);
   cluster.elect(2);
-  EXPECT_EQ(stage_after_replies_to(request.attempt), Stage::reading);
+  const Buffer body = Buffer::copy_of("stale");
+  cluster.lessor(2).on_response(request, {.attempt = request.attempt, .bytes = body.view()}, body);
+  cluster.lessor(2).on_refused(request, {.attempt = request.attempt});
+  EXPECT_EQ(request.stage, Stage::reading);
+}
+
+TEST(Lessor, AResponseCountsAlthoughTheQueryWasSentAgain) {
+  Cluster cluster;
+  cluster.grant();
+  cluster.hold_rounds();
+  const Query& query = cluster.renew(2);
+  cluster.pass(450ms);
+  cluster.copies = 0;
+  cluster.pass(100ms);
+  ASSERT_EQ(cluster.forwarded(), 2);
+  cluster.copies = 1;
+  cluster.confirm(cluster.reads.size() - 1);
+  EXPECT_EQ(query.text, "10 s");
+}
+
+TEST(Lessor, RenewalsOvertakeAForwardedWriteWhichIsStillProposed) {
+  Cluster cluster;
+  cluster.grant(7);
+  cluster.grant(8);
+  cluster.hops_behind_bulk_data = 10'000;
+  Query revoke;
+  cluster[2].engine.write(2, Buffer::copy_of("8"), Instant::max(), ResponseCallback::to<&Query::complete>(&revoke));
+  for (int i = 0; i < 100; ++i) {
+    ASSERT_EQ(cluster.renew(2).text, "10 s");
+  }
+  EXPECT_FALSE(revoke.outcome);
+  cluster.pass(1s);
+  EXPECT_EQ(revoke.outcome, Outcome::ok);
 }
 
 TEST(Lessor, NothingExpiresAfterAShutdown) {

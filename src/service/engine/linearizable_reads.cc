@@ -28,13 +28,13 @@ void Reads::begin_round(std::uint64_t) {
   context_.replica->read(request_id);
 }
 
-bool Reads::take_round(RequestId request_id, std::vector<Ticket>& requests) {
-  const auto found = std::ranges::lower_bound(rounds_, request_id, {}, &Round::request_id);
-  if (found == rounds_.end() || found->request_id != request_id) {
+bool Reads::take_round(std::deque<Round>& rounds, RequestId request_id, std::vector<Ticket>& requests) {
+  const auto found = std::ranges::lower_bound(rounds, request_id, {}, &Round::request_id);
+  if (found == rounds.end() || found->request_id != request_id) {
     return false;
   }
   requests = std::move(found->requests);
-  rounds_.erase(found);
+  rounds.erase(found);
   return true;
 }
 
@@ -44,7 +44,7 @@ bool Reads::on_ready(RequestId request_id) {
     backoff_ = context_.clock.now() - round->began < context_.config.election_timeout / 4 ? Duration() : backoff_;
   }
   std::vector<Ticket> requests;
-  if (!take_round(request_id, requests)) {
+  if (!take_round(rounds_, request_id, requests) && !take_round(overdue_, request_id, requests)) {
     return false;
   }
   for (const Ticket number : requests) {
@@ -61,8 +61,8 @@ bool Reads::on_ready(RequestId request_id) {
 
 bool Reads::on_dropped(RequestId request_id) {
   std::vector<Ticket> requests;
-  if (!take_round(request_id, requests)) {
-    return false;
+  if (!take_round(rounds_, request_id, requests)) {
+    return take_round(overdue_, request_id, requests);
   }
   context_.trace(TracePoint::round_dropped, requests.size());
   dropped_.insert(dropped_.end(), requests.begin(), requests.end());
@@ -86,12 +86,28 @@ void Reads::retry() {
   while (!rounds_.empty() && is_lost(rounds_.front())) {
     context_.trace(TracePoint::round_without_response, rounds_.front().requests.size());
     dropped_.insert(dropped_.end(), rounds_.front().requests.begin(), rounds_.front().requests.end());
+    keep_overdue(std::move(rounds_.front()));
     rounds_.pop_front();
   }
   for (const Ticket number : std::exchange(dropped_, {})) {
     if (Request* request = context_.requests.find(number); request != nullptr && request->stage == Stage::reading) {
       add(*request);
     }
+  }
+}
+
+/// The other kinds of requests may wait for several rounds in turn, and an old round must not stand in for a later one.
+void Reads::keep_overdue(Round round) {
+  std::erase_if(round.requests, [this](Ticket number) {
+    const Request* const request = context_.requests.find(number);
+    return request == nullptr || (request->kind != RequestKind::read && request->kind != RequestKind::barrier);
+  });
+  const Instant old = context_.clock.now() - context_.config.request_timeout;
+  while (!overdue_.empty() && overdue_.front().began < old) {
+    overdue_.pop_front();
+  }
+  if (!round.requests.empty()) {
+    overdue_.push_back(std::move(round));
   }
 }
 

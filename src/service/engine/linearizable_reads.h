@@ -7,6 +7,8 @@
 //   1. A linearizable read is served from a state that includes everything that was committed when the read arrived.
 //      Its round begins after that (thesis 6.4).
 //   2. A round that was dropped or timed out is retried until the requests' deadlines. Reads are idempotent.
+//   3. A round that timed out still serves its reads if it succeeds first. Otherwise a follower whose entries take
+//      longer than the timeout would serve none.
 // Owned by the group's service, on the loop.
 
 #include <deque>
@@ -46,12 +48,14 @@ class Reads {
   };
 
   void begin_round(std::uint64_t);
-  [[nodiscard]] bool take_round(RequestId request_id, std::vector<Ticket>& requests);
+  [[nodiscard]] static bool take_round(std::deque<Round>& rounds, RequestId request_id, std::vector<Ticket>& requests);
+  void keep_overdue(Round round);
 
   EngineContext& context_;
   Callback<Request&> confirmed_;
   std::vector<Ticket> next_;     ///< reads for the round that begins at the end of this loop iteration
   std::deque<Round> rounds_;     ///< rounds in progress, oldest first
+  std::deque<Round> overdue_;    ///< rounds that timed out, with only their reads and barriers; oldest first
   std::vector<Ticket> dropped_;  ///< reads whose ReadIndex request the core dropped; they wait for retry()
   /// How much longer than usual a round may take. It grows when rounds are given up: over slow links, each response
   /// would otherwise come too late. A fast round resets it.

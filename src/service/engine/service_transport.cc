@@ -4,6 +4,14 @@
 #include <utility>
 
 namespace quorate::service {
+namespace {
+
+bool begins_with_urgent_item(codec::Reader items) {
+  Item first;
+  return read_item(items, first) && is_urgent(first);
+}
+
+}  // namespace
 
 bool ServiceTransport::can_send(NodeId node) {
   Session& session = sessions_[node];
@@ -29,7 +37,7 @@ void ServiceTransport::send_hello(NodeId node, Session& session) {
   write_head(writer, {.from = context_.incarnation, .to = Incarnation(), .sequence = 0});
   write_item(writer, {.kind = ItemKind::hello});
   context_.trace(TracePoint::greeted, node.value());
-  if (!context_.replica->send_service_message(node, writer.take_buffer())) {
+  if (!context_.replica->send_urgent_service_message(node, writer.take_buffer())) {
     context_.leadership.on_link_down(node, now);
   }
 }
@@ -39,17 +47,19 @@ void ServiceTransport::reply_to_hello(NodeId node, Session& session) {
   codec::Writer writer;
   write_head(writer, {.from = context_.incarnation, .to = session.incarnation, .sequence = next_sequence(session)});
   write_item(writer, {.kind = ItemKind::hello});
-  context_.replica->send_service_message(node, writer.take_buffer());
+  context_.replica->send_urgent_service_message(node, writer.take_buffer());
 }
 
 void ServiceTransport::send(NodeId to, const Item& item) {
   Session& session = sessions_[to];
   QUORATE_ASSERT(!session.incarnation.is_none(), "items are sent only to a known incarnation", to);
-  if (session.batch.size() > 0 && session.batch.size() + kMaxItemHead + item.bytes.size() > kMaxBatchBytes) {
-    flush(to, session);
+  const bool urgent = is_urgent(item);
+  Lane& lane = session.lane(urgent);
+  if (lane.batch.size() + kMaxItemHead + item.bytes.size() > (urgent ? kMaxUrgentBatchBytes : kMaxBatchBytes)) {
+    flush_lane(to, lane, urgent);
   }
-  if (session.batch.size() == 0) {
-    write_head(session.batch,
+  if (lane.batch.size() == 0) {
+    write_head(lane.batch,
                {.from = context_.incarnation, .to = session.incarnation, .sequence = next_sequence(session)});
     if (!std::exchange(session.is_queued, true)) {
       queued_.push_back(to);
@@ -58,9 +68,9 @@ void ServiceTransport::send(NodeId to, const Item& item) {
       }
     }
   }
-  write_item(session.batch, item);
-  session.items.push_back(item);
-  session.items.back().bytes = {};
+  write_item(lane.batch, item);
+  lane.items.push_back(item);
+  lane.items.back().bytes = {};
 }
 
 void ServiceTransport::reply(NodeId to, Incarnation incarnation, const Item& item) {
@@ -115,12 +125,22 @@ void ServiceTransport::flush_all(std::uint64_t) {
 }
 
 void ServiceTransport::flush(NodeId node, Session& session) {
-  if (session.batch.size() == 0) {
+  flush_lane(node, session.ordered, /*is_urgent=*/false);
+  flush_lane(node, session.urgent, /*is_urgent=*/true);
+}
+
+void ServiceTransport::flush_lane(NodeId node, Lane& lane, bool is_urgent) {
+  if (lane.batch.size() == 0) {
     return;
   }
-  const std::vector<Item> items = std::exchange(session.items, {});
-  context_.trace(TracePoint::batch_sent, items.size(), session.batch.size());
-  if (context_.is_stopped || !context_.replica->send_service_message(node, session.batch.take_buffer())) {
+  const std::vector<Item> items = std::exchange(lane.items, {});
+  context_.trace(TracePoint::batch_sent, items.size(), lane.batch.size());
+  Buffer message = lane.batch.take_buffer();
+  group::Replica& replica = *context_.replica;
+  const bool is_sent =
+      !context_.is_stopped && (is_urgent ? replica.send_urgent_service_message(node, std::move(message))
+                                         : replica.send_service_message(node, std::move(message)));
+  if (!is_sent) {
     context_.trace(TracePoint::batch_not_sent, items.size());
     context_.leadership.on_link_down(node, context_.clock.now());
     for (const Item& item : items) {
@@ -136,7 +156,7 @@ bool ServiceTransport::note_incarnation(NodeId from, Session& session, Incarnati
   }
   if (incarnation != session.seen_of) {
     session.seen_of = incarnation;
-    session.seen = SequenceWindow{};
+    session.ordered.seen = session.urgent.seen = SequenceWindow{};
   }
   if (session.incarnation != incarnation) {
     flush(from, session);  // sends the items that were meant for the earlier incarnation
@@ -171,7 +191,7 @@ void ServiceTransport::on_message(NodeId from, const Buffer& message) {
     reply_to_hello(from, session);
     return;
   }
-  if (!session.seen.accept(head.sequence)) {
+  if (!session.lane(begins_with_urgent_item(reader)).seen.accept(head.sequence)) {
     context_.trace(TracePoint::message_repeated, from.value(), head.sequence);
     return;
   }

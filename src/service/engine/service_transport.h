@@ -1,6 +1,6 @@
 #pragma once
-// Carries "items" (forwarded requests and their responses) between the nodes that run one group's service. All items
-// for the same node in one loop iteration are batched into one message.
+// Carries "items" (forwarded requests and their responses) between the nodes that run one group's service. The items
+// for the same node in one loop iteration are batched into one message, and the urgent ones into another.
 //
 // Invariants:
 //   1. Nothing is sent to a node until its incarnation is known from a hello exchange. So a delayed duplicate is
@@ -33,7 +33,8 @@ class ServiceTransportEvents {
 
 class ServiceTransport {
  public:
-  static constexpr std::size_t kMaxBatchBytes = 1U << 20;  ///< no items are added to a message beyond this size
+  static constexpr std::size_t kMaxBatchBytes = 1U << 20;    ///< no items are added to a message beyond this size
+  static constexpr std::size_t kMaxUrgentBatchBytes = 4096;  ///< the link lets only small messages overtake
 
   ServiceTransport(EngineContext& context, ServiceTransportEvents& events) : context_(context), events_(events) {}
 
@@ -56,13 +57,21 @@ class ServiceTransport {
   void on_peer_down(NodeId node);
 
  private:
-  struct Session {
-    Incarnation incarnation;  ///< the other node's incarnation; none: unknown
-    std::uint64_t sent = 0;   ///< the number of messages sent; never reset
-    SequenceWindow seen;      ///< sequence numbers already received from the other node
-    Incarnation seen_of;      ///< the incarnation to which `seen` belongs
+  /// The messages of one priority between this node and another.
+  struct Lane {
     codec::Writer batch;
     std::vector<Item> items;  ///< the items in `batch`, without their bytes
+    /// The sequence numbers already received. One window would not do: urgent messages may overtake it whole.
+    SequenceWindow seen;
+  };
+  struct Session {
+    [[nodiscard]] Lane& lane(bool is_urgent) { return is_urgent ? urgent : ordered; }
+
+    Incarnation incarnation;  ///< the other node's incarnation; none: unknown
+    std::uint64_t sent = 0;   ///< the number of messages sent; never reset
+    Incarnation seen_of;      ///< the incarnation to which Lane::seen belongs
+    Lane ordered;
+    Lane urgent;
     bool is_queued = false;
     Instant greeted;  ///< time of the last hello, for rate limiting
     /// Refusals of this peer's requests, held back until a hello arrives from the peer's incarnation `held_for`.
@@ -76,6 +85,7 @@ class ServiceTransport {
   void send_hello(NodeId node, Session& session);
   void reply_to_hello(NodeId node, Session& session);
   void flush(NodeId node, Session& session);
+  void flush_lane(NodeId node, Lane& lane, bool is_urgent);
   void flush_all(std::uint64_t);
   void hold(NodeId to, Session& session, Incarnation incarnation, const Item& refusal);
   void drop_held(Session& session);

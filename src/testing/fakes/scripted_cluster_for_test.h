@@ -44,7 +44,12 @@ class ScriptedReplica : public group::Replica {
     return true;
   }
   void read(RequestId request_id) override { cluster.begin_read({id, incarnation, request_id}); }
-  bool send_service_message(NodeId to, Buffer message) override { return cluster.send({id, to, std::move(message)}); }
+  bool send_service_message(NodeId to, Buffer message) override {
+    return cluster.send({id, to, std::move(message)}, cluster.hops_behind_bulk_data);
+  }
+  bool send_urgent_service_message(NodeId to, Buffer message) override {
+    return cluster.send({id, to, std::move(message)}, 0);
+  }
   void transfer_leadership(NodeId to) override { transfers.push_back(to); }
   void reconfigure(RequestId request_id, consensus::Membership target,
                    std::vector<consensus::MemberUrls> urls) override {
@@ -188,13 +193,13 @@ class ScriptedCluster {
     reads.push_back(request);
     after_hops(2, Callback<>::to<&ScriptedCluster::respond_to_read>(this, reads.size() - 1));
   }
-  bool send(const Flight& flight) {
+  bool send(const Flight& flight, int extra_hops) {
     if (!is_linked(flight.from, flight.to)) {
       return false;
     }
     flights.push_back(flight);
     for (int i = 0; i < copies; ++i) {
-      after_hops(1 + 7 * i, Callback<>::to<&ScriptedCluster::deliver>(this, flights.size() - 1));
+      after_hops(1 + extra_hops + 7 * i, Callback<>::to<&ScriptedCluster::deliver>(this, flights.size() - 1));
     }
     return true;
   }
@@ -211,8 +216,9 @@ class ScriptedCluster {
   bool appends_no_op = false;
   /// A node applies what it can before a read is confirmed. If false, the reads of a node that lags are not confirmed.
   bool applies_before_reads = false;
-  int copies = 1;  ///< how often each message between services arrives
-  int pauses = 0;  ///< how often a state machine has paused
+  int copies = 1;                 ///< how often each message between services arrives
+  int hops_behind_bulk_data = 0;  ///< how much longer the messages take that are not urgent
+  int pauses = 0;                 ///< how often a state machine has paused
   std::set<std::pair<NodeId, NodeId>> broken;
   std::vector<Flight> flights;
   std::vector<ReadInFlight> reads;

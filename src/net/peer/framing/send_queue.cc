@@ -52,7 +52,7 @@ std::uint64_t SendQueue::restart(Instant now, bool peer_acknowledges, std::vecto
 
 void SendQueue::discard() {
   lanes_.clear();
-  turns_ = {};
+  schedule_ = {};
   waiting_bytes_ = 0;
   batch_.clear();
   retained_ = {};
@@ -84,7 +84,7 @@ void SendQueue::add(Instant now, LaneId lane, std::span<const Buffer> parts) {
   }
   const auto [found, is_new] = lanes_.try_emplace(lane);
   if (is_new) {
-    turns_.push_back(lane);
+    schedule_.push_back(lane);
   }
   found->second.messages.push_back({++last_number_, bytes, {parts.begin(), parts.end()}});
   waiting_bytes_ += kFrameHeaderBytes + bytes;
@@ -119,8 +119,8 @@ bool SendQueue::take(Instant now, std::vector<Buffer>& chunks) {
 }
 
 void SendQueue::serve_next_lane(std::size_t quantum) {
-  const LaneId id = turns_.front();
-  turns_.pop_front();
+  const LaneId id = schedule_.front();
+  schedule_.pop_front();
   Lane& lane = lanes_.at(id);
   for (std::size_t used = 0; used < quantum && !lane.messages.empty();) {
     used += kFrameHeaderBytes + append_from(id, lane, std::max(quantum - used, kMinFragmentBytes));
@@ -128,7 +128,7 @@ void SendQueue::serve_next_lane(std::size_t quantum) {
   if (lane.messages.empty()) {
     lanes_.erase(id);
   } else {
-    turns_.push_back(id);
+    schedule_.push_back(id);
   }
 }
 

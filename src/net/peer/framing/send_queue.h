@@ -30,8 +30,9 @@ namespace quorate::peer {
 
 class SendQueue {
  public:
-  /// A longer message is never urgent, and is bulk data unless it is a forwarded request.
-  static constexpr std::size_t kMaxSmallBytes = 4096;
+  /// A longer message is never urgent, and is bulk data unless it is a forwarded request. A heartbeat with a whole
+  /// lineage summary must fit.
+  static constexpr std::size_t kMaxSmallBytes = 8192;
 
   struct Config {
     Incarnation sender;
@@ -98,7 +99,7 @@ class SendQueue {
   bool peer_acknowledges_ = false;
 
   std::map<LaneId, Lane> lanes_;  ///< none is empty
-  Fifo<LaneId> turns_;            ///< each lane once, the next first
+  Fifo<LaneId> schedule_;            ///< each lane once, the next first
   std::size_t waiting_bytes_ = 0;
   std::uint64_t last_number_ = 0;
 
