@@ -105,6 +105,7 @@ void EstablishedLink::go_down() {
   packets_.clear();
   due_heartbeat_.reset();
   saturated_since_.reset();
+  status_.is_peer_saturated = false;
   gossip_.reset();
   ++status_.losses;
   down_since_ = context_.clock.now();
@@ -226,6 +227,7 @@ void EstablishedLink::handle_heartbeat(const Frame& frame) {
     return;
   }
   is_busy_ = heartbeat->is_keepalive;
+  status_.is_peer_saturated = heartbeat->is_saturated;
   Duration max_delay = context_.config.silence_limit;
   if (heartbeat->disk && checks_history_) {
     context_.known_incarnations.note_progress(peer(), *heartbeat->disk);
@@ -267,7 +269,8 @@ void EstablishedLink::measure_round_trip(const Heartbeat& heartbeat, Instant sen
   timeout_.on_delay(now, round_trip);
   queue_.on_round_trip(now, sent_at, round_trip);
   // The peers choose leaders and relays by this figure. Bulk data would follow the leader, and so would its delay.
-  if (!heartbeat.is_saturated && queue_.waiting_bytes() == 0) {
+  const bool is_saturated = status_.is_peer_saturated || queue_.waiting_bytes() > 0;
+  if (!is_saturated || round_trips_.get() == Duration()) {
     round_trips_.add(round_trip);
   }
   if (heartbeat.wall_ms && round_trip <= kMaxRoundTripForClockOffset) {

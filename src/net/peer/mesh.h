@@ -134,6 +134,7 @@ struct LinkStatus {
   std::uint64_t acknowledged_bytes = 0;   ///< bytes of messages that the peer has acknowledged
   Duration saturated{};                   ///< total time during which messages waited for the window
   std::uint64_t closed_connections = 0;   ///< how often an established connection ended
+  bool is_peer_saturated = false;         ///< messages for this node wait at the peer, as of its last heartbeat
 };
 
 /// The minimum of this node's version (`own`) and the versions of all connected peers.

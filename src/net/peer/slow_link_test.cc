@@ -110,6 +110,7 @@ TEST_F(SlowLinkTest, UrgentMessagesOvertakeBulkDataForAsLongAsItFlows) {
   EXPECT_TRUE(one->log.empty() && two->log.empty());
   EXPECT_GT(one->link(NodeId(2)).saturated, seconds(25));
   EXPECT_EQ(two->link(NodeId(1)).saturated, Duration());
+  EXPECT_TRUE(two->link(NodeId(1)).is_peer_saturated && !one->link(NodeId(2)).is_peer_saturated);
 }
 
 TEST_F(SlowLinkTest, BulkDataFillsThePathAndCrossesItOnce) {

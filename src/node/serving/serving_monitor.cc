@@ -28,6 +28,12 @@ bool ServingMonitor::is_running(GroupId group) const {
 void ServingMonitor::on_tick(std::uint64_t) {
   timer_.arm(node_.context().clock.now() + interval_);
   collect_peer_reports();
+  saturated_peers_.clear();
+  for (const peer::LinkStatus& link : node_.host().links()) {
+    if (link.is_peer_saturated) {
+      saturated_peers_.push_back(link.node);
+    }
+  }
   const bool is_quarantined = node_.host().history().quarantine.has_value();
   for (const auto& [group, served] : groups_.by_id) {
     if (is_running(group)) {
@@ -104,6 +110,9 @@ service::Obstacle ServingMonitor::obstacle_of(GroupId group, const consensus::Co
   }
   if (conditions.own().has_slow_disk || conditions.own().write_stall > Duration()) {
     return service::Obstacle::slow_disk;
+  }
+  if (std::ranges::count(saturated_peers_, status.leader) > 0) {
+    return service::Obstacle::slow_link;
   }
   return service::Obstacle::none;
 }

@@ -56,7 +56,8 @@ class ServingMonitor {
   const Duration interval_;
   service::ServedGroups groups_;
   std::map<GroupId, Reports> reports_;
-  GroupId last_repeated_;  ///< where report_progress() continues its round through the unchanged groups
+  std::vector<NodeId> saturated_peers_;  ///< see LinkStatus::is_peer_saturated; as of this tick
+  GroupId last_repeated_;                ///< where report_progress() continues its round through the unchanged groups
   env::Timer timer_;
 };
 

@@ -11,6 +11,9 @@ namespace {
 
 /// A member that has served for this many times `max_lag` gets the shortest probation again.
 constexpr int kTimeToForgetLag = 20;
+/// While entries arrive as fast as the link allows, the lag of a serving member grows this many times more slowly. One
+/// large entry may take seconds, and the member is current right after it.
+constexpr int kSlowLinkFactor = 4;
 
 bool is_legal(ServingState::Phase from, ServingState::Phase to) {
   using enum ServingState::Phase;
@@ -35,6 +38,7 @@ std::string_view explanation_of(Obstacle obstacle) {
     case Obstacle::slow_disk: return ": its disk is slow or hangs";
     case Obstacle::snapshot: return ": it is receiving a snapshot";
     case Obstacle::removal: return ": it was removed";
+    case Obstacle::slow_link: return ": its link from the leader is saturated";
   }
   return {};
 }
@@ -81,7 +85,9 @@ void ServingState::on_tick(const ServingFacts& facts, Instant now) {
   if (phase_ == Phase::awaiting_leader && last_tick_ == started_) {
     since_ = now;  // the time to open the store does not count
   }
-  meter_.observe(facts.progress, now - std::exchange(last_tick_, now));
+  const Duration elapsed = now - std::exchange(last_tick_, now);
+  const bool waits_for_link = is_serving() && facts.obstacle == Obstacle::slow_link;
+  meter_.observe(facts.progress, waits_for_link ? elapsed / kSlowLinkFactor : elapsed);
   obstacle_ = facts.obstacle;
   become(next_phase(facts, now), now);
 }

@@ -36,7 +36,8 @@ enum class Obstacle : std::uint8_t {
   full_memory,
   slow_disk,
   snapshot,
-  removal
+  removal,
+  slow_link
 };
 
 /// The node's observations for one tick.

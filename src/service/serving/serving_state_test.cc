@@ -105,6 +105,13 @@ TEST_F(Serving, AFrozenMemberSendsItsClientsAwayAndReturnsByItself) {
   EXPECT_EQ(a.state.reason(), "");
 }
 
+TEST_F(Serving, AMemberBehindASaturatedLinkKeepsItsClientsForLonger) {
+  a.entries_per_tick = 0;
+  a.obstacle = Obstacle::slow_link;
+  EXPECT_EQ(time_until(a, Phase::behind), 12s + kTick);
+  EXPECT_EQ(a.state.reason(), "it is behind the other members: its link from the leader is saturated");
+}
+
 TEST_F(Serving, ASteadyLagBelowTheLimitChangesNothing) {
   a.entries_behind = 100;
   EXPECT_EQ(time_until(a, Phase::behind), 1min);

@@ -99,7 +99,7 @@ class SendQueue {
   bool peer_acknowledges_ = false;
 
   std::map<LaneId, Lane> lanes_;  ///< none is empty
-  Fifo<LaneId> schedule_;            ///< each lane once, the next first
+  Fifo<LaneId> schedule_;         ///< each lane once, the next first
   std::size_t waiting_bytes_ = 0;
   std::uint64_t last_number_ = 0;
 
