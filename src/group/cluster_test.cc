@@ -17,6 +17,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
+/// After this long, a link has dropped the messages that it kept for its peer.
+constexpr Duration kLongOutage = (peer::kSilenceLimitsUntilClose + 2) * 1s;
+
 class ClusterTest : public testing::TestWithParam<const consensus::Protocol*> {
  protected:
   void start_all() {
@@ -110,7 +113,7 @@ class ClusterTest : public testing::TestWithParam<const consensus::Protocol*> {
     EXPECT_TRUE(cluster_.run_until([this] { return cluster_.all_led(); }));
     propose(entries, "meanwhile ");
     EXPECT_TRUE(cluster_.run_until([this] { return all_applied(); }));
-    cluster_.run(2s);  // the link counts as lost; flushes, and discards the logs
+    cluster_.run(kLongOutage);  // flushes, and discards the logs
     cluster_.network.cut.clear();
     return victim;
   }
@@ -551,7 +554,7 @@ TEST_P(SnapshotTest, TheSenderMayDieAtAnyMoment) {
   }
 }
 
-// N-06: chunks are lost and the link breaks. The transfer continues where it was.
+// N-06: the link breaks while chunks are on their way. The transfer continues where it was.
 TEST_P(SnapshotTest, ABrokenLinkDoesNotBeginAgain) {
   cluster_.options.snapshots.chunk_bytes = 200;
   start_all();
@@ -562,7 +565,21 @@ TEST_P(SnapshotTest, ABrokenLinkDoesNotBeginAgain) {
   cluster_.network.cut.clear();
   expect_all_there();
   EXPECT_EQ(count("group.snapshot_begun"), 3) << history();
-  EXPECT_GT(count("group.snapshot_chunks_repeated"), 0) << history();
+}
+
+// The member then still needs the entries after its snapshot, which are more than the tail.
+TEST_P(SnapshotTest, AnOutageAfterASlowTransferCostsNoSecondOne) {
+  cluster_.options.groups = 1;
+  cluster_.options.snapshot_bytes_per_second = 2'000;
+  start_all();
+  const std::uint64_t victim = leave_one_behind();
+  ASSERT_TRUE(cluster_.run_until([this] { return count("group.snapshot_sent") == 1; })) << history();
+  cluster_.network.cut.insert(victim);
+  propose(200, "after ");
+  cluster_.run(3s);
+  cluster_.network.cut.clear();
+  expect_all_there();
+  EXPECT_EQ(count("group.snapshot_begun"), 1) << history();
 }
 
 // The sender gives up on a receiver that is silent for too long, and the log no longer waits for it.
@@ -572,7 +589,7 @@ TEST_P(SnapshotTest, TheSenderGivesUpOnASilentReceiver) {
   const std::uint64_t victim = leave_one_behind();
   ASSERT_TRUE(cluster_.run_until([this] { return count("group.snapshot_begun") > 0; }));
   cluster_.network.cut.insert(victim);
-  ASSERT_TRUE(cluster_.run_until([this] { return count("group.snapshot_given_up") > 0; }, 5s)) << history();
+  ASSERT_TRUE(cluster_.run_until([this] { return count("group.snapshot_given_up") > 0; }, 15s)) << history();
   propose(300, "alone ");
   ASSERT_TRUE(cluster_.run_until([this] { return all_applied(); }));
   cluster_.network.cut.clear();
@@ -638,8 +655,7 @@ TEST_P(SnapshotTest, IsDroppedAtOnceIfItDoesNotFitAndIsTriedAgainLater) {
 
   const Duration stall_timeout = cluster_.options.snapshots.stall_timeout;
   space = {.free_bytes = 0, .total_bytes = 1U << 30};
-  cluster_.run(stall_timeout / 2);
-  EXPECT_EQ(count("group.snapshot_refused"), 3) << history();
+  EXPECT_TRUE(cluster_.run_until([this] { return count("group.snapshot_refused") == 3; }, stall_timeout)) << history();
 
   space.free_bytes = space.total_bytes;
   cluster_.run(2 * stall_timeout);
@@ -786,7 +802,7 @@ TEST_P(SnapshotStormTest, ManySnapshotsAtOnceDelayNoWrite) {
   ASSERT_TRUE(cluster_.run_until([this] { return cluster_.all_led(); }));
   propose(1000, "meanwhile " + std::string(200, '.'));
   ASSERT_TRUE(cluster_.run_until([this] { return all_applied(); }));
-  cluster_.run(2s);  // the link counts as lost; flushes, and discards the logs
+  cluster_.run(kLongOutage);  // flushes, and discards the logs
   cluster_.network.cut.clear();
   Duration slowest{};
   Duration lasted{};

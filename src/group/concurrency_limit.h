@@ -29,6 +29,7 @@ class SnapshotSlots {
     Claim& operator=(const Claim&) = delete;
 
     [[nodiscard]] bool is_held() const { return !slots_.waiting_.contains(number_); }
+    [[nodiscard]] bool blocks_others() const { return is_held() && !slots_.waiting_.empty(); }
 
    private:
     SnapshotSlots& slots_;

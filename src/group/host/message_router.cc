@@ -15,13 +15,14 @@ constexpr std::size_t kMaxHeldBytes = 64U << 20;
 /// Such messages pass a full log, so that one busy group does not delay the sessions and locks of another.
 constexpr std::size_t kSmallAppendBytes = 4096;
 
-/// The bytes that a snapshot message counts against the free disk space and memory; 0 if it brings no data.
-std::size_t data_bytes_of(const SnapshotMessage& message, std::size_t wire_bytes) {
+/// The bytes that a snapshot message counts against the free disk space and memory; 0 if it brings no data. An offer
+/// counts only if it would begin a transfer: during one, it shows that both sides are still there.
+std::size_t data_bytes_of(const SnapshotMessage& message, std::size_t wire_bytes, const ReplicaImpl& replica) {
   if (const auto* const compressed = std::get_if<CompressedChunk>(&message)) {
     return compressed->plain_bytes;
   }
-  const bool has_data =
-      std::holds_alternative<SnapshotOffer>(message) || std::holds_alternative<SnapshotChunk>(message);
+  const bool has_data = std::holds_alternative<SnapshotChunk>(message) ||
+                        (std::holds_alternative<SnapshotOffer>(message) && !replica.receives_snapshot_since());
   return has_data ? wire_bytes : 0;
 }
 
@@ -179,7 +180,7 @@ void MessageRouter::on_message(NodeId from, peer::Channel channel, GroupId group
       break;
     case peer::Channel::snapshot:
       if (const auto decoded = decode_snapshot_message(message, &unknown); decoded && hosted->replica != nullptr) {
-        const std::size_t data_bytes = data_bytes_of(*decoded, message.size());
+        const std::size_t data_bytes = data_bytes_of(*decoded, message.size(), *hosted->replica);
         if (data_bytes == 0 || !drops_data(*hosted->runtime, data_bytes)) {
           hosted->replica->on_snapshot_message(from, *decoded);
         }

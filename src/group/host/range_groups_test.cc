@@ -191,13 +191,13 @@ TEST_F(RangeGroupsTest, NoSnapshotReplacesASecuredStateBeforeTheEngineHasIt) {
   cluster_.options.flush_interval = 200ms;
   const std::uint64_t node = begin_range();
   cluster_.run(1s);
-  cluster_.nodes[node - 1].disk_delay = 10s;  // the engine must wait for the log
+  cluster_.nodes[node - 1].disk_delay = 30s;  // the engine must wait for the log
   write("split");
   ASSERT_TRUE(gets(node, 2));
   replica(node).persist_commit(replica(node).applied());
   cluster_.network.cut.insert(node);
   write("missed");
-  cluster_.run(4s);
+  cluster_.run((peer::kSilenceLimitsUntilClose + 2) * 1s);
   cluster_.network.cut.clear();
   ASSERT_TRUE(cluster_.run_until([&] { return replica(node).receives_snapshot_since().has_value(); }, 3s));
   cluster_.run(1s);

@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/match.h"
 #include "consensus/contract/membership_codec.h"
+#include "group/probes.h"
 
 namespace quorate::group {
 void PayloadRepair::lacks(GroupId group, std::vector<wal::LogEntry> entries, bool ids_identify_prefix,
@@ -52,16 +53,37 @@ void PayloadRepair::resend_request(std::uint64_t) {
 
 void PayloadRepair::on_peer_up(NodeId node) {
   constexpr std::uint64_t kRoundsForOthers = 32;
-  for (const auto& [group, gap] : gaps_) {
+  for (auto& [group, gap] : gaps_) {
     if (gap.members.empty() || std::ranges::count(gap.members, node) > 0 || rounds_ % kRoundsForOthers == 0) {
-      send_request(node, group, gap);
+      ask(node, group, gap);
     }
+  }
+}
+
+/// The payloads of an earlier request may be on their way, so a probe precedes each further request.
+void PayloadRepair::ask(NodeId node, GroupId group, Gap& gap) {
+  const auto requests = gap.requests.find(node);
+  if (requests == gap.requests.end() || !uses_probes_with(node_, node)) {
+    send_request(node, group, gap);
+  } else if (gap.missing > 0) {
+    static_cast<void>(send(node, group, PayloadProbe{requests->second}));
+  }
+}
+
+void PayloadRepair::handle_sent(NodeId from, GroupId group, const PayloadsSent& sent) {
+  const auto gap = gaps_.find(group);
+  if (gap == gaps_.end()) {
+    return;
+  }
+  const auto requests = gap->second.requests.find(from);
+  if (requests != gap->second.requests.end() && requests->second == sent.request) {
+    send_request(from, group, gap->second);
   }
 }
 
 /// Requests the missing payloads with the highest indexes, so that a snapshot that covers the request's last entry
 /// covers all missing payloads.
-void PayloadRepair::send_request(NodeId node, GroupId group, const Gap& gap) {
+void PayloadRepair::send_request(NodeId node, GroupId group, Gap& gap) {
   PayloadRequest question{.entries = {}, .accepts_snapshot = true};
   for (std::size_t i = gap.entries.size(); i > 0 && question.entries.size() < kMaxEntriesPerRequest; --i) {
     if (!gap.is_there[i - 1]) {
@@ -70,6 +92,7 @@ void PayloadRepair::send_request(NodeId node, GroupId group, const Gap& gap) {
   }
   std::ranges::reverse(question.entries);
   if (!question.entries.empty() && send(node, group, question)) {
+    ++gap.requests[node];
     trace("group.payloads_asked", group, question.entries.size());
   }
 }
@@ -100,7 +123,7 @@ void PayloadRepair::handle_response(NodeId from, GroupId group, const PayloadRes
   gap->second.last_frame = node_.log.added_frames();
   trace("group.payload_repaired", group, response.entry.index.value());
   if (gap->second.missing > 0 && (entries.size() - gap->second.missing) % kMaxEntriesPerRequest == 0) {
-    send_request(from, group, gap->second);  // the previous request has been served in full, so request more
+    ask(from, group, gap->second);  // the previous request has been served in full, so request more
   }
 }
 
@@ -203,6 +226,8 @@ void PayloadRepair::on_message(NodeId from, GroupId group, const PayloadRepairMe
   }
   std::visit(Match{[&](const PayloadRequest& one) { respond(from, group, one); },
                    [&](const PayloadResponse& one) { handle_response(from, group, one); },
+                   [&](const PayloadProbe& one) { handle_probe(from, group, one); },
+                   [&](const PayloadsSent& one) { handle_sent(from, group, one); },
                    [&](const PayloadNotNeeded&) { handle_not_needed(group); }},
              message);
 }
@@ -224,6 +249,16 @@ void PayloadRepair::respond(NodeId from, GroupId group, const PayloadRequest& qu
     }
   }
   serve_pending_requests();
+}
+
+/// Ignores the probe while payloads for that node are still being read. Another probe will follow.
+void PayloadRepair::handle_probe(NodeId from, GroupId group, const PayloadProbe& probe) {
+  const auto is_for_sender = [&](const PendingRequest& pending) {
+    return pending.to == from && pending.group == group;
+  };
+  if (std::ranges::none_of(pending_requests_, is_for_sender)) {
+    static_cast<void>(send(from, group, PayloadsSent{probe.request}));
+  }
 }
 
 /// Handles a request for a payload that this node lacks too. It may offer a snapshot instead, but only at the last

@@ -8,6 +8,8 @@
 //  replaces the log up to there     <--------   a snapshot, if it has discarded the entry and no leader may be elected
 //  gives up after `timeout`,       <--------   PayloadNotNeeded, if it lacks an entry and does not need it
 //  if no payload arrives
+//  PayloadProbe, on a timer        -------->
+//  requests what it still lacks     <--------   PayloadsSent, after the last payload
 //
 // Invariants:
 // 1. A payload is accepted only if it has the size and checksum that the log has recorded.
@@ -16,6 +18,7 @@
 // 3. A request is retried until the payloads are repaired or not needed, however long that takes: the entry may be
 //    committed unless another node reports that it does not need it.
 // 4. At most kMaxEntriesPerRequest responses are pending, across all nodes.
+// 5. No node is asked again for a payload that it may still be sending, unless it is too old for probes.
 // Owned by a host, on its loop. docs/internals/decisions/damaged-logs.md shows why this is safe.
 
 #include <cstdint>
@@ -95,8 +98,9 @@ class PayloadRepair {
     std::size_t missing = 0;
     bool ids_identify_prefix = false;
     std::vector<NodeId> members;
-    std::uint64_t last_frame = 0;             ///< the last frame of the log that contains a repaired payload
-    std::optional<Instant> not_needed_since;  ///< set when PayloadNotNeeded arrives; reset by a payload
+    std::map<NodeId, std::uint64_t> requests;  ///< the number of requests that each node was sent
+    std::uint64_t last_frame = 0;              ///< the last frame of the log that contains a repaired payload
+    std::optional<Instant> not_needed_since;   ///< set when PayloadNotNeeded arrives; reset by a payload
     std::optional<consensus::SnapshotReceived> snapshot;  ///< set if a snapshot has replaced the first entries
 
     /// True if some payloads are still missing, and all of those are at or below `index`.
@@ -112,7 +116,10 @@ class PayloadRepair {
   };
 
   void resend_request(std::uint64_t);
-  void send_request(NodeId node, GroupId group, const Gap& gap);
+  void ask(NodeId node, GroupId group, Gap& gap);
+  void send_request(NodeId node, GroupId group, Gap& gap);
+  void handle_probe(NodeId from, GroupId group, const PayloadProbe& probe);
+  void handle_sent(NodeId from, GroupId group, const PayloadsSent& sent);
   void respond(NodeId from, GroupId group, const PayloadRequest& question);
   /// Responds to a request for an entry whose payload this node lacks too. Returns true if it has sent
   /// PayloadNotNeeded.

@@ -10,7 +10,14 @@ namespace quorate::group {
 namespace {
 
 /// Only later versions write `response_with_added_fields`. In it, the added fields come before the payload.
-enum class RepairKind : std::uint8_t { question = 1, response = 2, not_needed = 3, response_with_added_fields = 4 };
+enum class RepairKind : std::uint8_t {
+  question = 1,
+  response = 2,
+  not_needed = 3,
+  response_with_added_fields = 4,
+  probe = 5,
+  sent = 6
+};
 
 constexpr std::uint64_t kTakesSnapshotField = 1;
 
@@ -62,6 +69,15 @@ std::optional<PayloadRepairMessage> decode_response(codec::Reader& reader, const
   return PayloadResponse{id, message.slice_of(reader.rest())};
 }
 
+template <class Message>
+std::optional<PayloadRepairMessage> decode_request_number(codec::Reader& reader, codec::UnknownField* unknown) {
+  const Message message{.request = reader.varint()};
+  if (!reader.ok() || !codec::skip_added_fields(reader, unknown)) {
+    return std::nullopt;
+  }
+  return message;
+}
+
 }  // namespace
 
 std::vector<Buffer> encode_payload_repair_message(const PayloadRepairMessage& message) {
@@ -84,6 +100,16 @@ std::vector<Buffer> encode_payload_repair_message(const PayloadRepairMessage& me
                      parts.push_back(writer.take_buffer());
                      parts.push_back(one.payload);
                    },
+                   [&](const PayloadProbe& one) {
+                     writer.u8(static_cast<std::uint8_t>(RepairKind::probe));
+                     writer.varint(one.request);
+                     parts.push_back(writer.take_buffer());
+                   },
+                   [&](const PayloadsSent& one) {
+                     writer.u8(static_cast<std::uint8_t>(RepairKind::sent));
+                     writer.varint(one.request);
+                     parts.push_back(writer.take_buffer());
+                   },
                    [&](const PayloadNotNeeded&) {
                      writer.u8(static_cast<std::uint8_t>(RepairKind::not_needed));
                      parts.push_back(writer.take_buffer());
@@ -98,6 +124,8 @@ std::optional<PayloadRepairMessage> decode_payload_repair_message(const Buffer& 
     case RepairKind::question: return decode_repair_request(reader, unknown);
     case RepairKind::response: return decode_response(reader, bytes, false, unknown);
     case RepairKind::response_with_added_fields: return decode_response(reader, bytes, true, unknown);
+    case RepairKind::probe: return decode_request_number<PayloadProbe>(reader, unknown);
+    case RepairKind::sent: return decode_request_number<PayloadsSent>(reader, unknown);
     case RepairKind::not_needed:
       return codec::skip_added_fields(reader, unknown) ? std::optional<PayloadRepairMessage>(PayloadNotNeeded{})
                                                        : std::nullopt;

@@ -5,6 +5,7 @@
 // Format: docs/internals/formats/payload_repair_message.md. Pure functions, used on the loop.
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <span>
 #include <variant>
@@ -36,7 +37,18 @@ struct PayloadResponse {
 /// The sender lacks a requested entry, and its replica of the group does not need it.
 struct PayloadNotNeeded {};
 
-using PayloadRepairMessage = std::variant<PayloadRequest, PayloadResponse, PayloadNotNeeded>;
+/// Follows a request, and asks whether it has been served (group/probes.h).
+struct PayloadProbe {
+  std::uint64_t request = 0;  ///< the number of requests that preceded it
+};
+
+/// The response to a probe. It follows all payloads that the earlier requests will get.
+struct PayloadsSent {
+  std::uint64_t request = 0;  ///< as in the probe
+};
+
+using PayloadRepairMessage =
+    std::variant<PayloadRequest, PayloadResponse, PayloadNotNeeded, PayloadProbe, PayloadsSent>;
 
 /// Encodes the message as the list of buffers to send.
 [[nodiscard]] std::vector<Buffer> encode_payload_repair_message(const PayloadRepairMessage& message);

@@ -224,13 +224,15 @@ void ReplicaImpl::on_durable(WriteSeq write_seq) {
 void ReplicaImpl::on_peer_up(NodeId node, Incarnation incarnation) {
   exchange_.forget(node);
   CoreDriver::on_peer_up(node, incarnation);
+  sender_.on_peer_up(node);
+  receiver_.on_peer_up(node);
 }
 
 void ReplicaImpl::on_peer_down(NodeId node, Incarnation incarnation) {
   exchange_.forget(node);
   CoreDriver::on_peer_down(node, incarnation);
-  if (!stopped_ && is_range(group_)) {  // free the snapshot slots, which other ranges may be waiting for
-    sender_.on_peer_down(node);
+  if (!stopped_ && is_range(group_)) {  // leave the queues for snapshot slots; transfers that have begun continue
+    sender_.cancel_claim(node);
     receiver_.on_peer_down(node);
   }
   if (!stopped_) {

@@ -225,6 +225,7 @@ class ReplicaImpl final : public CoreDriver,
   [[nodiscard]] Term term_at(LogIndex index) const;
   /// The index up to which the log may be discarded, given what followers and backups still need from it.
   [[nodiscard]] LogIndex discardable() const;
+  [[nodiscard]] bool counts_as_connected(NodeId node) const;
   void add_follower_holds(const consensus::CoreStatus& status, std::vector<LogHold>& holds) const;
   void serve_pins(std::uint64_t);
 

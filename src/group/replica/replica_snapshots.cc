@@ -25,6 +25,7 @@ void ReplicaImpl::on_snapshot_message(NodeId from, const SnapshotMessage& messag
   std::visit(Match{[&](const SnapshotOffer& one) { on_offer(from, one); },
                    [&](const SnapshotChunk& one) { receiver_.on_chunk(from, one.session, one); },
                    [&](const CompressedChunk& one) { receiver_.on_chunk(from, one.session, one); },
+                   [&](const SnapshotProbe& one) { receiver_.on_probe(from, one); },
                    [&](const SnapshotChunkRequest& one) { sender_.on_chunk_request(from, one); },
                    [&](const SnapshotEnd& one) {
                      // The message may end an incoming or an outgoing transfer, and the session numbers of two nodes
@@ -62,6 +63,13 @@ LogIndex ReplicaImpl::discardable() const {
   return target;
 }
 
+/// A short outage must not cost a member on a slow link another snapshot. So the log waits for it as long as its last
+/// snapshot took.
+bool ReplicaImpl::counts_as_connected(NodeId node) const {
+  return linked_since(node) ||
+         node_.owner.absence_of(node) < std::min(sender_.last_delivery_time(node), limits_.snapshots.max_pause());
+}
+
 /// Only the leader knows the progress of each member. The others know the lowest match index, and attribute it to an
 /// absent member if there is one.
 void ReplicaImpl::add_follower_holds(const CoreStatus& status, std::vector<LogHold>& holds) const {
@@ -73,7 +81,7 @@ void ReplicaImpl::add_follower_holds(const CoreStatus& status, std::vector<LogHo
   }
   const std::vector<MemberProgress> members = core_->progress();
   for (const MemberProgress& member : members) {
-    if (linked_since(member.node) && !sender_.index_for(member.node)) {
+    if (counts_as_connected(member.node) && !sender_.index_for(member.node)) {
       holds.push_back({LogHold::Reader::connected_follower, std::max(member.settled, status.min_match)});
     }
   }
@@ -156,7 +164,7 @@ void ReplicaImpl::on_snapshot_slot(std::uint64_t number) {
   if (linked_since(to) && core_->status().membership.contains(to)) {
     send_snapshot(to, false);
   } else {
-    sender_.on_peer_down(to);
+    sender_.cancel_claim(to);
   }
 }
 

@@ -18,10 +18,12 @@ enum class SnapshotKind : std::uint8_t {
   chunk = 3,
   end = 4,
   offer_for_payloads = 5,
-  compressed_chunk = 6
+  compressed_chunk = 6,
+  probe = 7
 };
 
 constexpr std::uint64_t kAcceptsCompressedField = 1;
+constexpr std::uint64_t kRoundField = 2;
 constexpr std::size_t kMinRecordBytes = 2;  // the sizes of key and value
 
 struct Encoder {
@@ -52,6 +54,17 @@ struct Encoder {
     if (one.accepts_compressed) {
       codec::write_added_field(writer, kAcceptsCompressedField, {});
     }
+    if (one.round != 0) {
+      codec::Writer round;
+      round.varint(one.round);
+      codec::write_added_field(writer, kRoundField, round.view());
+    }
+    parts.push_back(writer.take_buffer());
+  }
+  void operator()(const SnapshotProbe& one) {
+    begin(SnapshotKind::probe, one.session);
+    writer.varint(one.round);
+    writer.varint(one.sent);
     parts.push_back(writer.take_buffer());
   }
   void operator()(const SnapshotChunk& one) {
@@ -122,6 +135,14 @@ std::optional<SnapshotMessage> decode_want(codec::Reader& reader, SnapshotSessio
   return want;
 }
 
+std::optional<SnapshotMessage> decode_snapshot_probe(codec::Reader& reader, SnapshotSession session) {
+  const SnapshotProbe probe{.session = session, .round = reader.varint(), .sent = reader.varint()};
+  if (!reader.ok() || probe.round == 0) {
+    return std::nullopt;
+  }
+  return probe;
+}
+
 std::optional<SnapshotMessage> decode_chunk(codec::Reader& reader, SnapshotSession session, const Buffer& message) {
   SnapshotChunk chunk{.session = session, .number = reader.varint()};
   const std::uint8_t flags = reader.u8();
@@ -184,6 +205,7 @@ std::optional<SnapshotMessage> decode_kind(SnapshotKind kind, codec::Reader& rea
     case SnapshotKind::chunk: return decode_chunk(reader, session, message);
     case SnapshotKind::compressed_chunk: return decode_compressed_chunk(reader, session, message);
     case SnapshotKind::end: return decode_end(reader, session);
+    case SnapshotKind::probe: return decode_snapshot_probe(reader, session);
   }
   return std::nullopt;
 }
@@ -210,6 +232,9 @@ std::optional<SnapshotMessage> decode_snapshot_message(const Buffer& bytes, code
   codec::AddedFields added;
   if (auto* const want = std::get_if<SnapshotChunkRequest>(&*message)) {
     want->accepts_compressed = added.find(reader, kAcceptsCompressedField).has_value();
+    if (const std::optional<ByteView> round = added.find(reader, kRoundField)) {
+      want->round = codec::Reader(*round).varint();
+    }
   }
   if (added.finish(reader)) {
     return message;

@@ -9,7 +9,13 @@
 //  last chunk: checksum of all    -------->  makes everything durable, then uses it as its state
 //                                 <--------  SnapshotEnd{succeeded}
 //
-// A chunk may travel inside a CompressedChunk.
+// A chunk may travel inside a CompressedChunk. Chunks and probes are ordered, and all other messages are urgent.
+// While the sender gets no response:
+//
+//  SnapshotOffer, again           -------->  the sender is still there
+//                                 <--------  SnapshotChunkRequest
+//  SnapshotProbe{round, sent}     -------->  arrives after the chunks; only if some of them are missing:
+//                                 <--------  SnapshotChunkRequest{again, round}
 //
 // Invariants:
 // 1. A damaged chunk, or one of another session or number, does not decode: its checksum covers session, number and
@@ -40,7 +46,7 @@ inline constexpr std::size_t kMaxExpandedChunkBytes = 4U << 20;
 /// sender.
 using SnapshotSession = std::uint64_t;
 
-/// To the receiver: offers a snapshot of everything up to `id`. Repeated until the receiver responds.
+/// To the receiver: offers a snapshot of everything up to `id`. Repeated while the receiver is silent.
 struct SnapshotOffer {
   SnapshotSession session = 0;
   EntryId id;
@@ -56,8 +62,16 @@ struct SnapshotChunkRequest {
   SnapshotSession session = 0;
   std::uint64_t next = 0;
   std::uint64_t end = 0;
-  bool again = false;  ///< chunks from `next` on seem to be lost: send them again
+  bool again = false;  ///< chunks from `next` on are lost: send them again
   bool accepts_compressed = false;
+  std::uint64_t round = 0;  ///< of the probe that has shown the loss; 0 without probes, where `again` is a guess
+};
+
+/// To the receiver: the chunks below `sent` were queued before this message (group/probes.h).
+struct SnapshotProbe {
+  SnapshotSession session = 0;
+  std::uint64_t round = 0;  ///< from 1; increases whenever the sender goes back to a lost chunk
+  std::uint64_t sent = 0;
 };
 
 /// To the receiver: consecutive records. Their keys omit group and generation.
@@ -90,7 +104,8 @@ struct SnapshotEnd {
   Outcome outcome = Outcome::failed;
 };
 
-using SnapshotMessage = std::variant<SnapshotOffer, SnapshotChunkRequest, SnapshotChunk, CompressedChunk, SnapshotEnd>;
+using SnapshotMessage =
+    std::variant<SnapshotOffer, SnapshotChunkRequest, SnapshotChunk, CompressedChunk, SnapshotEnd, SnapshotProbe>;
 
 /// Encodes the message as the list of buffers to send. A chunk's `sum` is not encoded; see chunk_checksum().
 [[nodiscard]] std::vector<Buffer> encode_snapshot_message(const SnapshotMessage& message);

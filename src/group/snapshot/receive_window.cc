@@ -7,7 +7,7 @@ namespace quorate::group {
 
 bool ReceiveWindow::add(Arrival chunk) {
   const std::uint64_t number = std::visit([](const auto& one) { return one.number; }, chunk);
-  if (number != next_ + chunks_.size() || chunks_.size() >= max_chunks_) {
+  if (number != end() || chunks_.size() >= max_chunks_) {
     return false;
   }
   wire_bytes_ += std::visit([](const auto& one) { return one.bytes.size(); }, chunk);

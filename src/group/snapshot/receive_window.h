@@ -34,6 +34,8 @@ class ReceiveWindow {
 
   /// The number of chunks that were taken.
   [[nodiscard]] std::uint64_t next() const { return next_; }
+  /// The number of chunks that were added.
+  [[nodiscard]] std::uint64_t end() const { return next_ + chunks_.size(); }
   /// The size of all added chunks as they arrived, without their headers.
   [[nodiscard]] std::uint64_t wire_bytes() const { return wire_bytes_; }
 

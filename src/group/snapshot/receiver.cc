@@ -6,15 +6,15 @@
 #include "base/assert.h"
 #include "group/conditions/condition_monitor.h"
 #include "group/engine_writer.h"
+#include "group/probes.h"
 #include "group/range_groups.h"
+#include "group/snapshot/silence.h"
 
 namespace quorate::group {
 namespace {
 
 /// A large transfer waits for each flush of the engine, so it must continue soon after one.
 constexpr Duration kEnginePollInterval = std::chrono::milliseconds(5);
-/// A long compaction must not waste a large transfer. But the sender cannot keep its log for an engine that hangs.
-constexpr int kTimeoutsForOwnEngine = 6;
 /// The pause after a snapshot that did not fit. Its size on disk is not known in advance, so only another attempt can
 /// tell whether it fits now.
 constexpr int kTimeoutsAfterNoSpace = 3;
@@ -23,7 +23,7 @@ constexpr int kTimeoutsAfterNoSpace = 3;
 
 SnapshotReceiver::Incoming::Incoming(SnapshotReceiver& receiver, Generation number)
     : generation(number),
-      window(receiver.node_.compressor, receiver.limits_.window_chunks,
+      window(receiver.node_.compressor, receiver.limits_.far_window_chunks(),
              Callback<>::to<&SnapshotReceiver::store_ready_chunks>(&receiver)),
       timer(receiver.node_.loop, Callback<>::to<&SnapshotReceiver::on_timer>(&receiver, number.value())),
       engine_poll(receiver.node_.loop, Callback<>::to<&SnapshotReceiver::poll_engine>(&receiver)) {}
@@ -31,8 +31,12 @@ SnapshotReceiver::Incoming::Incoming(SnapshotReceiver& receiver, Generation numb
 // ---- messages -----------------------------------------------------------------------------------------------
 
 void SnapshotReceiver::on_offer(NodeId from, const SnapshotOffer& offer) {
-  if (incoming_ && incoming_->from == from && incoming_->offer.session == offer.session) {
-    want(true);  // the sender repeats its offer: it has received nothing for a while
+  if (is_current(from, offer.session)) {
+    // Without probes, the offer does not show that lost chunks will be repeated. But a pause is this node's own doing.
+    if (uses_probes_with(node_, from) || incoming_->engine_stalled_since || are_files_behind()) {
+      incoming_->heard = node_.clock.now();
+    }
+    report_position();
     return;
   }
   if (incoming_ && !yields_to(from, offer)) {
@@ -96,13 +100,22 @@ void SnapshotReceiver::stop_waiting() {
   }
 }
 
+/// A sender that has restarted ends the transfer in response. Any other continues it.
+void SnapshotReceiver::on_peer_up(NodeId node) {
+  if (is_arriving() && incoming_->from == node) {
+    report_position();
+  }
+}
+
 void SnapshotReceiver::on_peer_down(NodeId node) {
   if (waiting_ && waiting_->from == node) {
     stop_waiting();
   }
-  if (incoming_ && incoming_->from == node && incoming_->stage == Stage::arriving) {
-    refuse("the link to the sender went down");
-  }
+}
+
+bool SnapshotReceiver::receives_from_other_than(NodeId node) const {
+  const bool is_silent = is_arriving() && node_.clock.now() - incoming_->heard > limits_.stall_timeout;
+  return incoming_ && incoming_->from != node && !is_silent;
 }
 
 void SnapshotReceiver::begin(NodeId from, const SnapshotOffer& offer) {
@@ -116,31 +129,44 @@ void SnapshotReceiver::begin(NodeId from, const SnapshotOffer& offer) {
   state_machine_.begin_restore(last_used_);
   node_.traces.trace({"group.snapshot_begun", group_.value(), offer.id.index.value()});
   notify(SnapshotEvent::What::receiving);
-  want(false);
+  want();
   incoming_->timer.arm(node_.clock.now() + limits_.repeat_after);
 }
 
+/// A sender without probes cannot ask which chunks are lost, so this guesses. Its repeated offers queue behind its
+/// chunks: an offer that arrives right after a chunk shows a slow link, not a loss.
+void SnapshotReceiver::report_position() {
+  const bool has_paused = node_.clock.now() - incoming_->heard >= limits_.repeat_after / 2;
+  want({.again = has_paused && !uses_probes_with(node_, incoming_->from)});
+}
+
+void SnapshotReceiver::on_probe(NodeId from, const SnapshotProbe& probe) {
+  if (is_current(from, probe.session) && incoming_->window.end() < probe.sent) {
+    want({.again = true, .round = probe.round});
+  }
+}
+
 /// Requests the next window of chunks. While the storage engine cannot keep up, the window is empty.
-void SnapshotReceiver::want(bool again) {
-  incoming_->requested_at = node_.clock.now();
+void SnapshotReceiver::want(SnapshotChunkRequest request) {
   const bool is_engine_behind = is_engine_stalled();
   if (is_engine_behind) {
     incoming_->engine_poll.arm_no_later_than(node_.clock.now() + kEnginePollInterval);
   }
-  const std::uint64_t next = incoming_->window.next();
-  const std::uint64_t room = is_engine_behind || are_files_behind() ? 0 : limits_.window_chunks;
-  const bool can_decompress = node_.compressor != nullptr && node_.version >= kFirstVersionWithCompressedChunks;
-  send(incoming_->from, SnapshotChunkRequest{.session = incoming_->offer.session,
-                                             .next = next,
-                                             .end = next + room,
-                                             .again = again,
-                                             .accepts_compressed = can_decompress});
+  request.session = incoming_->offer.session;
+  request.next = incoming_->window.next();
+  request.end = request.next + (is_engine_behind || are_files_behind() ? 0 : limits_.far_window_chunks());
+  request.accepts_compressed = node_.compressor != nullptr;
+  send(incoming_->from, request);
 }
 
 /// A fast transfer keeps the engine stalled most of the time. The monitor must see the gaps, or it would conclude that
 /// the engine hangs, and drop the chunks.
 bool SnapshotReceiver::is_engine_stalled() {
-  return node_.conditions != nullptr ? node_.conditions->poll_engine_stalled() : node_.records.stalled();
+  const bool is_stalled =
+      node_.conditions != nullptr ? node_.conditions->poll_engine_stalled() : node_.records.stalled();
+  std::optional<Instant>& since = incoming_->engine_stalled_since;
+  since = is_stalled ? std::optional(since.value_or(node_.clock.now())) : std::nullopt;
+  return is_stalled;
 }
 
 void SnapshotReceiver::poll_engine(std::uint64_t) {
@@ -155,12 +181,12 @@ void SnapshotReceiver::poll_engine(std::uint64_t) {
 void SnapshotReceiver::resume() {
   if (is_arriving()) {
     incoming_->heard = node_.clock.now();
-    want(false);
+    want();
   }
 }
 
 void SnapshotReceiver::on_chunk(NodeId from, SnapshotSession session, ReceiveWindow::Arrival chunk) {
-  if (!incoming_ || incoming_->from != from || incoming_->offer.session != session) {
+  if (!is_current(from, session)) {
     node_.traces.trace({"group.snapshot_chunk_of_no_session", group_.value(), from.value()});
     send(from, SnapshotEnd{.session = session});
     return;
@@ -169,11 +195,11 @@ void SnapshotReceiver::on_chunk(NodeId from, SnapshotSession session, ReceiveWin
     node_.traces.trace({"group.snapshot_chunk_compressed", group_.value(), from.value()});
     node_.snapshot_version = kFirstVersionWithCompressedChunks;
   }
+  incoming_->heard = node_.clock.now();
   if (!is_arriving() || !incoming_->window.add(std::move(chunk))) {
     node_.traces.trace({"group.snapshot_chunk_out_of_place", group_.value(), incoming_->window.next()});
-    return;  // a duplicate, or an earlier chunk was lost; the timer will request the missing chunks
+    return;  // a duplicate, or an earlier chunk was lost; the sender's next probe will show that
   }
-  incoming_->heard = node_.clock.now();
   store_ready_chunks(0);
 }
 
@@ -200,7 +226,7 @@ void SnapshotReceiver::store_ready_chunks(std::uint64_t) {
     } else if (lacks_space()) {
       refuse_for_space();
     } else {
-      want(false);
+      want();
     }
   }
 }
@@ -209,8 +235,7 @@ void SnapshotReceiver::on_end(NodeId from, const SnapshotEnd& end) {
   if (waiting_ && waiting_->from == from && waiting_->offer.session == end.session) {
     stop_waiting();
   }
-  const bool is_current_session = incoming_ && incoming_->from == from && incoming_->offer.session == end.session;
-  if (is_current_session && incoming_->stage == Stage::arriving) {
+  if (is_current(from, end.session) && is_arriving()) {
     refuse("the sender stopped");
   }
 }
@@ -276,7 +301,7 @@ void SnapshotReceiver::settle(const SnapshotChunk& last) {
   slot_.reset();
   // Acknowledge the last chunk before the flush, so that the sender frees its transfer slot too. Other snapshots can
   // then arrive in time to share one engine flush with this one.
-  want(false);
+  want();
   node_.engine->flush_soon(durable);
 }
 
@@ -337,9 +362,21 @@ void SnapshotReceiver::on_adopted_durable() {
 
 // ---- failures -----------------------------------------------------------------------------------------------
 
-bool SnapshotReceiver::has_timed_out(Instant now) const {
-  const int timeouts = incoming_->engine_poll.is_armed() ? kTimeoutsForOwnEngine : 1;
-  return now - incoming_->heard > timeouts * limits_.stall_timeout && !are_files_behind();
+std::optional<std::string_view> SnapshotReceiver::reason_to_give_up() const {
+  const Instant now = node_.clock.now();
+  if (incoming_->engine_stalled_since && now - *incoming_->engine_stalled_since > limits_.max_pause()) {
+    return "the storage engine takes no more records";
+  }
+  if (!incoming_->offer.replaces_payloads && state_machine_.applied() >= incoming_->offer.id.index) {
+    return "it is no longer needed";  // another leader has sent the entries
+  }
+  const Silence silence{.heard = incoming_->heard,
+                        .linked_since = node_.mesh->up_since(incoming_->from),
+                        .blocks_others = slot_ != nullptr && slot_->blocks_others()};
+  if (silence.is_too_long(now, limits_)) {
+    return silence.linked_since ? "no more chunks arrived" : "the link to the sender stayed down";
+  }
+  return std::nullopt;
 }
 
 void SnapshotReceiver::on_timer(std::uint64_t generation) {
@@ -355,12 +392,9 @@ void SnapshotReceiver::on_timer(std::uint64_t generation) {
       refuse_for_space();
       return;
     }
-    if (has_timed_out(now)) {
-      refuse(incoming_->engine_poll.is_armed() ? "the storage engine takes no more records" : "no more chunks arrived");
+    if (const std::optional<std::string_view> reason = reason_to_give_up()) {
+      refuse(*reason);
       return;
-    }
-    if (now - std::max(incoming_->heard, incoming_->requested_at) >= limits_.repeat_after / 2) {
-      want(true);
     }
   }
   incoming_->timer.arm(node_.clock.now() + limits_.repeat_after);
@@ -430,7 +464,7 @@ void SnapshotReceiver::notify(SnapshotEvent::What what, std::string_view reason)
 
 void SnapshotReceiver::send(NodeId to, const SnapshotMessage& message) {
   if (node_.mesh != nullptr) {
-    node_.mesh->send(to, peer::Channel::snapshot, group_, encode_snapshot_message(message));
+    node_.mesh->send_urgent(to, peer::Channel::snapshot, group_, encode_snapshot_message(message));
   }
 }
 

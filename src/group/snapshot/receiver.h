@@ -19,6 +19,7 @@
 //    empty window.
 // 6. A snapshot is dropped before it exhausts the disk, because the node's other groups need that space. Offers are
 //    then ignored for a while.
+// 7. Only a probe shows that chunks are lost. Link events do not end a transfer: see silence.h.
 // Owned by the replica's runtime, on the node's loop.
 
 #include <memory>
@@ -71,7 +72,9 @@ class SnapshotReceiver {
 
   void on_offer(NodeId from, const SnapshotOffer& offer);
   void on_chunk(NodeId from, SnapshotSession session, ReceiveWindow::Arrival chunk);
+  void on_probe(NodeId from, const SnapshotProbe& probe);
   void on_end(NodeId from, const SnapshotEnd& end);
+  void on_peer_up(NodeId node);
   void on_peer_down(NodeId node);
   /// Called when a file-based state machine is no longer behind in restoring the received data.
   void on_files_caught_up() { resume(); }
@@ -92,7 +95,8 @@ class SnapshotReceiver {
   [[nodiscard]] std::optional<Instant> receives_since() const {
     return incoming_ ? std::optional(incoming_->began) : std::nullopt;
   }
-  [[nodiscard]] bool receives_from_other_than(NodeId node) const { return incoming_ && incoming_->from != node; }
+  /// A sender that has been silent for `stall_timeout` does not count.
+  [[nodiscard]] bool receives_from_other_than(NodeId node) const;
 
  private:
   enum class Stage : std::uint8_t { arriving, settling, settled, adopted };
@@ -107,8 +111,8 @@ class SnapshotReceiver {
     std::uint64_t records = 0;
     std::uint64_t bytes = 0;
     Instant began;
-    Instant heard;  ///< when the last chunk arrived
-    Instant requested_at;
+    Instant heard;  ///< the last sign that the transfer continues
+    std::optional<Instant> engine_stalled_since;
     Instant reported_at;
     env::Timer timer;
     env::Timer engine_poll;  ///< armed while the transfer is paused for the storage engine
@@ -129,8 +133,12 @@ class SnapshotReceiver {
   void begin(NodeId from, const SnapshotOffer& offer);
   [[nodiscard]] bool are_files_behind() const { return files_ != nullptr && files_->is_restore_behind(); }
   [[nodiscard]] bool is_arriving() const { return incoming_ && incoming_->stage == Stage::arriving; }
-  [[nodiscard]] bool has_timed_out(Instant now) const;
-  void want(bool again);
+  [[nodiscard]] bool is_current(NodeId from, SnapshotSession session) const {
+    return incoming_ && incoming_->from == from && incoming_->offer.session == session;
+  }
+  [[nodiscard]] std::optional<std::string_view> reason_to_give_up() const;
+  void report_position();
+  void want(SnapshotChunkRequest request = {});
   [[nodiscard]] bool is_engine_stalled();
   void poll_engine(std::uint64_t);
   void resume();

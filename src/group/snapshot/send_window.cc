@@ -31,11 +31,13 @@ void SendWindow::add(const SnapshotChunk& chunk) {
   std::vector<Buffer> parts = encode_snapshot_message(chunk);
   const std::size_t bytes = total_size(parts);
   chunks_.push_back({.parts = std::move(parts), .plain_bytes = bytes, .wire_bytes = bytes});
+  plain_bytes_ += bytes;
   try_to_compress(chunk.number);
 }
 
 void SendWindow::acknowledge(std::uint64_t number) {
   for (; first_ < number; ++first_) {
+    plain_bytes_ -= chunks_.front().plain_bytes;
     chunks_.pop_front();
   }
 }

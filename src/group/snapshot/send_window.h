@@ -42,6 +42,8 @@ class SendWindow {
   [[nodiscard]] std::uint64_t first() const { return first_; }
   [[nodiscard]] std::uint64_t end() const { return first_ + chunks_.size(); }
   [[nodiscard]] std::size_t size() const { return chunks_.size(); }
+  /// The size of all its chunks before compression.
+  [[nodiscard]] std::size_t plain_bytes() const { return plain_bytes_; }
   /// The bytes of records per byte on the wire, in the last chunk that was tried. At least 1.
   [[nodiscard]] std::size_t compression_ratio() const { return compression_ratio_; }
 
@@ -55,6 +57,7 @@ class SendWindow {
   env::Compressor* compressor_ = nullptr;
   std::deque<Chunk> chunks_;
   std::uint64_t first_ = 0;
+  std::size_t plain_bytes_ = 0;
   bool is_incompressible_ = false;  ///< the last chunk that was tried did not shrink enough
   std::size_t compression_ratio_ = 1;
 };

@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "group/probes.h"
 #include "group/range_groups.h"
+#include "group/snapshot/silence.h"
 #include "group/state_machine/record_space.h"
 
 namespace quorate::group {
@@ -12,6 +14,11 @@ namespace quorate::group {
 using consensus::SnapshotSent;
 
 namespace {
+
+/// Enough to keep a slow link busy while the next chunks are read.
+constexpr std::size_t kMinWindowChunks = 4;
+/// A session ends if the same chunk is lost this often, for example because the receiver lacks the memory for it.
+constexpr std::uint32_t kMaxFruitlessRounds = 16;
 
 bool is_file(const SnapshotSender::Source& source) {
   return std::holds_alternative<std::shared_ptr<SnapshotFile>>(source);
@@ -31,11 +38,7 @@ bool SnapshotSender::claim_slot(NodeId to, Callback<> granted) {
   return claim->is_held();
 }
 
-void SnapshotSender::on_peer_down(NodeId node) {
-  const auto session = std::ranges::find_if(sessions_, [node](const auto& one) { return one->to == node; });
-  if (session != sessions_.end()) {
-    end(**session, false);
-  }
+void SnapshotSender::cancel_claim(NodeId node) {
   if (claims_.erase(node) > 0) {
     ended_({.to = node, .delivered = false, .index = LogIndex()});
   }
@@ -66,11 +69,12 @@ void SnapshotSender::begin(NodeId to, SnapshotOffer content, Source records) {
   session->lineage = std::move(content.lineage);
   session->records = std::move(records);
   session->began = now;
-  session->progressed = now;
+  session->heard = now;
   Session& begun = *sessions_.emplace_back(std::move(session));
   node_.traces.trace({"group.snapshot_offered", group_.value(), to.value()});
   notify(begun, SnapshotEvent::What::sending);
   offer(begun);
+  begun.timer.arm(now + limits_.repeat_after);
   read_ahead(begun);
 }
 
@@ -106,6 +110,11 @@ Duration SnapshotSender::sending_time() const {
   return longest;
 }
 
+Duration SnapshotSender::last_delivery_time(NodeId node) const {
+  const auto found = delivery_times_.find(node);
+  return found == delivery_times_.end() ? Duration() : found->second;
+}
+
 // ---- the session --------------------------------------------------------------------------------------------
 
 void SnapshotSender::offer(Session& session) {
@@ -115,7 +124,23 @@ void SnapshotSender::offer(Session& session) {
                                  .membership = session.membership,
                                  .replaces_payloads = session.replaces_payloads,
                                  .lineage = session.lineage});
-  session.timer.arm(session.offered + limits_.repeat_after);
+}
+
+/// The receiver responds to the offer with its position, also if it has restarted, and to the probe if chunks are lost.
+void SnapshotSender::ask(Session& session) {
+  offer(session);
+  if (session.next > session.window.first() && uses_probes_with(node_, session.to)) {
+    const SnapshotProbe message{.session = session.number, .round = session.round, .sent = session.next};
+    node_.mesh->send(session.to, peer::Channel::snapshot, group_, encode_snapshot_message(message));
+  }
+}
+
+void SnapshotSender::on_peer_up(NodeId node) {
+  for (const auto& session : sessions_) {
+    if (session->to == node && uses_probes_with(node_, node)) {
+      ask(*session);
+    }
+  }
 }
 
 void SnapshotSender::on_chunk_request(NodeId from, const SnapshotChunkRequest& want) {
@@ -130,29 +155,49 @@ void SnapshotSender::on_chunk_request(NodeId from, const SnapshotChunkRequest& w
     end(*session, false);
     return;
   }
-  if (want.next > session->next) {
+  if (want.next > session->sent_end) {
     return;  // ignore a request that acknowledges chunks which were never sent
   }
-  session->window.acknowledge(want.next);
-  if (session->is_read && session->window.size() == 0) {
-    session->slot.reset();  // all chunks have arrived, and the receiver is only waiting for its disk
-  }
+  acknowledge(*session, want.next);
   if (!session->has_response) {
     on_first_response(*session, want);
   }
-  session->progressed = node_.clock.now();
-  session->wanted_end = std::max(session->wanted_end, want.end);
-  if (want.again && session->next > want.next) {
+  session->heard = node_.clock.now();
+  session->wanted_end = want.end;
+  // Several probes may report one loss. After the first report, the repeated chunks are on their way.
+  const bool is_new_loss = want.again && (want.round == 0 || want.round == session->round);
+  if (is_new_loss && session->next > want.next) {
+    if (want.round != 0 && ++session->fruitless_rounds > kMaxFruitlessRounds) {
+      give_up(*session);
+      return;
+    }
     node_.traces.trace({"group.snapshot_chunks_repeated", group_.value(), session->next - want.next});
     session->next = want.next;
+    ++session->round;
   }
   pump(*session);
+}
+
+void SnapshotSender::acknowledge(Session& session, std::uint64_t next) {
+  for (std::uint64_t number = session.window.first(); number < next; ++number) {
+    session.fruitless_rounds = 0;
+    session.acknowledged_at.push_back(node_.clock.now());
+    if (session.acknowledged_at.size() > limits_.far_window_chunks()) {
+      session.acknowledged_at.pop_front();
+    }
+  }
+  session.window.acknowledge(next);
+  session.next = std::max(session.next, next);
+  if (session.is_read && session.window.size() == 0) {
+    session.slot.reset();  // all chunks have arrived, and the receiver is only waiting for its disk
+  }
 }
 
 void SnapshotSender::on_first_response(Session& session, const SnapshotChunkRequest& want) {
   session.has_response = true;
   session.resume_at = node_.clock.now();
-  const std::chrono::duration<double> round_trip = node_.clock.now() - session.offered;
+  session.round_trip = node_.clock.now() - session.offered;
+  const std::chrono::duration<double> round_trip = session.round_trip;
   session.is_far = round_trip.count() * limits_.pacing.min_bytes_per_second >
                    static_cast<double>(limits_.window_chunks * limits_.pacing.slice_bytes);
   const bool both_can_compress = want.accepts_compressed && node_.compressor != nullptr;
@@ -180,12 +225,12 @@ void SnapshotSender::pump(Session& session) {
   while (session.next < session.wanted_end && session.window.find_ready(session.next) != nullptr) {
     const Instant pause_end = sent_bytes < overdue_bytes ? Instant() : session.resume_at;
     if (const Instant due = std::max(pause_end, node_.pacer.next_chunk_at()); due > node_.clock.now()) {
-      session.timer.arm(due);
+      session.timer.arm(std::min(due, node_.clock.now() + limits_.repeat_after));
       break;
     }
     const SendWindow::Chunk& chunk = *session.window.find_ready(session.next);
     if (node_.mesh == nullptr || !node_.mesh->send(session.to, peer::Channel::snapshot, group_, chunk.parts)) {
-      break;  // the link is down or its queue is full; the receiver will request the chunk again
+      break;  // the link is down or its queue is full; the next request or the timer tries again
     }
     session.wire_bytes += chunk.wire_bytes;
     // Rates count the uncompressed size, because the work of both nodes depends on it.
@@ -194,7 +239,7 @@ void SnapshotSender::pump(Session& session) {
     if (is_paced(session)) {
       session.resume_at = node_.pacer.on_slice_sent(chunk.plain_bytes);
     }
-    ++session.next;
+    session.sent_end = std::max(session.sent_end, ++session.next);
   }
   read_ahead(session);
 }
@@ -209,8 +254,20 @@ std::size_t SnapshotSender::next_chunk_bytes(const Session& session) const {
       std::min<std::uint64_t>(limits_.chunk_bytes, slice_bytes * session.window.compression_ratio()));
 }
 
+/// The window follows the rate of acknowledgements. So a slow link's queue has room for other groups, and a fast link
+/// with a long round trip stays full. Ranges need no larger window, because several of them are sent at once.
+std::size_t SnapshotSender::window_chunks(const Session& session) const {
+  const Instant since = node_.clock.now() - limits_.repeat_after - 2 * session.round_trip;
+  const auto recent = session.acknowledged_at.end() - std::ranges::lower_bound(session.acknowledged_at, since);
+  const std::size_t max = session.is_far && !is_range(group_) ? limits_.far_window_chunks() : limits_.window_chunks;
+  return std::min(kMinWindowChunks + static_cast<std::size_t>(recent), max);
+}
+
 void SnapshotSender::read_ahead(Session& session) {
-  if (session.is_reading || session.is_read || session.window.size() >= limits_.window_chunks) {
+  const std::size_t window = window_chunks(session);
+  const bool is_full = session.window.size() >= window ||
+                       session.window.plain_bytes() >= limits_.far_window_chunks() * limits_.chunk_bytes;
+  if (session.is_reading || session.is_read || is_full) {
     return;
   }
   session.is_reading = true;
@@ -220,8 +277,8 @@ void SnapshotSender::read_ahead(Session& session) {
     std::get<std::shared_ptr<SnapshotFile>>(session.records)->read_page(bytes, done);
   } else {
     // Each read takes a loop iteration, which is long under load. So one read fills up to half of the window.
-    const std::size_t room = limits_.window_chunks - session.window.size();
-    const std::size_t chunks = std::min<std::size_t>(room, (limits_.window_chunks + 1) / 2);
+    const std::size_t room = window - session.window.size();
+    const std::size_t chunks = std::min(room, (window + 1) / 2);
     node_.records.read_page_async(std::get<std::shared_ptr<env::RecordCursor>>(session.records), chunks * bytes, done);
   }
 }
@@ -284,36 +341,44 @@ void SnapshotSender::add_chunk(Session& session, env::RecordPage page) {
   session.window.add(chunk);
 }
 
+bool SnapshotSender::has_timed_out(const Session& session) const {
+  const Instant now = node_.clock.now();
+  // Time out sooner if the receiver has never responded: it may no longer have a replica of the range, and other ranges
+  // may be waiting for this transfer slot.
+  if (!session.has_response) {
+    return now - session.began > (session.slot != nullptr ? 4 * limits_.repeat_after : limits_.stall_timeout);
+  }
+  const Silence silence{.heard = session.heard,
+                        .linked_since = node_.mesh->up_since(session.to),
+                        .blocks_others = session.slot != nullptr && session.slot->blocks_others()};
+  return silence.is_too_long(now, limits_);
+}
+
 void SnapshotSender::on_timer(std::uint64_t number) {
   Session* session = find(number);
   if (session == nullptr) {
     return;
   }
-  const Instant now = node_.clock.now();
-  // Time out sooner if the receiver has never responded: it may no longer have a replica of the range, and other ranges
-  // may be waiting for this transfer slot.
-  const bool is_in_the_way = session->slot != nullptr && !session->has_response;
-  if (now - session->progressed > (is_in_the_way ? 4 * limits_.repeat_after : limits_.stall_timeout)) {
-    node_.traces.trace({"group.snapshot_given_up", group_.value(), session->to.value()});
-    send(session->to, SnapshotEnd{.session = number});
-    end(*session, false);
+  if (has_timed_out(*session)) {
+    give_up(*session);
     return;
   }
+  const Instant now = node_.clock.now();
   if (now - session->reported_at >= limits_.report_interval) {
     notify(*session, SnapshotEvent::What::sending);
   }
-  if (now - std::max(session->progressed, session->offered) >= limits_.repeat_after) {
-    offer(*session);  // the offer was lost, or the receiver has restarted; it responds with a chunk request
+  const auto ask_at = [&] { return std::max(session->heard, session->offered) + limits_.repeat_after; };
+  if (now >= ask_at() && node_.mesh != nullptr && node_.mesh->is_up(session->to)) {
+    ask(*session);
   }
-  if (!session->timer.is_armed()) {
-    session->timer.arm(now + limits_.repeat_after);
-  }
+  session->timer.arm(ask_at() > now ? ask_at() : now + limits_.repeat_after);
   pump(*session);
 }
 
-bool SnapshotSender::send(NodeId to, const SnapshotMessage& message) {
-  return node_.mesh != nullptr &&
-         node_.mesh->send(to, peer::Channel::snapshot, group_, encode_snapshot_message(message));
+void SnapshotSender::send(NodeId to, const SnapshotMessage& message) {
+  if (node_.mesh != nullptr) {
+    node_.mesh->send_urgent(to, peer::Channel::snapshot, group_, encode_snapshot_message(message));
+  }
 }
 
 void SnapshotSender::notify(Session& session, SnapshotEvent::What what) {
@@ -329,11 +394,20 @@ void SnapshotSender::notify(Session& session, SnapshotEvent::What what) {
 
 // ---- ending a session --------------------------------------------------------------------------------------
 
+void SnapshotSender::give_up(Session& session) {
+  node_.traces.trace({"group.snapshot_given_up", group_.value(), session.to.value()});
+  send(session.to, SnapshotEnd{.session = session.number});
+  end(session, false);
+}
+
 void SnapshotSender::end(Session& session, bool delivered) {
   const SnapshotSent outcome{.to = session.to, .delivered = delivered, .index = session.id.index};
   node_.traces.trace(
       {delivered ? "group.snapshot_sent" : "group.snapshot_not_sent", group_.value(), session.to.value()});
   notify(session, delivered ? SnapshotEvent::What::sent : SnapshotEvent::What::not_sent);
+  if (delivered && session.has_response) {
+    delivery_times_[session.to] = node_.clock.now() - session.began;
+  }
   const bool is_for_core = !session.replaces_payloads;
   erase(session);
   if (is_for_core) {

@@ -10,8 +10,10 @@
 // 3. The log keeps all entries after a snapshot that is being sent: see oldest().
 // 4. A range's replica holds one of the node's limited snapshot slots (concurrency_limit.h) from before its session
 //    begins until all chunks have arrived.
+// 5. A chunk is sent again only if the receiver reports it as lost. Link events do not end a session: see silence.h.
 // Owned by the replica's runtime, on the node's loop.
 
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -55,12 +57,14 @@ class SnapshotSender {
   /// Claims a snapshot slot for a range; call it before begin(). Ends any earlier session with node `to`. Returns false
   /// if no slot is free; `granted` is then called once one is.
   [[nodiscard]] bool claim_slot(NodeId to, Callback<> granted);
-  /// Ends the session with `node`, or the wait for a slot to start one, and reports the snapshot as not delivered.
-  void on_peer_down(NodeId node);
+  /// Ends the wait for a slot to send to `node`, if there is one, and reports the snapshot as not delivered.
+  void cancel_claim(NodeId node);
   /// Starts sending a snapshot to `to`, under a new session number. `records` reads the whole state as of `content.id`.
   void begin(NodeId to, SnapshotOffer content, Source records);
   void on_chunk_request(NodeId from, const SnapshotChunkRequest& want);
   void on_end(NodeId from, const SnapshotEnd& end);
+  /// Asks `node` at once where its transfer stands. Without probes, the receiver takes the initiative.
+  void on_peer_up(NodeId node);
   /// Ends all sessions. Called when this replica steps down.
   void cancel_all();
   void stop();
@@ -72,6 +76,8 @@ class SnapshotSender {
   [[nodiscard]] std::optional<LogIndex> index_for(NodeId node) const;
   /// The age of the oldest transfer that a receiver has accepted; zero if there is none.
   [[nodiscard]] Duration sending_time() const;
+  /// How long the last snapshot that was delivered to `node` took; zero if there was none.
+  [[nodiscard]] Duration last_delivery_time(NodeId node) const;
 
  private:
   struct Session {
@@ -87,8 +93,13 @@ class SnapshotSender {
     Lineage lineage;
     Source records;
     SendWindow window;
-    std::uint64_t next = 0;  ///< the next chunk to send
+    std::uint64_t next = 0;      ///< the next chunk to send
+    std::uint64_t sent_end = 0;  ///< each chunk below it was sent at least once
     std::uint64_t wanted_end = 0;
+    std::uint64_t round = 1;              ///< see SnapshotProbe
+    std::uint32_t fruitless_rounds = 0;   ///< rounds since the last acknowledged chunk
+    std::deque<Instant> acknowledged_at;  ///< for each of the latest chunks; at most a window of them
+    Duration round_trip{};                ///< of the offer
     std::unique_ptr<SnapshotSlots::Claim> slot;
     bool has_response = false;
     bool is_far = false;  ///< one window of slices per round trip would be less than the paced rate
@@ -99,7 +110,7 @@ class SnapshotSender {
     std::uint64_t sent_bytes = 0;
     std::uint64_t wire_bytes = 0;
     Instant began;
-    Instant progressed;  ///< when the receiver last asked for a further chunk
+    Instant heard;  ///< when the last chunk request arrived
     Instant offered;
     Instant resume_at;    ///< the end of the pause after the last paced chunk
     Instant reported_at;  ///< when the last progress report was made
@@ -109,6 +120,11 @@ class SnapshotSender {
   [[nodiscard]] Session* find(SnapshotSession number);
   void replace_session(NodeId to);
   void offer(Session& session);
+  void ask(Session& session);
+  void acknowledge(Session& session, std::uint64_t next);
+  [[nodiscard]] std::size_t window_chunks(const Session& session) const;
+  [[nodiscard]] bool has_timed_out(const Session& session) const;
+  void give_up(Session& session);
   [[nodiscard]] bool is_paced(const Session& session) const;
   void on_first_response(Session& session, const SnapshotChunkRequest& want);
   void on_chunk_ready(std::uint64_t number) { pump(*find(number)); }
@@ -119,7 +135,7 @@ class SnapshotSender {
   void add_page(Session& session, const env::RecordPage& page);
   void add_chunk(Session& session, env::RecordPage page);
   void on_timer(std::uint64_t number);
-  bool send(NodeId to, const SnapshotMessage& message);
+  void send(NodeId to, const SnapshotMessage& message);
   void notify(Session& session, SnapshotEvent::What what);
   void end(Session& session, bool delivered);
   void erase(Session& session);
@@ -134,6 +150,7 @@ class SnapshotSender {
   std::uint64_t sessions_begun_ = 0;
   std::map<NodeId, std::unique_ptr<SnapshotSlots::Claim>> claims_;  ///< by follower, until its session begins
   std::vector<std::unique_ptr<Session>> sessions_;                  ///< at most one per follower
+  std::map<NodeId, Duration> delivery_times_;
 };
 
 }  // namespace quorate::group

@@ -45,7 +45,7 @@ TEST_F(SnapshotSenderTest, ASnapshotForLogRepairDoesNotHideTheCoresWaitForASlot)
   const auto other_range = slots_.claim({});
   ASSERT_FALSE(sender_.claim_slot(kFollower, {}));
   begin(/*replaces_payloads=*/true);
-  sender_.on_peer_down(kFollower);
+  sender_.cancel_claim(kFollower);
   EXPECT_EQ(delivered_, std::vector{false}) << "the core learns that its own snapshot was not sent";
 }
 

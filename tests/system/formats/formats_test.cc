@@ -121,7 +121,7 @@ void add_multipaxos(std::vector<Format>& formats) {
   add_messages(formats, "multipaxos", one_of_each(), &multipaxos::decode,
                {"inquiry", "inquiry_answer", "prepare", "promise", "promised_run", "refused", "accept", "accepted",
                 "decide", "learn_request", "learned", "confirmed", "heartbeat", "heartbeat_answer", "noted",
-                "read_request", "read_answer", "campaign_now"});
+                "read_request", "read_answer", "campaign_now", "probe_response"});
   const AcceptorState state{.promised = Ballot{3, 2}.term(),
                             .proposer = NodeId(2),
                             .votes = {{LogIndex(4), LogIndex(9), Ballot{3, 2}.term()}}};
@@ -147,8 +147,9 @@ void add_zab(std::vector<Format>& formats) {
 
 void add_paxos(std::vector<Format>& formats) {
   using namespace paxos;  // NOLINT(google-build-using-namespace)
-  add_messages(formats, "paxos", one_of_each(), &paxos::decode,
-               {"prepare", "promise", "accept", "accepted", "refused", "decided", "survey", "survey_answer"});
+  add_messages(
+      formats, "paxos", one_of_each(), &paxos::decode,
+      {"prepare", "promise", "accept", "accepted", "refused", "decided", "survey", "survey_answer", "probe_response"});
   const auto cell_again = again([](const Buffer& bytes) { return decode_cell(bytes); },
                                 [](const AcceptorCell& cell) { return text(encode(cell)); });
   const Buffer value = Buffer::copy_of("value");
@@ -223,6 +224,8 @@ void add_groups(std::vector<Format>& formats) {
   add_snapshot("last_chunk", chunk);
   add_snapshot("want_compressed", SnapshotChunkRequest{.session = 2, .next = 3, .end = 19, .accepts_compressed = true});
   add_snapshot("compressed_chunk", CompressedChunk{3, 5, 300, Buffer::copy_of("frame")});
+  add_snapshot("probe", SnapshotProbe{.session = 2, .round = 4, .sent = 19});
+  add_snapshot("want_again", SnapshotChunkRequest{.session = 2, .next = 3, .end = 19, .again = true, .round = 4});
   add_snapshot("end", SnapshotEnd{.session = 4, .outcome = SnapshotEnd::Outcome::succeeded});
 
   const auto repair_again =
@@ -235,6 +238,8 @@ void add_groups(std::vector<Format>& formats) {
   add_repair("question_with_snapshot", PayloadRequest{{{LogIndex(7), Term(2)}}, true});
   add_repair("answer", PayloadResponse{{LogIndex(7), Term(2)}, Buffer::copy_of("payload")});
   add_repair("needless", PayloadNotNeeded{});
+  add_repair("probe", PayloadProbe{3});
+  add_repair("sent", PayloadsSent{3});
 
   const MembersReply response{ClusterId(7), some_configuration(), {.phase_1 = 4, .phase_2 = 2}};
   formats.push_back({"peer.members", text(encode_members_reply(response)),
