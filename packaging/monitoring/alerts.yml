@@ -55,8 +55,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The leader of {{ $labels.job }} changes frequently. Check the disks, the network and the election timeout."
-          runbook: docs/operating/hardware.md#network
+          summary: "The leader of {{ $labels.job }} changes frequently. quorate doctor has the causes."
+          runbook: docs/operating/failures.md#repeated-elections
 
       - alert: QuorateSlowDisk
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*quorate.*"}[5m])) > 0.5

@@ -42,6 +42,9 @@ void GroupObserver::on_role_changed(const consensus::RoleChanged& change) {
   if (subject_.history != nullptr) {
     subject_.history->on_role_changed(change, change.leader.is_none() ? "" : node_.name_of(change.leader));
   }
+  if (subject_.elections != nullptr) {
+    subject_.elections->on_role_changed(node_.context().clock.now(), change, node_.host().links());
+  }
   if (!subject_.is_quiet) {
     emit_notice("role changed",
                 {{"from", std::string(name_of(change.from))},

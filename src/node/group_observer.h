@@ -11,6 +11,7 @@
 
 #include "group/host/host.h"
 #include "node/can_stop_check.h"
+#include "node/health/election_log.h"
 #include "node/history/node_history.h"
 #include "node/snapshot_counts.h"
 
@@ -25,6 +26,7 @@ class GroupObserver final : public group::GroupEvents {
     GroupId group;
     bool is_quiet = true;                         ///< do not log role or membership changes
     history::NodeHistory* history = nullptr;      ///< null: the history does not track this group
+    health::ElectionLog* elections = nullptr;     ///< null unless this is the first group of its service
     std::function<void()> on_members_restored{};  ///< called when a snapshot has restored a membership; may be null
     CanStopCheck* stop_check = nullptr;           ///< null unless this group carries the stop check's messages
     ConsistencyCheck* consistency = nullptr;      ///< null unless this group carries that check's messages

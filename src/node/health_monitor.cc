@@ -55,10 +55,16 @@ HealthMonitor::HealthMonitor(Node& node, NodeEvents& owner)
 
 void HealthMonitor::on_tick(std::uint64_t) {
   const Instant now = context_.clock.now();
+  const Duration lateness = now - timer_.deadline();
   timer_.arm(now + kTickInterval);
   history::Reading reading = owner_.read_syncs();
+  const std::vector<peer::LinkStatus> links = node_.host().links();
+  load_.observe(now, lateness, links);
   if (has_begun_) {  // syncs during startup do not count
     trends_.note_sync(now, reading.longest_sync);
+    for (const auto& service : node_.services()) {
+      node_.elections_of(*service).observe(now, {reading.longest_sync, lateness, links});
+    }
   }
   const health::NodeReport state = report();
   has_begun_ = has_begun_ || node_.is_ready() || !state.services.front().leader.is_none();
@@ -69,7 +75,7 @@ void HealthMonitor::on_tick(std::uint64_t) {
     announce(event);
   }
   reading.commit = state.services.front().commit;
-  for (const peer::LinkStatus& link : node_.host().links()) {
+  for (const peer::LinkStatus& link : links) {
     if (link.up) {
       reading.round_trips.push_back({link.node, link.round_trip});
     }
@@ -147,6 +153,7 @@ health::NodeReport HealthMonitor::report() {
     report.not_ready = "its disk is full, so it takes no entries";  // of ranges, which have no serving state
   }
   trends_.complete(context_.clock.now(), report);
+  load_.complete(report);
   return report;
 }
 
@@ -196,6 +203,7 @@ health::ServiceReport HealthMonitor::describe(const Service& service, const std:
   }
   add_backup(report);
   report.first_group = groups.front();
+  report.elections = node_.elections_of(service).recent(context_.clock.now());
   GroupId shown = groups.front();
   consensus::CoreStatus status = node_.host().status(shown);
   for (const GroupId group : groups) {

@@ -14,6 +14,7 @@
 #include "node/context/node_context.h"
 #include "node/health/backup_status.h"
 #include "node/health/finding_log.h"
+#include "node/health/load_meter.h"
 #include "node/health/trends.h"
 #include "node/service.h"
 
@@ -51,6 +52,7 @@ class HealthMonitor {
   NodeEvents& owner_;
   const NodeContext& context_;
   health::Trends trends_;
+  health::LoadMeter load_;
   health::FindingLog conditions_;
   std::set<const Service*> ready_;
   std::map<std::string, health::BackupStatus> backups_;  ///< by service

@@ -289,6 +289,9 @@ service::GroupContext Node::group_context_of(const GroupSpec& group) {
 Status Node::start_group(const Service& owner, const GroupSpec& group, group::StateMachine& state_machine,
                          group::GroupEvents& events) {
   GroupObserver::Subject subject{.group = group.id, .is_quiet = group.is_quiet};
+  if (std::ranges::none_of(groups_, [&owner](const auto& one) { return one.second.owner == &owner; })) {
+    subject.elections = &elections_of(owner);
+  }
   if (group.members != nullptr) {
     QUORATE_ASSERT(membership_group_.is_none() && owner.owns_membership(), "one group owns the membership", group.id);
     membership_group_ = group.id;
@@ -357,6 +360,10 @@ std::vector<GroupId> Node::groups_of(const Service& service) const {
     }
   }
   return ids;
+}
+
+health::ElectionLog& Node::elections_of(const Service& service) {
+  return elections_.try_emplace(service.name(), context_.self, context_.election_timeout).first->second;
 }
 
 bool Node::any_group(const std::function<bool(const consensus::CoreStatus&)>& is_so) const {

@@ -191,6 +191,8 @@ class Node final : public NodeView, private group::HostEvents {
   /// membership, or if the membership is fixed.
   [[nodiscard]] MemberGroup* member_group() const { return member_group_; }
   [[nodiscard]] history::NodeHistory& history() { return history_; }
+  /// The elections of the service's first group.
+  [[nodiscard]] health::ElectionLog& elections_of(const Service& service);
   [[nodiscard]] const std::vector<std::unique_ptr<Service>>& services() const { return services_; }
   /// The ids of the service's groups, in ascending order.
   [[nodiscard]] std::vector<GroupId> groups_of(const Service& service) const;
@@ -269,6 +271,7 @@ class Node final : public NodeView, private group::HostEvents {
   const NodeContext context_;
   ClonedDiskGuard cloned_disk_guard_;
   history::NodeHistory history_;
+  std::map<std::string, health::ElectionLog> elections_;  ///< by service
   MemberSync member_sync_;
   ServingMonitor serving_;
   service::RequestBudget request_budget_;

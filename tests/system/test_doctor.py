@@ -5,6 +5,7 @@ import re
 import resource
 import shutil
 import subprocess
+import time
 
 import grpc
 import pytest
@@ -45,6 +46,32 @@ def test_a_member_that_restarts_again_and_again_and_has_other_limits(tmp_path):
         found = finds(cluster, ["member_restarts", "settings_differ"])
         assert found["member_restarts"]["headline"] == "member n3 has restarted 5 times in the last 10 min"
         assert found["settings_differ"]["headline"].endswith(": --max-request-bytes 100000 (n3); --max-request-bytes 1572864 (n1 and n2)")
+
+
+def test_a_leader_that_is_paused_again_and_again(tmp_path):
+    def elections():
+        return doctor("--endpoints", cluster.endpoints)[1].get("repeated_elections", {}).get("headline", "")
+
+    with Cluster(tmp_path / "c") as cluster:
+        cluster.start().wait_linked()
+        for _ in range(3):
+            leader = cluster.leader()
+            leader.pause()
+            wait_for(lambda: any(node.is_leader() for node in cluster.nodes if node is not leader), 60, "another member leads")
+            time.sleep(1.5)  # so the pause delays the member's health check, which runs once a second
+            leader.resume()
+            wait_for(lambda: not leader.is_leader(), 60, "the old leader steps down")
+            cluster.wait_healthy()
+        wait_for(lambda: re.match(r"etcd had \d+ elections in the last 15 min: .*process was paused", elections()), 60, "the cause is named")
+
+
+def test_leadership_transfers_are_not_repeated_elections(tmp_path):
+    with Cluster(tmp_path / "c") as cluster:
+        cluster.start().wait_linked()
+        for _ in range(4):
+            assert cluster.leader().stop() == 0
+            cluster.start().wait_linked()
+        assert "repeated_elections" not in doctor("--endpoints", cluster.endpoints)[1]
 
 
 def test_running_members(tmp_path):

@@ -11,6 +11,8 @@
 #include "cluster/metrics_text.h"
 #include "env/address.h"
 #include "net/client/tcp_connect.h"
+#include "node/health/bottleneck_findings.h"
+#include "node/health/election_findings.h"
 #include "node/health/host_findings.h"
 #include "node/health/version_hold.h"
 #include "server/command_line/output.h"
@@ -20,8 +22,6 @@ namespace {
 
 constexpr double kFullShare = 0.8;         // a quota or limit is nearly full at this fraction
 constexpr double kFewestDescriptors = 64;  // minimum number of free file descriptors
-constexpr double kManyLeaderChanges = 10;  // threshold for leader changes since the member started
-constexpr double kSecondsPerChange = 600;  // leader changes that are rarer than this, on average, are not reported
 constexpr double kFewestRoundTrips = 10;   // minimum number of samples for a meaningful average
 constexpr double kTripsPerElection = 10;   // etcd's rule: an election timeout of at least ten round trips
 constexpr auto kCertificateEnds = std::chrono::days(30);
@@ -44,6 +44,8 @@ class ClusterChecker {
     findings_ = std::move(cluster.findings);
     health::evaluate_version_hold(cluster.summary, view_.node.cluster_version(), findings_);
     health::evaluate_hosts(cluster.summary, findings_);
+    health::evaluate_elections(cluster.summary, findings_);
+    health::evaluate_bottlenecks(cluster.summary, findings_);
     check_peer_urls();
     check_client_urls();
     check_voters();
@@ -268,20 +270,6 @@ void ClusterChecker::check_process(const v1::MemberDescription& member) {
                      " file descriptors",
          .impact = "at the limit it accepts no more clients, and may stop when it needs to open a file",
          .advice = "raise the limit (LimitNOFILE= in the systemd unit, or `ulimit -n`), and restart the member"});
-  }
-  const double changes = metric(member, "etcd_server_leader_changes_seen_total").value_or(0);
-  const double started = metric(member, "process_start_time_seconds").value_or(0);
-  const double runs = observed_.now - started;
-  const bool is_uptime_known = started > 0 && runs > 0;
-  const bool changes_often = changes >= kManyLeaderChanges && runs < changes * kSecondsPerChange;
-  if (is_uptime_known && changes_often) {
-    findings_.push_back(
-        {.urgency = Urgency::soon,
-         .kind = "leader_changes",
-         .headline = "member " + view_.label(member.id()) + " has seen " + number_text(changes) +
-                     " leader changes in " + number_text(runs / 60) + " minutes",
-         .impact = "writes stall during each leader change",
-         .advice = "check for slow disks and overloaded machines, or raise --election-timeout on all members"});
   }
 }
 

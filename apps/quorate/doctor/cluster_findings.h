@@ -25,7 +25,6 @@ struct MemberProbe {
 struct ClusterObservations {
   std::vector<NodeResponse> responses;
   std::map<std::uint64_t, MemberProbe> probes;  ///< keyed by member id
-  double now = 0;                               ///< Unix time in seconds
 };
 
 /// Returns the cluster's problems, most urgent first. `observed` must contain a response from at least one node.

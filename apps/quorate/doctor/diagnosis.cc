@@ -119,7 +119,6 @@ Diagnosis examine_responses(const ClusterClient& cluster, std::vector<NodeRespon
   for (auto& [member, probe] : probes) {
     observed.probes.emplace(member, probe.get());
   }
-  observed.now = std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
   diagnosis.findings = examine_cluster(observed);
   examine_replaced_etcd(cluster, observed.responses, diagnosis.findings);
   const ClusterHealth health = evaluate_health(observed.responses);

@@ -54,14 +54,13 @@ class ClusterDoctorTest : public ::testing::Test {
       view.node.set_disk_bytes(100 * kGibibyte);
       observed_.responses.push_back({host + ":2379", view});
       observed_.probes[id].metrics =
-          "\nprocess_open_fds 50\nprocess_max_fds 1024\nprocess_start_time_seconds 1000\n"
+          "\nprocess_open_fds 50\nprocess_max_fds 1024\n"
           "quorate_election_timeout_seconds 1\nquorate_heartbeat_interval_seconds 0.1\n"
-          "etcd_server_leader_changes_seen_total 3\nquorate_log_damaged_places 0\nquorate_groups_in_repair 0\n"
+          "quorate_log_damaged_places 0\nquorate_groups_in_repair 0\n"
           "etcd_network_peer_received_failures_total{From=\"2\"} 0\n"
           "etcd_network_peer_round_trip_time_seconds_count{To=\"2\"} 100\n"
           "etcd_network_peer_round_trip_time_seconds_sum{To=\"2\"} 0.1\n";
     }
-    observed_.now = 5000;
   }
 
   MembershipView& view(std::uint64_t id) { return *observed_.responses[id - 1].view; }
@@ -264,11 +263,14 @@ TEST_F(ClusterDoctorTest, few_file_descriptors) {
   EXPECT_EQ(kinds(), "few_file_descriptors");
 }
 
-TEST_F(ClusterDoctorTest, leaders_that_change_often) {
-  set_metric(1, "etcd_server_leader_changes_seen_total", "12");
-  EXPECT_EQ(kinds(), "leader_changes");
-  observed_.now = 100'000;
-  EXPECT_EQ(kinds(), "") << "twelve changes in a day";
+TEST_F(ClusterDoctorTest, repeated_elections_and_a_saturated_link_are_found_but_are_healthy) {
+  view(1).health = evaluate_health(observed_.responses).summary.reports().front();
+  for (const std::uint64_t term : {1U, 2U, 3U}) {
+    view(1).health->services[0].elections.push_back({Term(term), NodeId(2), health::ElectionCause::link_silent});
+  }
+  view(1).health->peers[0].saturated_percent = 90;
+  EXPECT_EQ(kinds(), "repeated_elections, link_saturated");
+  EXPECT_TRUE(evaluate_health(observed_.responses).findings.empty());
 }
 
 TEST_F(ClusterDoctorTest, a_network_that_is_slow_for_the_election_timeout) {

@@ -163,6 +163,7 @@ struct RoleChanged {
   NodeId leader;  ///< none if unknown
   std::string_view reason;
   bool is_suspicion = false;  ///< the follower gave up on its leader because of PeerSuspected, before the timeout
+  bool is_transfer = false;   ///< the replica campaigns because the leader wants it to
 };
 
 struct Trace {

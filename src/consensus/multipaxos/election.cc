@@ -32,7 +32,8 @@ void MultiPaxosCore::change_role(Role role, NodeId leader, RoleCause cause) {
                      .term = state_.promised,
                      .leader = leader,
                      .reason = describe(cause),
-                     .is_suspicion = cause == RoleCause::suspicion});
+                     .is_suspicion = cause == RoleCause::suspicion,
+                     .is_transfer = cause == RoleCause::transferred_leadership});
   }
   if (role != Role::leader) {
     leader_state_.reset();

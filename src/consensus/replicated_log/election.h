@@ -26,7 +26,8 @@ void ReplicatedLogCore<Types>::change_role(Role role, NodeId leader, RoleCause c
                      .term = hard_.term,
                      .leader = leader,
                      .reason = describe(cause),
-                     .is_suspicion = cause == RoleCause::suspicion});
+                     .is_suspicion = cause == RoleCause::suspicion,
+                     .is_transfer = cause == RoleCause::transferred_leadership});
   }
   if (role != Role::leader) {
     leader_state_.reset();

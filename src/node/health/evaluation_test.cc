@@ -284,6 +284,10 @@ TEST_F(RulesTest, a_report_is_decoded_as_it_was_encoded_also_with_later_fields) 
   tree(1).alarms = {{Urgency::later, "kind", "headline", "means", "advice", "over"}};
   tree(1).progress = {{NodeId(2), LogIndex(3), true}};
   tree(1).membership.weights = {{1, NodeId(2), 3}};
+  tree(1).elections = {{Term(4), NodeId(2), ElectionCause::restarted, std::chrono::seconds(5)}};
+  node(1).peers[0].saturated_percent = 60;
+  node(1).peers[0].saturated_bytes_per_second = 1000;
+  node(1).has_busy_loop = true;
   const std::string bytes = encode_report(node(1));
   EXPECT_EQ(decode_report(bytes), node(1));
   EXPECT_EQ(decode_report(bytes + "\xA0\x06\x01"), node(1));

@@ -28,6 +28,8 @@ void each_field(PeerReport& peer, const auto& visit) {
   visit(11, peer.relay);
   visit(12, peer.link_error.refusal);
   visit(13, peer.link_error.refused);
+  visit(14, peer.saturated_percent);
+  visit(15, peer.saturated_bytes_per_second);
 }
 
 void each_field(Progress& progress, const auto& visit) {
@@ -59,6 +61,13 @@ void each_field(quorum::VoterWeight& weight, const auto& visit) {
   visit(3, weight.weight);
 }
 
+void each_field(Election& election, const auto& visit) {
+  visit(1, election.term);
+  visit(2, election.leader);
+  visit(3, election.cause);
+  visit(4, election.age);
+}
+
 void each_field(ServiceReport& service, const auto& visit) {
   visit(1, service.name);
   visit(2, service.start_hint);
@@ -86,6 +95,7 @@ void each_field(ServiceReport& service, const auto& visit) {
   visit(24, service.backup_age);
   visit(30, service.last_entry.index);
   visit(31, service.last_entry.term);
+  visit(32, service.elections);
 }
 
 void each_field(ResourceUsage& usage, const auto& visit) {
@@ -118,6 +128,7 @@ void each_field(NodeReport& node, const auto& visit) {
   visit(20, node.version);
   visit(21, node.max_cluster_version);
   visit(22, node.host_label);
+  visit(23, node.has_busy_loop);
 }
 
 template <class T>

@@ -35,6 +35,10 @@ struct PeerReport {
   std::uint64_t restarts = 0;  ///< restarts within Trends::kRestartMemory; set by Trends
   Incarnation incarnation{};   ///< the peer's incarnation when it was last connected
   NodeId relay{};              ///< the member through which the link runs; none if it is direct
+  /// The share of the last minute in which messages to the peer waited for the link, and its throughput meanwhile.
+  /// Set by LoadMeter.
+  std::uint64_t saturated_percent = 0;
+  std::uint64_t saturated_bytes_per_second = 0;
 
   friend bool operator==(const PeerReport&, const PeerReport&) = default;
 };
@@ -56,6 +60,29 @@ struct ReachedLimit {
   std::string setting{};  ///< the flag that raises the limit; empty if the limit is fixed
 
   friend bool operator==(const ReachedLimit&, const ReachedLimit&) = default;
+};
+
+/// Why a leadership ended. If members saw different causes, the highest explains the others. The numbers are encoded.
+enum class ElectionCause : std::uint8_t {
+  unknown = 0,
+  no_heartbeats = 1,  ///< although the link to the leader was up
+  quorum_lost = 2,
+  link_silent = 3,
+  connection_closed = 4,
+  loop_stalled = 5,
+  restarted = 6,
+  transfer = 7,
+  disk_stalled = 8,  ///< such a leader transfers its leadership, but not deliberately
+};
+
+/// An election, identified by the leadership that it ended.
+struct Election {
+  Term term{};
+  NodeId leader{};
+  ElectionCause cause = ElectionCause::unknown;
+  std::optional<Duration> age{};
+
+  friend bool operator==(const Election&, const Election&) = default;
 };
 
 struct ServiceReport {
@@ -88,6 +115,7 @@ struct ServiceReport {
   std::vector<Progress> progress{};
   /// The age of the last restorable point that was reported to this process.
   std::optional<Duration> backup_age{};
+  std::vector<Election> elections{};  ///< the recent ones of the first group; see ElectionLog
 
   friend bool operator==(const ServiceReport&, const ServiceReport&) = default;
 };
@@ -143,6 +171,7 @@ struct NodeReport {
   Version version = 0;                     ///< the version that the node runs
   Version max_cluster_version = 0;         ///< see service::ServiceConfig
   std::string host_label{};                ///< see node::NodeOptions
+  bool has_busy_loop = false;              ///< for most of the last minute; set by LoadMeter
 
   // The CLI fills in the next two fields; they are not serialized.
   std::string endpoint{};

@@ -64,6 +64,14 @@ void add_network(Metrics& metrics, const NodeMetricSources& sources) {
                   std::chrono::duration<double>(link.timeout).count(), to);
     metrics.counter("quorate_peer_wrong_suspicions_total", "Number of times a suspected peer turned out to be alive.",
                     static_cast<double>(link.wrong_suspicions), to);
+    metrics.gauge("quorate_peer_queued_bytes", "Bytes of messages that wait for the link to the peer.",
+                  static_cast<double>(link.queued_bytes), to);
+    metrics.counter("quorate_peer_saturated_seconds_total", "Time in which messages waited for the link to the peer.",
+                    std::chrono::duration<double>(link.saturated).count(), to);
+    metrics.counter("quorate_peer_acknowledged_bytes_total", "Bytes of messages that the peer has acknowledged.",
+                    static_cast<double>(link.acknowledged_bytes), to);
+    metrics.counter("quorate_peer_closed_connections_total", "Established connections to the peer that have ended.",
+                    static_cast<double>(link.closed_connections), to);
     late_heartbeats += link.late_heartbeats;
   }
   metrics.counter("etcd_server_heartbeat_send_failures_total",
