@@ -37,7 +37,7 @@ Cluster::Cluster(NodeSettings settings, Random random, RunResult& result)
     : settings_(std::move(settings)),
       random_(random),
       result_(result),
-      network_(queue_, random_.split("network")),
+      network_(queue_, random_.split("network"), settings_.core.election_timeout / 5),
       mix_(settings_, random_.split("mix")) {}
 
 Cluster::~Cluster() = default;

@@ -10,6 +10,7 @@ namespace {
 constexpr std::size_t kHistoryChunks = 8;
 constexpr int kReplayDelayFactor = 200;
 constexpr int kReorderDelayFactor = 10;
+constexpr int kSynTimeoutFactor = 5;  // Linux repeats a SYN after 1 s, and a segment after 200 ms
 
 std::uint32_t node_of(std::string_view address) {
   std::uint32_t node = 0;
@@ -40,7 +41,10 @@ class SimStream : public env::Stream {
   SimStream& operator=(const SimStream&) = delete;
 
   void send(std::span<const Buffer> chunks) override { network_.send(link_, side_, chunks); }
-  [[nodiscard]] std::size_t unsent_bytes() const override { return 0; }
+  [[nodiscard]] std::size_t unsent_bytes() const override {
+    const Network::Link* const link = network_.find(link_);
+    return link == nullptr ? 0 : network_.unsent_bytes(*link, side_);
+  }
   [[nodiscard]] std::string local_ip() const override {
     const Network::Link* const link = network_.find(link_);
     return link == nullptr ? "" : network_.ip_of(link->sides[side_].owner.node);
@@ -99,6 +103,7 @@ void Network::heal_all() {
   blocked_.clear();
   blackholed_.clear();
   delayed_ = {0, Duration()};
+  paths_.clear();
 }
 void Network::heal(std::uint32_t node) {
   const auto touches = [node](const auto& way) { return way.first == node || way.second == node; };
@@ -115,6 +120,11 @@ Network::Link* Network::find(std::uint64_t link) {
 Duration Network::draw_delay() {
   const auto spread = static_cast<std::uint64_t>((behaviour.delay_max - behaviour.delay_min).count());
   return behaviour.delay_min + Duration(static_cast<std::int64_t>(random_.between(0, spread)));
+}
+
+Duration Network::draw_delay_to(std::uint64_t link, int to) {
+  const Path* const path = find_path(links_.at(link), 1 - to);
+  return draw_delay() + (path == nullptr ? Duration() : path->shape.delay);
 }
 
 void Network::launch(Flight flight, Instant at) {
@@ -142,7 +152,7 @@ std::uint64_t Network::connect(Owner owner, std::string_view ip, std::string_vie
   flight.link = link;
   flight.to = 1;
   flight.address = address;
-  launch(std::move(flight), queue_.now() + draw_delay());
+  launch(std::move(flight), queue_.now() + draw_delay_to(link, 1));
   return link;
 }
 
@@ -166,6 +176,10 @@ void Network::send(std::uint64_t number, int from, std::span<const Buffer> chunk
   }
   if (random_.chance(behaviour.corrupt_per_mille, 1000)) {
     bytes = flip_one_bit(bytes, random_);
+  }
+  if (link->sides[from].queue != nullptr || find_path(*link, from) != nullptr) {
+    enqueue(number, from, bytes);
+    return;
   }
   Side& side = link->sides[to];
   const bool is_delayed = side.owner.node == delayed_.first || link->sides[from].owner.node == delayed_.first;
@@ -209,7 +223,10 @@ void Network::close(std::uint64_t number, int side) {
     links_.erase(number);
     return;
   }
-  notify_closed(number, 1 - side, env::CloseReason::remote);
+  drop_unsent(*link, side);
+  if (link->sides[side].queue == nullptr) {  // otherwise the FIN follows the last segment
+    notify_closed(number, 1 - side, env::CloseReason::remote);
+  }
 }
 
 void Network::notify_closed(std::uint64_t number, int side, env::CloseReason reason) {
@@ -218,7 +235,7 @@ void Network::notify_closed(std::uint64_t number, int side, env::CloseReason rea
   flight.link = number;
   flight.to = side;
   flight.reason = reason;
-  launch(std::move(flight), queue_.now() + draw_delay());
+  launch(std::move(flight), queue_.now() + draw_delay_to(number, side));
 }
 
 void Network::arrive(std::uint64_t number) {
@@ -228,6 +245,23 @@ void Network::arrive(std::uint64_t number) {
   flights_.erase(found);
   Link* link = find(flight.link);
   if (link == nullptr) {
+    return;
+  }
+  if (flight.kind == Flight::Kind::segment) {
+    arrive_segment(flight);
+    return;
+  }
+  if (flight.kind == Flight::Kind::drained) {
+    if (env::StreamEvents* events = link->sides[flight.to].events; events && unsent_bytes(*link, flight.to) == 0) {
+      events->on_drained();
+    }
+    return;
+  }
+  const Path* const path = find_path(*link, 1 - flight.to);
+  if (flight.kind != Flight::Kind::chunk && path != nullptr && queue_.now() < path->dropout_ends) {
+    const int factor = flight.kind == Flight::Kind::closed ? 1 : kSynTimeoutFactor;
+    const Duration timeout = factor * retransmission_timeout(*path, flight.timeouts++);
+    launch(std::move(flight), queue_.now() + timeout);
     return;
   }
   const std::uint32_t from = link->sides[1 - flight.to].owner.node;
@@ -244,6 +278,8 @@ void Network::arrive(std::uint64_t number) {
   switch (flight.kind) {
     case Flight::Kind::connect: arrive_connect(flight); return;
     case Flight::Kind::chunk: deliver_chunk(flight.link, flight.to, std::move(flight.bytes)); return;
+    case Flight::Kind::segment:
+    case Flight::Kind::drained: return;
     case Flight::Kind::opened:
       if (env::StreamEvents* events = link->sides[flight.to].events; events != nullptr) {
         events->on_opened();
@@ -278,7 +314,7 @@ void Network::arrive_connect(const Flight& flight) {
   opened.kind = Flight::Kind::opened;
   opened.link = flight.link;
   opened.to = 0;
-  launch(std::move(opened), queue_.now() + draw_delay());
+  launch(std::move(opened), queue_.now() + draw_delay_to(flight.link, 0));
 }
 
 void Network::deliver_chunk(std::uint64_t number, int to, Buffer bytes) {
@@ -319,6 +355,7 @@ void Network::on_power_loss(std::uint32_t node) {
       if (side.owner.node == node) {
         side.events = nullptr;
         side.closed = true;
+        side.queue.reset();
       }
     }
   }
