@@ -45,8 +45,8 @@ class EtcdWorkload final : public Workload, private StoreEvents {
     if (options.chance(1, 2) || settings.products.size() > 1) {
       client_settings_.leases_until = Instant(settings.safety_phase * 3 / 4);
     }
-    if (restore_point != nullptr) {
-      client_settings_.bypasses_auth = true;  // the backup may have authentication enabled
+    if (restore_point != nullptr || settings.has_slow_network) {
+      client_settings_.bypasses_auth = true;  // a backup may have authentication enabled
     } else if (options.chance(1, 8) || settings.operator_kind == OperatorKind::server_list ||
                settings.operator_kind == OperatorKind::stateful_set) {
       unauthorized_.emplace(cluster, random_.split("unauthorized clients"));
@@ -146,6 +146,14 @@ class EtcdWorkload final : public Workload, private StoreEvents {
     return AccessResult::failed;
   }
 
+  GroupId start_write(Server& member, const std::string& value, WriteDone done) override {
+    writes_.push_back(std::move(done));
+    kv_service_of(member).put(put_request("slow" + std::to_string(writes_.size()), value),
+                              etcd::Client::node(Instant::max()),
+                              service::ResponseCallback::to<&EtcdWorkload::on_written>(this, writes_.size() - 1));
+    return node::kFirstGroup;
+  }
+
   bool write_long_lived(Server& member, std::chrono::seconds ttl) override { return long_lease_.grant(member, ttl); }
   std::optional<bool> has_long_lived(Server& member) override { return long_lease_.exists(member); }
   bool outlast_long_lived() override { return long_lease_.outlast(); }
@@ -215,6 +223,11 @@ class EtcdWorkload final : public Workload, private StoreEvents {
     }
   }
 
+  void on_written(std::uint64_t number, const service::Response& response) {
+    const bool is_done = response.outcome == service::Outcome::ok;
+    writes_[number](is_done ? "" : "outcome " + std::to_string(std::to_underlying(response.outcome)));
+  }
+
   // ---- the servers
 
   /// The options of a process. If flags are mixed, they differ between processes, which must not change the effect of
@@ -230,7 +243,8 @@ class EtcdWorkload final : public Workload, private StoreEvents {
       return options;
     }
     options.events = this;
-    if (Random(settings_.seed).split("greedy client").between(1, 16) == server.number()) {
+    if (Random(settings_.seed).split("greedy client").between(1, 16) == server.number() &&
+        !settings_.has_slow_network) {
       options.on_unfair = [this](const std::string& violation) { cluster_.fail(violation); };
     }
     if (has_small_steps_) {
@@ -516,6 +530,7 @@ class EtcdWorkload final : public Workload, private StoreEvents {
   std::optional<UnauthorizedClients> unauthorized_;
   std::optional<ModelClient> model_client_;
   BlockingCall call_{cluster_};
+  std::vector<WriteDone> writes_;  ///< of start_write()
   LongLease long_lease_{cluster_};
   std::optional<Backup> backup_;  ///< the last backup that was taken
   bool has_ended_ = false;

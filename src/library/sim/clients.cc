@@ -168,6 +168,14 @@ void Clients::submit_new(Server& server) {
   }
 }
 
+void Clients::start_write(Server& server, std::string command, sim::WriteDone done) {
+  if (server.has_group(group_)) {
+    submit(server, history_.add_command(std::move(command)), nullptr, 0, std::move(done));
+  } else {
+    done("the group is not open");
+  }
+}
+
 void Clients::submit_in_session(Server& server, Session& session, bool repeats) {
   const std::uint64_t count = session.commands.size();
   if (repeats) {
@@ -188,7 +196,7 @@ void Clients::submit_in_session(Server& server, Session& session, bool repeats) 
   }
 }
 
-void Clients::submit(Server& server, CommandId command, Session* session, std::uint64_t number) {
+void Clients::submit(Server& server, CommandId command, Session* session, std::uint64_t number, sim::WriteDone then) {
   const std::optional<v1::Once> once = session == nullptr ? std::nullopt : std::optional(v1::Once{session->id, number});
   const bool was_applied = history_.is_applied(command);
   const bool is_too_late = session != nullptr && session->is_closed;
@@ -207,6 +215,9 @@ void Clients::submit(Server& server, CommandId command, Session* session, std::u
       history_.count(was_applied ? "sim.reply_repeated" : "sim.reply");
     } else if (!is_too_late) {
       on_error(command, session, number, result.error());
+    }
+    if (then) {
+      then(result ? "" : text_of(result.error()));
     }
   };
   const std::uint64_t after = once ? server.session_order(group_).begin(*once, done) : 0;

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "library/sim/supervisor.h"
+#include "testing/sim/faults/slow_network.h"
 
 namespace quorate::library::simulated {
 
@@ -39,6 +40,8 @@ class Clients {
   /// If `compares` is true, the read also checks the state machine's state against the history.
   void read(Server& server, ReadKind kind, bool compares = false);
   void take_backup(Server& server);
+  /// See sim::StartWrite.
+  void start_write(Server& server, std::string command, sim::WriteDone done);
 
   [[nodiscard]] bool is_idle() const { return calls_.empty(); }
   /// Describes a call that has no result yet.
@@ -71,7 +74,7 @@ class Clients {
   void act(std::uint64_t);
   void make_call(Server& server);
   [[nodiscard]] std::optional<CommandId> new_command();
-  void submit(Server& server, CommandId command, Session* session, std::uint64_t number);
+  void submit(Server& server, CommandId command, Session* session, std::uint64_t number, sim::WriteDone then = {});
   void on_error(CommandId command, Session* session, std::uint64_t number, const v1::Error& error);
   [[nodiscard]] bool may_have_timed_out_sessions() const;
   void check_order(Session& session, std::uint64_t number, std::uint64_t ordinal);

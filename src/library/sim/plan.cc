@@ -70,6 +70,13 @@ MemberConfig draw_config(const Plan& plan, const v1::Options& options, node::Clu
 
   GroupConfig& group = config.group;
   group.files.syncs_real_files = false;
+  if (plan.has_slow_network) {
+    group.save_after_bytes = bytes(16, 22);
+    config.node.host.log.segment_bytes = 256U << 10;
+    config.node.host.log_tail_entries = 5;
+    config.node.host.log_retention = {};
+    return config;
+  }
   group.files.block_bytes = bytes(plan.min_block_bits, 14);
   group.session_timeout = plan.session_timeout;
   group.max_entry_bytes = bytes(5, 14);

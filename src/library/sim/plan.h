@@ -43,7 +43,8 @@ struct Plan {
   bool moves_group = false;         ///< the groups are placed on changing members, created and deleted
   bool ends_with_recovery = false;  ///< at the end all members but one are lost, and return after its recovery
   bool ends_with_deletion = false;
-  bool holds_version = false;  ///< during the faults, so that upgraded members can be rolled back
+  bool holds_version = false;     ///< during the faults, so that upgraded members can be rolled back
+  bool has_slow_network = false;  ///< no faults, and the default limits and timeouts; see run_on_slow_network()
   /// Log2 of the minimum block and chunk size. Lower it only for small states; otherwise snapshots take too long.
   std::uint32_t min_block_bits = 9;
 };

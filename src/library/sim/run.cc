@@ -8,6 +8,7 @@
 #include "library/sim/clients.h"
 #include "library/sim/operator.h"
 #include "library/sim/scratch.h"
+#include "library/state/group_number.h"
 #include "testing/sim/faults/rolled_back_disks.h"
 
 namespace quorate::library::simulated {
@@ -69,6 +70,14 @@ class ClusterRun {
       sim::roll_back_disks(cluster_, sim::Random(*choice), {reach_all_disks}, false);
     }
     cluster_.record_event_totals();
+  }
+  void carry_out_on_slow_network() {
+    found(nullptr);
+    const auto start_write = [this](sim::Server& member, const std::string& value, sim::WriteDone done) {
+      clients().start_write(static_cast<Server&>(member), value, std::move(done));
+      return group_of(kGroup);
+    };
+    sim::run_slow_network(cluster_, cluster_.check_cores(), random_.split("slow network"), {start_write});
   }
   [[nodiscard]] const std::optional<Clients::Backup>& last_backup() const { return clients_.front().last_backup(); }
 
@@ -350,6 +359,20 @@ sim::RunResult run(std::uint64_t seed, const Plan& plan, const std::vector<v1::d
     *outcome = (broken == histories.end() ? history : *broken).outcome();
   }
   return result;
+}
+
+void run_on_slow_network(std::uint64_t seed, v1::Protocol protocol, const std::vector<v1::detail::Subject>& kinds,
+                         const v1::Simulation& options, sim::RunResult& result) {
+  sim::Random random = sim::Random(seed).split("slow network");
+  const Plan plan{.protocol = protocol,
+                  .election_timeout = v1::Options().election_timeout,
+                  .quiesces = random.chance(1, 2),
+                  .has_slow_network = true};
+  History history(result);
+  std::deque<StateMachineChecker> checkers;
+  checkers.emplace_back(kinds, options, history, random.split("machines"), /*twins=*/0);
+  const v1::Workload no_workload;
+  ClusterRun(plan, checkers, no_workload, options, random.split("cluster"), result).carry_out_on_slow_network();
 }
 
 }  // namespace quorate::library::simulated

@@ -18,4 +18,9 @@ namespace quorate::library::simulated {
 sim::RunResult run(std::uint64_t seed, const Plan& plan, const std::vector<v1::detail::Subject>& kinds,
                    const v1::Workload& workload, const v1::Simulation& options, Outcome* outcome = nullptr);
 
+/// Continues `result` with a new cluster on slow links (testing/sim/faults/slow_network.h). The state machines must
+/// accept any command.
+void run_on_slow_network(std::uint64_t seed, v1::Protocol protocol, const std::vector<v1::detail::Subject>& kinds,
+                         const v1::Simulation& options, sim::RunResult& result);
+
 }  // namespace quorate::library::simulated

@@ -59,6 +59,16 @@ class JournalOnDisk {
   Journal journal_;
 };
 
+/// Keeps all commands, so that its snapshot is as large as the log.
+struct Archive {
+  std::string apply(v1::Step /*step*/, std::string_view command) { return std::to_string(text.append(command).size()); }
+  void save(std::ostream& out) const { out << text; }
+  void load(std::istream& in) { in >> text; }
+  [[nodiscard]] std::string digest() const { return std::to_string(text.size()); }
+
+  std::string text;
+};
+
 template <class Old, class New>
 std::vector<v1::detail::Subject> draw_kinds(sim::Random& random) {
   std::vector<v1::detail::Subject> kinds = {v1::detail::subject<Old>({}), v1::detail::subject<New>({})};
@@ -89,7 +99,12 @@ sim::RunResult run_builtin_state_machine(std::uint64_t seed, std::string_view pr
   plan.min_block_bits = 6;
   const auto kinds = random.chance(1, 2) ? draw_kinds<Journal, FrozenJournal>(random)
                                          : draw_kinds<JournalOnDisk<1>, JournalOnDisk<2>>(random);
-  return run(seed, plan, kinds, draw_command, {.on_event = std::move(print)});
+  const v1::Simulation options{.on_event = std::move(print)};
+  sim::RunResult result = run(seed, plan, kinds, draw_command, options);
+  if (result.violation.empty() && random.chance(1, 8)) {
+    run_on_slow_network(seed, chosen_protocol, {v1::detail::subject<Archive>({})}, options, result);
+  }
+  return result;
 }
 
 std::vector<std::string> untested(std::uint64_t runs, const std::function<std::uint64_t(std::string_view)>& count_of) {

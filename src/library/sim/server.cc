@@ -44,7 +44,7 @@ v1::Options Server::options() const {
                       .members = listed,
                       .join = !identity_->bootstrapped,
                       .protocol = plan.protocol,
-                      .timeout = election * (2 + number() % 5),
+                      .timeout = election * (plan.has_slow_network ? 10 : 2 + number() % 5),
                       .election_timeout = election,
                       .max_command_bytes = 64U << 20};
   options.bootstrap_with_majority = plan.bootstraps_with_majority;

@@ -30,6 +30,7 @@ sim::FaultOptions draw_fault_options(const Plan& plan, sim::Random random) {
        {sim::Fault::take_backup, sim::Fault::change_membership, sim::Fault::lost_directory, sim::Fault::cloned_disk}) {
     options.exclude(fault);
   }
+  options.exclude(sim::Fault::slow_network);  // it needs a state machine that takes any command; see run.h
   return options;
 }
 

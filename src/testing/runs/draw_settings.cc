@@ -127,6 +127,7 @@ RunSettings draw_settings(std::uint64_t seed, consensus::CoreFactory factory, st
   }
   if (!factory.commits_by_quorum) {
     faults.exclude(Fault::old_copy);
+    faults.exclude(Fault::slow_network);
   }
   if (!factory.keeps_log()) {
     faults.exclude(needs_log);
@@ -145,6 +146,30 @@ RunSettings draw_settings(std::uint64_t seed, consensus::CoreFactory factory, st
   if (settings.operator_kind != OperatorKind::none) {
     adapt_to_operator(settings);
   }
+  return settings;
+}
+
+RunSettings slow_network_settings(RunSettings settings, Random random) {
+  NodeSettings nodes;
+  nodes.node_count = random.chance(1, 8) ? 5 : 3;
+  nodes.factory = settings.nodes.factory;
+  nodes.options_seed = random.next();
+  nodes.core.commit_notice_delay = std::chrono::milliseconds(2);
+  nodes.log.segment_bytes = 256U << 10;
+  nodes.snapshots.chunk_bytes >>= random.between(0, 3);
+  if (random.chance(1, 3)) {  // a member catches up from the log
+    nodes.log_retention = std::chrono::hours(1);
+  } else {
+    nodes.log_tail_entries = 5;
+  }
+  if (settings.nodes.has_learners) {  // no replica moves
+    nodes.node_count = 3;
+  }
+  settings.nodes = std::move(nodes);
+  settings.operator_kind = OperatorKind::none;
+  settings.groups = 1;
+  settings.clients = settings.watchers = 0;
+  settings.has_slow_network = true;
   return settings;
 }
 

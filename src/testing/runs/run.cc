@@ -17,10 +17,10 @@ namespace {
 
 class Run {
  public:
-  explicit Run(const RunSettings& settings)
+  Run(const RunSettings& settings, RunResult& result)
       : settings_(settings),
         random_(Random(settings.seed).split("variant " + std::to_string(settings.variant))),
-        cluster_(settings.nodes, random_.split("cluster"), result_),
+        cluster_(settings.nodes, random_.split("cluster"), result),
         faults_(cluster_, settings.faults, random_.split("faults")) {
     cluster_.narrator = make_narrator();
     for (const Product& product : settings.products) {
@@ -39,7 +39,7 @@ class Run {
   }
   ~Run() { cluster_.remove_servers(); }
 
-  RunResult carry_out() {
+  void carry_out() {
     std::ranges::for_each(workloads_, &Workload::prepare);
     CoreChecks& cores = cluster_.check_cores();
     for (const auto& workload : workloads_) {
@@ -64,10 +64,24 @@ class Run {
       run_time_skips(cluster_, workloads_, random_.split("time skips"));
     }
     cluster_.record_event_totals();
-    return result_;
+    if (const std::optional<std::uint64_t> choice = faults_.slow_network_choice(); choice && !cluster_.has_failed()) {
+      Random random(*choice);
+      const RunSettings second = slow_network_settings(settings_, random.split("settings"));
+      Run(second, cluster_.result()).carry_out_on_slow_network(random);
+    }
   }
 
  private:
+  void carry_out_on_slow_network(Random random) {
+    CoreChecks& cores = cluster_.check_cores();
+    std::vector<StartWrite> products;
+    for (const auto& workload : workloads_) {
+      workload->observe(cores);
+      products.emplace_back(std::bind_front(&Workload::start_write, workload.get()));
+    }
+    run_slow_network(cluster_, cores, random, products);
+  }
+
   [[nodiscard]] std::unique_ptr<Narrator> make_narrator() {
     if (settings_.scenario == nullptr) {
       return nullptr;
@@ -128,7 +142,6 @@ class Run {
 
   const RunSettings& settings_;
   Random random_;
-  RunResult result_;
   Cluster cluster_;
   FaultInjector faults_;
   std::vector<std::unique_ptr<Workload>> workloads_;
@@ -144,7 +157,12 @@ bool RunSettings::has(std::string_view product) const {
 }
 
 RunResult run(const RunSettings& settings) {
-  return settings.carry_out != nullptr ? settings.carry_out(settings) : Run(settings).carry_out();
+  if (settings.carry_out != nullptr) {
+    return settings.carry_out(settings);
+  }
+  RunResult result;
+  Run(settings, result).carry_out();
+  return result;
 }
 
 }  // namespace quorate::sim

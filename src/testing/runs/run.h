@@ -54,6 +54,8 @@ struct RunSettings {
   /// The time limit for each step of the liveness phase, such as a write through every server.
   Duration liveness_bound = std::chrono::seconds(4);
   bool skips_time = false;  ///< the run ends with the phase of time_skips.h, unless it copies or rolls back disks
+  /// True for the second cluster of a run with Fault::slow_network. The products then use their default limits.
+  bool has_slow_network = false;
   const RunPrinter* scenario = nullptr;  ///< prints what happens; not owned
   /// The group whose roles the diagram's lanes show. None: the run prints plain lines.
   GroupId lane_group = node::kFirstGroup;
@@ -67,6 +69,9 @@ struct RunSettings {
 /// drawn too.
 [[nodiscard]] RunSettings draw_settings(std::uint64_t seed, consensus::CoreFactory factory,
                                         std::vector<Product> products, std::optional<OperatorKind> operator_kind = {});
+
+/// The settings for the second cluster of a run with Fault::slow_network: the server's defaults, on the newest version.
+[[nodiscard]] RunSettings slow_network_settings(RunSettings settings, Random random);
 
 [[nodiscard]] RunResult run(const RunSettings& settings);
 

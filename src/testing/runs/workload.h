@@ -7,9 +7,11 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "testing/sim/cluster.h"
 #include "testing/sim/faults/lasting_fault.h"
+#include "testing/sim/faults/slow_network.h"
 
 namespace quorate::sim {
 
@@ -32,6 +34,10 @@ class Workload : public ClusterObserver {
   virtual void finish() = 0;
   /// Called after finish(), in runs with a lasting fault. See TryAccess.
   [[nodiscard]] virtual AccessResult try_access(Server& member, Access access, bool is_connected) = 0;
+
+  /// Takes the place of start() and finish() with RunSettings::has_slow_network. See StartWrite. A product that lacks
+  /// it must exclude Fault::slow_network.
+  virtual GroupId start_write(Server& /*member*/, const std::string& /*value*/, WriteDone /*done*/) { return {}; }
 
   // ---- for runs that skip time (time_skips.h). All are blocking, and make one attempt
 

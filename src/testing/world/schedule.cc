@@ -45,7 +45,10 @@ constexpr std::array<std::string_view, kFaultCount> kNames = {"crash",
                                                               "restart",
                                                               "cloned_disk",
                                                               "low_disk_space",
-                                                              "lasting_fault"};
+                                                              "lasting_fault",
+                                                              "slow_link",
+                                                              "dropout",
+                                                              "slow_network"};
 constexpr std::int64_t kNanosecondsPerMillisecond = 1'000'000;
 constexpr std::size_t kDecimals = 6;
 
@@ -114,6 +117,7 @@ bool needs_log(Fault fault) {
     case Fault::damaged_records:
     case Fault::take_backup:
     case Fault::low_disk_space:
+    case Fault::slow_network:
     case Fault::scattered_damage: return true;
     default: return false;
   }
@@ -145,6 +149,7 @@ bool is_ambient(Fault fault) {
     case Fault::clock_drift:
     case Fault::slow_engine:
     case Fault::cloned_disk:
+    case Fault::slow_network:
     case Fault::lasting_fault: return true;
     default: return false;
   }

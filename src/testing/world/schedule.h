@@ -58,14 +58,17 @@ enum class Fault : std::uint8_t {
   cloned_disk,          // F-P6: after the other faults, a copy of a running node's disk is started on another host
   low_disk_space,       // F-D9: the free space of one disk, or of all, falls below the reserve
   lasting_fault,        // after the other faults, one fault stays for long (testing/sim/faults/lasting_fault.h)
+  slow_link,            // a node's links get a low rate, a delay, a queue and stalls
+  dropout,              // a node's packets are lost for a while, and TCP retransmits them
+  slow_network,         // at the end, a new cluster runs on slow links (testing/sim/faults/slow_network.h)
 };
-inline constexpr std::size_t kFaultCount = 39;
+inline constexpr std::size_t kFaultCount = 42;
 using FaultSet = std::bitset<kFaultCount>;  ///< indexed by Fault
 using FaultCounts = std::array<std::uint64_t, kFaultCount>;
 
 [[nodiscard]] std::string_view fault_name(Fault fault);
-/// True for faults that are chosen at the start of a run. All but `cloned_disk` and `lasting_fault` last until the
-/// faults end.
+/// True for faults that are chosen at the start of a run. They last until the faults end, or are a later phase
+/// of their own.
 [[nodiscard]] bool is_ambient(Fault fault);
 /// True for faults that need a log, or a feature of log-based protocols: leaders, membership changes, records.
 [[nodiscard]] bool needs_log(Fault fault);

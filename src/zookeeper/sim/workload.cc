@@ -1,6 +1,7 @@
 #include "zookeeper/sim/workload.h"
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -89,6 +90,64 @@ class IdleSession final : public IdleClient, private zookeeper::ZnodeClient {
   zookeeper::ZnodeConnection* connection_;
 };
 
+/// A session that creates a node for each write, without waiting for earlier ones. It ends with its connection.
+class WritingSession final : private zookeeper::ZnodeClient {
+ public:
+  explicit WritingSession(Server& member) : member_(member), process_(member.process()) {
+    connection_ = &tree_of(member).connect({.timeout_ms = 60'000, .password = {}}, {}, *this);
+  }
+
+  [[nodiscard]] bool is_open() const { return !is_closed_ && member_.runs(process_.incarnation); }
+  void create(const std::string& path, const std::string& value, WriteDone done) {
+    if (is_closed_) {
+      done("the connection is refused");
+      return;
+    }
+    unsent_.push_back(Buffer::adopt(create_body(path, kPersistent, value)));
+    waiting_.push_back(std::move(done));
+    send();
+  }
+
+ private:
+  void send() {
+    while (has_session_ && !is_closed_ && !unsent_.empty()) {
+      Buffer body = std::move(unsent_.front());
+      unsent_.pop_front();
+      connection_->submit(++xid_, std::to_underlying(zookeeper::tree::Operation::create), std::move(body));
+    }
+  }
+  void finish_first(const std::string& error) {
+    waiting_.front()(error);
+    waiting_.pop_front();
+  }
+
+  void on_connected(const zookeeper::ZnodeSession& /*session*/) override {
+    has_session_ = true;
+    send();
+  }
+  void on_response(const zookeeper::ZnodeResponse& response) override {
+    const bool is_done = response.error == zookeeper::tree::ErrorCode::ok;
+    finish_first(is_done ? "" : "error " + std::to_string(std::to_underlying(response.error)));
+  }
+  [[nodiscard]] bool accepts_responses() const override { return true; }
+  void on_event(const zookeeper::ZnodeEvent& /*event*/) override {}
+  void on_closed(zookeeper::DisconnectReason reason) override {
+    is_closed_ = true;
+    while (!waiting_.empty()) {
+      finish_first("the connection is closed, for reason " + std::to_string(std::to_underlying(reason)));
+    }
+  }
+
+  const Server& member_;
+  const Owner process_;
+  zookeeper::ZnodeConnection* connection_ = nullptr;
+  bool has_session_ = false;
+  bool is_closed_ = false;
+  std::int32_t xid_ = 0;
+  std::deque<Buffer> unsent_;
+  std::deque<WriteDone> waiting_;
+};
+
 class ZnodeWorkload final : public Workload {
  public:
   ZnodeWorkload(Cluster& cluster, const RunSettings& settings, Random random)
@@ -101,7 +160,7 @@ class ZnodeWorkload final : public Workload {
     for (std::uint32_t number = 1; number <= settings.clients; ++number) {
       clients_.push_back(std::make_unique<ZnodeTestClient>(deps, number, random_.split("client")));
     }
-    if (random_.chance(1, 3)) {
+    if (random_.chance(1, 3) && !settings.has_slow_network) {
       model_client_.emplace(cluster, settings.nodes.mix.flags, random_.split("model client"));
     }
     cluster.services.emplace_back(
@@ -167,6 +226,15 @@ class ZnodeWorkload final : public Workload {
       return AccessResult::no_space;
     }
     return AccessResult::served;
+  }
+
+  GroupId start_write(Server& member, const std::string& value, WriteDone done) override {
+    std::unique_ptr<WritingSession>& session = writers_[member.number()];
+    if (session == nullptr || !session->is_open()) {
+      session = std::make_unique<WritingSession>(member);
+    }
+    session->create("/slow" + std::to_string(++writes_), value, std::move(done));
+    return TreeService::kGroup;
   }
 
   std::unique_ptr<IdleClient> connect_idle_client(Server& member) override {
@@ -300,7 +368,9 @@ class ZnodeWorkload final : public Workload {
   Random backup_random_ = random_.split("backups");
   ZnodeHistory history_;
   std::vector<std::unique_ptr<ZnodeTestClient>> clients_;
-  std::optional<ZnodeModelClient> model_client_;  ///< only in some runs
+  std::optional<ZnodeModelClient> model_client_;                      ///< only in some runs
+  std::map<std::uint32_t, std::unique_ptr<WritingSession>> writers_;  ///< of start_write(), by host
+  std::uint64_t writes_ = 0;
 };
 
 }  // namespace

@@ -261,6 +261,7 @@ TEST(ContinuousBackup, RestoresTheStatesThatTheReplicasHad) {
         draw_settings(seed, protocol.cores, {etcd_product(), zookeeper_product(), backup}, OperatorKind::none);
     settings.operator_kind = OperatorKind::product;  // set late, which keeps the faults that need fixed servers
     settings.faults.exclude(Fault::take_backup);
+    settings.faults.exclude(Fault::slow_network);
     RunResult result = run(settings);
     EXPECT_EQ(result.violation, "") << "seed " << seed;
     points += result.trace_points["replayed points"];

@@ -509,6 +509,7 @@ Product follow_product() {
               [](RunSettings& settings, Random) {
                 settings.operator_kind = OperatorKind::product;
                 settings.safety_phase = std::chrono::seconds(3);
+                settings.faults.exclude(Fault::slow_network);  // a standby takes no writes
               },
           .make_workload = [](Cluster& cluster, const RunSettings&,
                               Random random) { return std::make_unique<FollowWorkload>(cluster, random); }};

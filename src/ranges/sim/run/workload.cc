@@ -42,6 +42,9 @@ bool misses_split(const sim::RunSettings& settings) {
 }
 
 KeySpaceOptions draw_key_space(const sim::RunSettings& settings) {
+  if (settings.has_slow_network) {
+    return {.placement = {.range_max_bytes = 1U << 20, .merge_max_bytes = 0}};
+  }
   sim::Random random = sim::Random(settings.seed).split("key space");
   const Duration timeout = settings.nodes.core.election_timeout;
   KeySpaceOptions options{.zone = random.chance(1, 4) ? "zone" : ""};
@@ -81,6 +84,10 @@ ServerOptions draw_options(const sim::RunSettings& settings) {
   key_space.placement.range_max_bytes *= 8;  // leave room for old MVCC versions
   key_space.placement.merge_max_bytes *= 6;
   options.key_spaces.push_back(key_space);
+  if (settings.has_slow_network) {
+    options.transactions.retention = {};  // start_write() uses the lowest timestamps
+    return options;
+  }
 
   const auto timeouts = [&](std::uint64_t min, std::uint64_t max) {
     return settings.nodes.core.election_timeout * static_cast<int>(random.between(10 * min, 10 * max)) / 10;
@@ -105,6 +112,10 @@ class RangeWorkload final : public sim::Workload {
         random_(random),
         ranges_(cluster, draw_options(settings)),
         operator_(ranges_, random_.split("operator")) {
+    if (settings.has_slow_network) {  // the checks of the clients would not know the writes of start_write()
+      ranges_.on_transactional_write = [](const mvcc::Operation&, const Reply&) {};
+      return;
+    }
     for (const KeySpaceOptions& options : ranges_.key_space_options()) {
       if (options.kind == KeySpaceKind::raw) {
         clients_.push_back(std::make_unique<Clients>(ranges_, random_.split("clients")));
@@ -202,6 +213,30 @@ class RangeWorkload final : public sim::Workload {
     return reply && reply->code == ReplyCode::done ? sim::AccessResult::served : sim::AccessResult::failed;
   }
 
+  GroupId start_write(Server& member, const std::string& value, sim::WriteDone done) override {
+    const std::vector<KeySpace*> key_spaces = key_spaces_of(member);
+    KeySpace& key_space = *key_spaces[random_.between(0, key_spaces.size() - 1)];
+    const Buffer key = Buffer::copy_of("!" + std::to_string(++accesses_));
+    const std::optional<RangeView> range = key_space.locate(key.view());
+    if (!range) {
+      done("no range has the key");
+      return {};
+    }
+    Request request{range->descriptor->id, range->descriptor->version};
+    if (key_space.options().kind == KeySpaceKind::raw) {
+      request.operation = Put{{{key, Buffer::copy_of(value)}}};
+      ranges_.checker().allow_repeats(ranges_.checker().on_request(request));
+    } else {
+      request.operation = mvcc::Prewrite{
+          .mutations = {{.key = key, .value = Buffer::copy_of(value)}}, .primary = key, .start_ts = 1, .commit_ts = 2};
+    }
+    const GroupId group = group_of(request.range);
+    writes_.push_back(std::move(done));
+    key_space.route(std::move(request), Instant::max(),
+                    ReplyCallback::to<&RangeWorkload::on_written>(this, writes_.size() - 1));
+    return group;
+  }
+
   bool write_long_lived(Server& member, std::chrono::seconds ttl) override {
     const Buffer key = Buffer::copy_of(kLongLivedKey);
     return access_long_lived(member, Put{{{key, key, static_cast<std::uint64_t>(ttl.count())}}}).has_value();
@@ -277,6 +312,12 @@ class RangeWorkload final : public sim::Workload {
     }
   }
 
+  /// After a split, a client would simply try again.
+  void on_written(std::uint64_t number, const Reply& reply) {
+    const bool is_served = reply.code == ReplyCode::done || reply.code == ReplyCode::version_mismatch;
+    writes_[number](is_served ? "" : text_of(reply));
+  }
+
   void audit_later(std::uint64_t) {
     if (Server* const server = cluster_.any_server(random_)) {
       ranges_.audit(*server);
@@ -326,7 +367,8 @@ class RangeWorkload final : public sim::Workload {
   Instant end_;  ///< when the clients stop
   std::uint64_t accesses_ = 0;
   std::uint64_t calls_ = 0;
-  std::optional<Reply> reply_;  ///< to the last call()
+  std::optional<Reply> reply_;          ///< to the last call()
+  std::vector<sim::WriteDone> writes_;  ///< of start_write()
 };
 
 void adapt_to_ranges(sim::RunSettings& settings, sim::Random random) {

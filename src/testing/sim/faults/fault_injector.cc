@@ -26,6 +26,8 @@ std::uint64_t percent_of(Fault fault) {
     case Fault::low_disk_space:
     case Fault::lasting_fault:
     case Fault::full_disk: return 25;
+    case Fault::slow_link:
+    case Fault::dropout: return 20;
     case Fault::black_hole:  // these two are rare because no write is acknowledged while they last
     case Fault::hanging_disk: return 15;
     default: break;
@@ -83,7 +85,7 @@ void FaultInjector::draw_mix() {
   enabled_.push_back(Fault::crash);  // it has twice the weight of the others
   for (std::size_t i = 0; i < kFaultCount; ++i) {
     const auto fault = static_cast<Fault>(i);
-    if (options_.excluded[i] || !(options_.required[i] || random_.chance(percent_of(fault), 100))) {
+    if (options_.excluded[i] || !(options_.required[i] || random_of(fault).chance(percent_of(fault), 100))) {
       continue;
     }
     if (is_ambient(fault)) {
@@ -162,7 +164,7 @@ void FaultInjector::count(const Server* victim) {
 
 std::uint64_t FaultInjector::detail(std::uint64_t low, std::uint64_t high) {
   if (!options_.schedule) {
-    event_.details.push_back(random_.between(low, high));
+    event_.details.push_back(random_of(event_.fault).between(low, high));
   }
   return next_detail_ < event_.details.size() ? std::clamp(event_.details[next_detail_++], low, high) : low;
 }
@@ -200,6 +202,7 @@ void FaultInjector::start_ambient(const FaultEvent& event) {
     case Fault::corrupting_network: network.corrupt_per_mille = detail(1, 4); break;
     case Fault::cloned_disk: clone_choice_ = detail(0, 999); break;
     case Fault::lasting_fault: lasting_choice_ = detail(0, 999'999); break;
+    case Fault::slow_network: slow_network_choice_ = detail(0, 999'999); break;
     case Fault::old_copy: rollback_choice_ = detail(0, 999'999); break;
     case Fault::clock_drift:
       for (Server* server : cluster_.servers()) {
@@ -255,6 +258,8 @@ void FaultInjector::inject_at(Server& victim) {
     case Fault::partial_partition:
     case Fault::black_hole: cut(victim); break;
     case Fault::swizzle: swizzle(); break;
+    case Fault::slow_link: slow_down_links(victim); break;
+    case Fault::dropout: drop_out(victim); break;
     case Fault::transfer_leadership: transfer_leadership(victim); break;
     case Fault::change_membership: change_membership(); break;
     case Fault::take_backup: take_backup(victim); break;

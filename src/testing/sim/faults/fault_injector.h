@@ -52,6 +52,8 @@ class FaultInjector {
   [[nodiscard]] std::optional<std::uint64_t> lasting_choice() const { return lasting_choice_; }
   /// Like clone_choice(), for Fault::old_copy.
   [[nodiscard]] std::optional<std::uint64_t> rollback_choice() const { return rollback_choice_; }
+  /// Like clone_choice(), for Fault::slow_network.
+  [[nodiscard]] std::optional<std::uint64_t> slow_network_choice() const { return slow_network_choice_; }
 
  private:
   void draw_mix();
@@ -78,6 +80,9 @@ class FaultInjector {
   void swizzle();
   void clog(std::uint64_t host);
   void heal_links(std::uint64_t host);
+  void slow_down_links(const Server& victim);
+  void speed_up_links(std::uint64_t host);
+  void drop_out(const Server& victim);
   // Process faults, implemented in process_faults.cc.
   void crash(Server& server, bool loses_power);
   void crash_all(bool loses_power);
@@ -110,6 +115,7 @@ class FaultInjector {
   [[nodiscard]] static Duration milliseconds(std::uint64_t count) {
     return std::chrono::milliseconds(static_cast<std::int64_t>(count));
   }
+  [[nodiscard]] Random& random_of(Fault fault) { return fault >= Fault::slow_link ? path_random_ : random_; }
   [[nodiscard]] Duration up_to(Duration max);
   [[nodiscard]] Server& draw_victim(bool prefers_leader);
   template <auto Method>
@@ -120,15 +126,17 @@ class FaultInjector {
   Cluster& cluster_;
   const FaultOptions options_;
   Random random_;
-  std::vector<Fault> enabled_;  ///< the faults to draw from if there is no schedule
-  FaultEvent event_;            ///< the current event
-  bool had_effect_ = false;     ///< the current event had an effect
+  Random path_random_ = Random(random_).split("paths");  ///< so that a run without such faults is not affected by them
+  std::vector<Fault> enabled_;                           ///< the faults to draw from if there is no schedule
+  FaultEvent event_;                                     ///< the current event
+  bool had_effect_ = false;                              ///< the current event had an effect
   std::size_t next_detail_ = 0;
   Instant until_{};
   bool healed_ = false;
   std::optional<std::uint64_t> clone_choice_;
   std::optional<std::uint64_t> lasting_choice_;
   std::optional<std::uint64_t> rollback_choice_;
+  std::optional<std::uint64_t> slow_network_choice_;
   MembershipOperator operator_{cluster_};
   DiskFaults disks_{cluster_};
 };

@@ -1,4 +1,4 @@
-// Network faults: partitions of every shape, swizzling, and black holes.
+// Network faults: partitions of every shape, swizzling, black holes, slow links and dropouts.
 
 #include "testing/sim/faults/fault_injector.h"
 
@@ -46,6 +46,40 @@ void FaultInjector::cut(const Server& victim) {
 void FaultInjector::reset_links(const Server& victim) {
   count(&victim);
   cluster_.network().reset_streams(victim.number(), other_than(victim).number());
+}
+
+/// The clients write little, so the rates are very low.
+void FaultInjector::slow_down_links(const Server& victim) {
+  count(&victim);
+  later<&FaultInjector::speed_up_links>(duration(8), victim);
+  const Duration timeout = cluster_.election_timeout();
+  const PathShape shape{.bytes_per_second = 1000 * detail(20, 500),
+                        .delay = timeout * static_cast<int>(detail(0, 10)) / 100,
+                        .router_queue = timeout / 10,
+                        .kernel_bytes = std::size_t{1} << detail(8, 16),
+                        .stall_per_mille = detail(0, 50),
+                        .has_wrong_mtu = detail(0, 7) == 7};
+  for (std::uint32_t other = 1; other <= cluster_.host_count(); ++other) {
+    cluster_.network().shape(victim.number(), other, shape);
+    cluster_.network().shape(other, victim.number(), shape);
+  }
+}
+
+void FaultInjector::speed_up_links(std::uint64_t host) {
+  for (std::uint32_t other = 1; !healed_ && other <= cluster_.host_count(); ++other) {
+    cluster_.network().shape(static_cast<std::uint32_t>(host), other, {});
+    cluster_.network().shape(other, static_cast<std::uint32_t>(host), {});
+  }
+}
+
+void FaultInjector::drop_out(const Server& victim) {
+  count(&victim);
+  const Duration time = duration(3);
+  for (const Server* other : cluster_.servers([&](const Server& one) { return &one != &victim; })) {
+    if (detail(1, 4) < 4) {
+      cluster_.network().drop_out(victim.number(), other->number(), time);
+    }
+  }
 }
 
 void FaultInjector::heal_links(std::uint64_t host) {
