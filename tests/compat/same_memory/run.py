@@ -15,8 +15,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "harness"))
 
 from generator import Generator
 from loads import CAPACITY_LOADS, FIXED_LOADS, describe
-from members import ORIGINAL, QUORATE
 from processes import BINARY, ROOT
+from systems import ORIGINAL, QUORATE
 from trial import run_trial
 
 NAMED_LOADS = FIXED_LOADS | CAPACITY_LOADS

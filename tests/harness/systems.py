@@ -1,4 +1,4 @@
-"""The members of the three systems, behind one interface. All have their defaults, except for ZooKeeper's connections per address."""
+"""The members of Quorate, etcd and ZooKeeper, behind one interface. All have their defaults, except for ZooKeeper's connections per address."""
 
 import os
 
@@ -9,6 +9,16 @@ JVM_OVERHEAD_MIB = 96
 
 
 class EtcdApiMember(Node):
+    peer_scheme = "http"
+
+    @property
+    def peer_url(self):
+        return f"{self.peer_scheme}://{self.peer_host}:{self.peer_port}"
+
+    def use_peer_tls(self, authority, certificate):
+        self.peer_scheme = "https"
+        self.extra_flags += authority.flags(certificate, "peer-")
+
     @property
     def address(self):
         """Where the load's clients connect."""
@@ -48,7 +58,13 @@ class RealEtcd(EtcdApiMember):
 class RealZookeeper(ZookeeperApiMember):
     """Its heap is as large as the cgroup safely allows."""
 
-    memory_mib = 0
+    memory_mib = 512
+    settings = ()  # further lines of zoo.cfg
+
+    def use_peer_tls(self, authority, certificate):
+        key_store = authority.path(f"{certificate}-store")
+        key_store.write_text(authority.path(f"{certificate}-key").read_text() + authority.path(certificate).read_text())
+        self.settings = ["sslQuorum=true", f"ssl.quorum.keyStore.location={key_store}", f"ssl.quorum.trustStore.location={authority.path(authority.name)}"]
 
     def arguments(self):
         heap_mib = min(self.memory_mib - JVM_OVERHEAD_MIB, self.memory_mib * 3 // 4)
@@ -57,12 +73,12 @@ class RealZookeeper(ZookeeperApiMember):
                 self.data_dir / "zoo.cfg"]
 
     def start(self):
-        servers = [f"server.{node.number}=127.0.0.1:{node.peer_port}:{node.client_port}" for node in self.cluster.nodes]
+        servers = [f"server.{node.number}={node.peer_host}:{node.peer_port}:{node.client_port}" for node in self.cluster.nodes]
         self.data_dir.mkdir(exist_ok=True)
         (self.data_dir / "myid").write_text(str(self.number))
         (self.data_dir / "zoo.cfg").write_text("\n".join([
             "tickTime=2000", "initLimit=10", "syncLimit=5", f"dataDir={self.data_dir}", f"clientPort={self.tree_port}", "maxClientCnxns=0",
-            "admin.enableServer=false", *(servers if len(servers) > 1 else [])]))
+            "admin.enableServer=false", *self.settings, *(servers if len(servers) > 1 else [])]))
         return super().start()
 
 
