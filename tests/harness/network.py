@@ -5,6 +5,7 @@ inside the node's namespace accepts its connections (relay.py). Each direction b
 separately, because the rules are where the packets arrive.
 """
 
+import itertools
 import os
 import pathlib
 import shutil
@@ -14,6 +15,7 @@ import sys
 
 RELAY = pathlib.Path(__file__).resolve().parent / "relay.py"
 PEER_PORT = 2380
+_NETWORK_NUMBERS = itertools.count()
 
 
 class Unavailable(Exception):
@@ -50,7 +52,7 @@ class Network:
 
     def __init__(self, names):
         self.names = list(names)
-        self.prefix = f"qr{os.getpid()}"
+        self.prefix = f"qr{os.getpid()}-{next(_NETWORK_NUMBERS)}"
         self.hub = f"{self.prefix}-hub"
         self._relays = []
         self._hosts = {name: number for number, name in enumerate(self.names, 1)}
@@ -109,16 +111,20 @@ class Network:
     def attach(self, cluster):
         """To be called before the cluster starts. Its nodes run in the namespaces and have addresses of their own."""
         for node in cluster.nodes:
-            node.prefix = self.inside(node.name)
-            node.peer_host, node.peer_port = self.address(node.name), PEER_PORT
-            self._relay_clients(node)
+            self.attach_node(node)
 
-    def _relay_clients(self, node):
+    def attach_node(self, node):
+        node.prefix = self.inside(node.name)
+        node.peer_host, node.peer_port = self.address(node.name), PEER_PORT
+        node.client_port = self.expose_port(node)
+
+    def expose_port(self, node):
+        """A free port of 127.0.0.1, which leads to the same port in the node's namespace."""
         with socket.socket() as listener:
             listener.bind(("127.0.0.1", 0))
             listener.listen(128)
-            node.client_port = listener.getsockname()[1]
-            self.relay(node, listener, ("127.0.0.1", node.client_port))
+            self.relay(node, listener, listener.getsockname())
+            return listener.getsockname()[1]
 
     def relay(self, node, listener, target):
         """A Relay in the node's namespace. It ends with the network."""
