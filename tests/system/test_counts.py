@@ -47,15 +47,14 @@ class Budget:
 
 
 #: Sends: the entry to each of two followers, and the answer to the client. The next entry carries the commit index.
-ON_LEADER = Budget(calls=12, sends=3)
-ON_FOLLOWER = Budget(calls=6, sends=1)
+#: Four calls pass the write to the sync thread and back: a wake-up and a wait in each direction.
+ON_LEADER = Budget(calls=16, sends=3)
+ON_FOLLOWER = Budget(calls=10, sends=1)
 
 #: Other calls depend on how long the puts take, and tracing makes each call slow. So they are counted and subtracted.
 #: Heartbeats, their answers and timers, a second:
 TIMER_CALLS = 200
 TIMER_SENDS = 50
-#: A sync on the sync thread, because the disk was slow: both the thread and the loop must be woken.
-SYNC_THREAD_CALLS = 5
 #: A commit that no entry followed in time: a timer and a send to each follower; a wait and a receive there.
 WORD_CALLS = {"leader": 3, "follower": 2}
 #: The names of the protocols' trace points in quorate_trace_total.
@@ -102,16 +101,13 @@ class Extra:
 
     seconds: float
     words: float
-    helper_syncs: float
 
     @classmethod
-    def read(cls, leader, node):
-        syncs = node.metric("etcd_disk_wal_fsync_duration_seconds_count")
-        return cls(time.monotonic(), leader.metric(f'quorate_trace_total{{trace_point="{WORDS[consensus()]}"}}'),
-                   syncs - node.metric("quorate_log_syncs_on_loop_total"))
+    def read(cls, leader):
+        return cls(time.monotonic(), leader.metric(f'quorate_trace_total{{trace_point="{WORDS[consensus()]}"}}'))
 
     def since(self, was):
-        return Extra(self.seconds - was.seconds, self.words - was.words, self.helper_syncs - was.helper_syncs)
+        return Extra(self.seconds - was.seconds, self.words - was.words)
 
 
 def over_budget(role, calls, extra):
@@ -119,8 +115,7 @@ def over_budget(role, calls, extra):
     budget = {"leader": ON_LEADER, "follower": ON_FOLLOWER}[role]
     syncs = calls.get("fdatasync", 0) + calls.get("fsync", 0)
     sends = calls["sendmsg"] - extra.seconds * TIMER_SENDS - (2 * extra.words if role == "leader" else 0)
-    total = (sum(calls.values()) - extra.seconds * TIMER_CALLS - extra.words * WORD_CALLS[role]
-             - extra.helper_syncs * SYNC_THREAD_CALLS)
+    total = sum(calls.values()) - extra.seconds * TIMER_CALLS - extra.words * WORD_CALLS[role]
     found = []
     for what, count, most in (("syncs", syncs, budget.syncs * (1 + TIMERS)), ("sends", sends, budget.sends),
                               ("calls", total, budget.calls)):
@@ -165,16 +160,16 @@ class Traced:
 def test_system_calls_of_a_put(cluster, tmp_path):
     leader, followers, client = ready(cluster)
     for role, node in (("leader", leader), ("follower", followers[0])):
-        before = Extra.read(leader, node)
+        before = Extra.read(leader)
         with Traced(node, tmp_path) as traced:
             puts(client)
-        extra = Extra.read(leader, node).since(before)
+        extra = Extra.read(leader).since(before)
         assert over_budget(role, traced.calls, extra) == [], (traced.told(), extra)
 
 
 IDEAL = {
-    "leader": {"epoll_pwait2": 3, "recvfrom": 3, "sendmsg": 3, "pwritev": 1, "fdatasync": 1},
-    "follower": {"epoll_pwait2": 1, "recvfrom": 1, "sendmsg": 1, "pwritev": 1, "fdatasync": 1},
+    "leader": {"epoll_pwait2": 4, "futex": 2, "write": 1, "recvfrom": 3, "sendmsg": 3, "pwritev": 1, "fdatasync": 1},
+    "follower": {"epoll_pwait2": 2, "futex": 2, "write": 1, "recvfrom": 1, "sendmsg": 1, "pwritev": 1, "fdatasync": 1},
 }
 
 
@@ -182,8 +177,8 @@ IDEAL = {
 def test_one_sync_or_message_more_is_over_budget(role):
     """The checks above can fail: each added cost is found."""
     ideal = {name: count * PUTS for name, count in IDEAL[role].items()}
-    quiet = Extra(seconds=0.2, words=0, helper_syncs=0)
+    quiet = Extra(seconds=0.2, words=0)
     assert over_budget(role, ideal, quiet) == []
     for injected, found in (("fdatasync", "syncs"), ("sendmsg", "sends")):
         assert found in str(over_budget(role, ideal | {injected: ideal[injected] + PUTS // 2}, quiet))
-    assert "calls" in str(over_budget(role, ideal | {"futex": 4 * PUTS}, quiet))
+    assert "calls" in str(over_budget(role, ideal | {"futex": 6 * PUTS}, quiet))

@@ -35,8 +35,8 @@ std::int64_t monotonic_nanoseconds() {
       .count();
 }
 
-/// Writes all of `parts`, and continues short writes. Returns 0 or an errno value.
-int write_all(int descriptor, std::uint64_t offset, std::vector<iovec> parts) {
+/// Writes all of `parts`, and continues short writes. Changes `parts`. Returns 0 or an errno value.
+int write_all(int descriptor, std::uint64_t offset, std::span<iovec> parts) {
   std::size_t first = 0;
   while (first < parts.size()) {
     const auto count = static_cast<int>(std::min<std::size_t>(parts.size() - first, IOV_MAX));
@@ -65,6 +65,11 @@ int write_all(int descriptor, std::uint64_t offset, std::vector<iovec> parts) {
 
 iovec part_of(ByteView bytes) {
   return {.iov_base = const_cast<char*>(bytes.data()), .iov_len = bytes.size()};  // pwritev only reads the bytes
+}
+
+int write_all(int descriptor, std::uint64_t offset, ByteView bytes) {
+  iovec part = part_of(bytes);
+  return bytes.empty() ? 0 : write_all(descriptor, offset, std::span(&part, 1));
 }
 
 Result<std::string> read_all(int descriptor, const std::string& path, std::uint64_t offset, std::size_t size) {
@@ -119,7 +124,7 @@ int write_zeros(int descriptor, std::uint64_t size, const FileStats& stats) {
   int failed = 0;
   for (std::uint64_t at = 0; at < size && failed == 0; at += zeros.size()) {
     const auto chunk = static_cast<std::size_t>(std::min<std::uint64_t>(zeros.size(), size - at));
-    failed = write_all(descriptor, at, {part_of(ByteView(zeros).substr(0, chunk))});
+    failed = write_all(descriptor, at, ByteView(zeros).substr(0, chunk));
     if (failed == 0 && gives_way) {
       failed = write_back(descriptor, at, chunk);
     }
@@ -190,21 +195,26 @@ class PosixFiles::OpenFile final : public env::File {
   void write_durably(std::uint64_t offset, std::span<const ByteView> parts, Callback<Status> done) override {
     QUORATE_ASSERT(!writing_, "one durable write at a time per file");
     writing_ = true;
-    std::vector<iovec> list;
-    list.reserve(parts.size());
+    write_.offset = offset;
+    write_.delay = owner_.write_delay_;
+    write_.done = done;
+    write_.parts.clear();
     std::size_t bytes = 0;
     for (const ByteView part : parts) {
       if (!part.empty()) {
-        list.push_back(part_of(part));
+        write_.parts.push_back(part_of(part));
         bytes += part.size();
       }
     }
     owner_.stats_->written_bytes += bytes;
-    if (owner_.sync_policy_.is_loop_for(bytes) && owner_.may_block_loop()) {
-      write_on_loop(offset, std::move(list), done);
-    } else {
-      write_on_thread(offset, std::move(list), done);
-    }
+    owner_.syncing_.add([this] {  // the destructor waits for this job
+      write_and_sync();
+      owner_.task_runner_->post([this, alive = alive_] {
+        if (*alive) {
+          finish();
+        }
+      });
+    });
   }
 
   void read_async(std::uint64_t offset, std::size_t size, Callback<Result<Buffer>> done) override {
@@ -225,7 +235,7 @@ class PosixFiles::OpenFile final : public env::File {
     return read_all(descriptor_->get(), path_, offset, size);
   }
   [[nodiscard]] Status write(std::uint64_t offset, ByteView bytes) override {
-    if (const int failed = bytes.empty() ? 0 : write_all(descriptor_->get(), offset, {part_of(bytes)}); failed != 0) {
+    if (const int failed = write_all(descriptor_->get(), offset, bytes); failed != 0) {
       return refused("write", path_, failed);
     }
     return {};
@@ -245,55 +255,26 @@ class PosixFiles::OpenFile final : public env::File {
   }
 
  private:
-  struct Written {
+  /// The sync thread owns it from write_durably() until it posts finish().
+  struct Write {
+    std::uint64_t offset = 0;
+    std::vector<iovec> parts;
+    Duration delay{};
+    Callback<Status> done;
     Status status;
-    Duration write{};
-    Duration sync{};
+    Duration write_time{};
+    Duration sync_time{};
   };
 
-  /// Writes and syncs on the loop thread, after this iteration's messages have been sent, so that the other nodes write
-  /// to their disks in parallel.
-  void write_on_loop(std::uint64_t offset, std::vector<iovec> list, Callback<Status> done) {
-    owner_.loop_.after_writes([this, alive = alive_, offset, list = std::move(list), done]() mutable {
-      if (*alive) {
-        ++owner_.stats_->syncs_on_loop;
-        finish(write_and_sync(*owner_.stats_, descriptor_->get(), path_, offset, std::move(list)), done);
-      }
-    });
-  }
-
-  void write_on_thread(std::uint64_t offset, std::vector<iovec> list, Callback<Status> done) {
-    owner_.syncing_.add([this, task_runner = owner_.task_runner_, stats = owner_.stats_, descriptor = descriptor_,
-                         alive = alive_, path = path_, offset, list = std::move(list), delay = owner_.write_delay_,
-                         done]() mutable {
-      Written written = write_and_sync(*stats, descriptor->get(), path, offset, std::move(list), delay);
-      task_runner->post([this, alive, done, written = std::move(written)]() mutable {
-        if (*alive) {
-          owner_.time_on_sync_thread_ += written.write + written.sync;
-          finish(std::move(written), done);
-        }
-      });
-    });
-  }
-
-  void finish(Written written, Callback<Status> done) {
-    writing_ = false;
-    owner_.write_times_.writes.add(written.write);
-    owner_.write_times_.syncs.add(written.sync);
-    owner_.sync_policy_.on_written(written.write + written.sync);
-    owner_.sync_policy_.on_load(owner_.loop_.now(), owner_.loop_.busy_time() + owner_.time_on_sync_thread_);
-    done(std::move(written.status));
-  }
-
-  static Written write_and_sync(FileStats& stats, int descriptor, const std::string& path, std::uint64_t offset,
-                                std::vector<iovec> parts, Duration delay = {}) {
+  void write_and_sync() {
+    FileStats& stats = *owner_.stats_;
     const std::int64_t start = monotonic_nanoseconds();
     stats.writing_since = start;
-    int failed = write_all(descriptor, offset, std::move(parts));
+    int failed = write_all(descriptor_->get(), write_.offset, std::span(write_.parts));
     const std::int64_t written_at = monotonic_nanoseconds();
     const bool written = failed == 0;
-    std::this_thread::sleep_for(delay);  // makes no system call if the delay is zero
-    if (written && ::fdatasync(descriptor) != 0) {
+    std::this_thread::sleep_for(write_.delay);  // makes no system call if the delay is zero
+    if (written && ::fdatasync(descriptor_->get()) != 0) {
       failed = errno;
     }
     const std::int64_t end = monotonic_nanoseconds();
@@ -302,11 +283,17 @@ class PosixFiles::OpenFile final : public env::File {
     ++stats.syncs;
     stats.sync_nanoseconds += static_cast<std::uint64_t>(took);
     stats.longest_sync_nanoseconds = std::max(stats.longest_sync_nanoseconds.load(), static_cast<std::uint64_t>(took));
-    Written result{.status = {}, .write = Duration(written_at - start), .sync = Duration(end - written_at)};
-    if (failed != 0) {
-      result.status = refused(written ? "sync" : "write", path, failed);
-    }
-    return result;
+    write_.write_time = Duration(written_at - start);
+    write_.sync_time = Duration(end - written_at);
+    write_.status = failed == 0 ? Status() : refused(written ? "sync" : "write", path_, failed);
+  }
+
+  void finish() {
+    writing_ = false;
+    owner_.write_times_.writes.add(write_.write_time);
+    owner_.write_times_.syncs.add(write_.sync_time);
+    const Callback<Status> done = write_.done;  // it may start the next write, or destroy this file
+    done(std::exchange(write_.status, {}));
   }
 
   PosixFiles& owner_;
@@ -314,6 +301,7 @@ class PosixFiles::OpenFile final : public env::File {
   const std::string path_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< false after destruction; loop only
   bool writing_ = false;
+  Write write_;
 };
 
 Duration PosixFiles::take_longest_sync() {
@@ -322,16 +310,16 @@ Duration PosixFiles::take_longest_sync() {
   return since == 0 ? longest : std::max(longest, Duration(monotonic_nanoseconds() - since));
 }
 
-Result<std::unique_ptr<PosixFiles>> PosixFiles::open(const std::string& root, EventLoop& loop, SyncPolicy policy) {
+Result<std::unique_ptr<PosixFiles>> PosixFiles::open(const std::string& root, EventLoop& loop) {
   Descriptor opened(::open(root.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!opened.is_open()) {
     return refused("open data directory", root, errno);
   }
-  return std::unique_ptr<PosixFiles>(new PosixFiles(std::move(opened), loop, policy));
+  return std::unique_ptr<PosixFiles>(new PosixFiles(std::move(opened), loop));
 }
 
-PosixFiles::PosixFiles(Descriptor root, EventLoop& loop, SyncPolicy policy)
-    : root_(std::move(root)), loop_(loop), task_runner_(loop.shared_task_runner()), sync_policy_(policy) {
+PosixFiles::PosixFiles(Descriptor root, EventLoop& loop)
+    : root_(std::move(root)), task_runner_(loop.shared_task_runner()) {
   inode_wait_.set_enabled(true);
 }
 

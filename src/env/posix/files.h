@@ -2,8 +2,8 @@
 // Files on a real file system, below one data directory.
 //
 // Invariants:
-// 1. A durable write is pwritev and fdatasync, one write at a time. It runs on the sync thread or, if the loop has
-//    nothing else to do, on the loop after the iteration's sends (sync_policy.h). It completes on the loop.
+// 1. A durable write is pwritev and fdatasync, one write at a time. It runs on the sync thread, so that a disk that
+//    stalls does not block the loop. It completes on the loop.
 // 2. Files are prepared and closed on the background thread and read on the reader thread, so neither delays the other.
 // 3. No callback runs after the file or the file system was destroyed. Destroying a file waits for its durable write,
 //    so the caller's bytes may be freed after that.
@@ -13,11 +13,9 @@
 
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "base/histogram.h"
 #include "base/result.h"
@@ -25,7 +23,6 @@
 #include "env/posix/descriptor.h"
 #include "env/posix/inode_wait.h"
 #include "env/posix/loop.h"
-#include "env/posix/sync_policy.h"
 #include "env/posix/worker_thread.h"
 
 namespace quorate::posix {
@@ -34,7 +31,6 @@ namespace quorate::posix {
 struct FileStats {
   std::atomic<std::uint64_t> written_bytes{0};  ///< total bytes passed to write_durably()
   std::atomic<std::uint64_t> syncs{0};
-  std::atomic<std::uint64_t> syncs_on_loop{0};             ///< the syncs that ran on the loop
   std::atomic<std::uint64_t> sync_nanoseconds{0};          ///< total time of writes and syncs
   std::atomic<std::uint64_t> longest_sync_nanoseconds{0};  ///< reset by PosixFiles::take_longest_sync()
   /// When the write in progress began, in nanoseconds of the monotonic clock; 0: there is none.
@@ -50,8 +46,7 @@ struct WriteTimes {
 class PosixFiles final : public env::FileSystem {
  public:
   /// Opens the directory `root`, which DataDirectory must have created and checked. `loop` outlives the result.
-  [[nodiscard]] static Result<std::unique_ptr<PosixFiles>> open(const std::string& root, EventLoop& loop,
-                                                                SyncPolicy policy = SyncPolicy());
+  [[nodiscard]] static Result<std::unique_ptr<PosixFiles>> open(const std::string& root, EventLoop& loop);
   ~PosixFiles() override;
   PosixFiles(const PosixFiles&) = delete;
   PosixFiles& operator=(const PosixFiles&) = delete;
@@ -69,28 +64,19 @@ class PosixFiles final : public env::FileSystem {
   [[nodiscard]] const WriteTimes& write_times() const { return write_times_; }
   /// The longest durable write since the last call. Includes the elapsed time of a write in progress.
   [[nodiscard]] Duration take_longest_sync();
-  /// Simulates a slow disk: each durable write takes `delay` longer, and runs on the sync thread.
+  /// Simulates a slow disk: each durable write takes `delay` longer.
   void delay_writes(Duration delay) { write_delay_ = delay; }
-  /// While `is_needed` returns true, no write runs on the loop, so a disk that hangs cannot block it. May be empty.
-  void keep_loop_free_while(std::function<bool()> is_needed) { is_loop_needed_ = std::move(is_needed); }
 
  private:
   class OpenFile;
-  PosixFiles(Descriptor root, EventLoop& loop, SyncPolicy policy);
-  [[nodiscard]] bool may_block_loop() const {
-    return write_delay_ == Duration() && !(is_loop_needed_ && is_loop_needed_());
-  }
+  PosixFiles(Descriptor root, EventLoop& loop);
 
   const Descriptor root_;
-  EventLoop& loop_;
   const std::shared_ptr<TaskRunner> task_runner_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< false after destruction; loop only
   const std::shared_ptr<FileStats> stats_ = std::make_shared<FileStats>();
   WriteTimes write_times_;
-  SyncPolicy sync_policy_;
-  Duration time_on_sync_thread_{};
   Duration write_delay_{};
-  std::function<bool()> is_loop_needed_;
   InodeWait inode_wait_;
   WorkerThread syncing_{"log-sync"};
   WorkerThread reading_{"file-read"};

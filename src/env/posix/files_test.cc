@@ -104,31 +104,21 @@ TEST_F(FilesTest, AClosedFileRunsNoCallback) {
   EXPECT_EQ(std::filesystem::file_size(root_ + "/a"), 1U << 20);
 }
 
-TEST_F(FilesTest, SmallWritesInARowRunOnTheLoopAfterItsSends) {
-  files_ = std::move(*PosixFiles::open(root_, *loop_, SyncPolicy(Duration::max())));
+TEST_F(FilesTest, ReportsTheTimesOfDurableWritesInARow) {
   auto file = files_->open("a", env::OpenMode::create_new);
-  const auto write = [&](std::uint64_t offset, ByteView part) {
+  const ByteView part = "x";
+  for (unsigned i = 0; i < 20; ++i) {
     called_ = false;
-    (*file)->write_durably(offset, {&part, 1}, Callback<Status>::to<&FilesTest::on_done>(this));
+    (*file)->write_durably(i, {&part, 1}, Callback<Status>::to<&FilesTest::on_done>(this));
     EXPECT_FALSE(called_) << "never inside the call";
     wait();
     ASSERT_TRUE(status_.has_value());
-  };
-  for (unsigned i = 0; i < SyncPolicy::kMinFastWrites; ++i) {
-    write(i, "x");
   }
-  EXPECT_EQ(files_->stats().syncs_on_loop, 0U);
-  write(SyncPolicy::kMinFastWrites, "yz");
-  EXPECT_EQ(files_->stats().syncs_on_loop, 1U);
   for (const Histogram& times : {files_->write_times().writes, files_->write_times().syncs}) {
-    EXPECT_EQ(times.count(), SyncPolicy::kMinFastWrites + 1);
+    EXPECT_EQ(times.count(), 20U);
     EXPECT_GT(times.sum(), 0);
   }
-  EXPECT_EQ(*(*file)->read(0, 100), std::string(SyncPolicy::kMinFastWrites, 'x') + "yz");
-  // A large write runs on the thread, and so do the next small ones.
-  write(0, std::string(SyncPolicy::kSmallBytesAtLightLoad + 1, 'w'));
-  write(0, "v");
-  EXPECT_EQ(files_->stats().syncs_on_loop, 1U);
+  EXPECT_EQ(*(*file)->read(0, 100), std::string(20, 'x'));
 }
 
 TEST_F(FilesTest, SaysWhatTheSystemRefused) {

@@ -90,7 +90,7 @@ struct EventLoop::State {
   void write_streams();
   [[nodiscard]] bool has_work() const {
     const bool has_callbacks = !requested.empty() || !deferred.empty();
-    const bool has_output = !flushes.empty() || !last_flushes.empty() || !behind_writes.empty();
+    const bool has_output = !flushes.empty() || !last_flushes.empty();
     return has_callbacks || has_output || stopping.load(std::memory_order_relaxed);
   }
   [[nodiscard]] Source* find(SourceId id) const {
@@ -102,7 +102,6 @@ struct EventLoop::State {
   const std::shared_ptr<TaskQueue> task_queue;
   std::atomic<bool> stopping{false};
   Watchdog watchdog;
-  Duration busy_time{};
   TimerHeap timers;
   std::vector<Slot> slots;
   std::uint32_t free_slot = kNoSlot;
@@ -113,7 +112,6 @@ struct EventLoop::State {
   std::vector<SourceId> flushes, flushes_now;      // sources that requested on_iteration_end()
   std::vector<SourceId> last_flushes;
   std::vector<SourceId> stall_watchers;
-  std::vector<std::function<void()>> behind_writes, behind_writes_now;
   std::vector<std::function<void()>> posted_now;
 };
 
@@ -174,7 +172,6 @@ void EventLoop::run_once(Duration longest) {
   state.end_iteration();
   state.refill_streams(began);
   state.watchdog.end_iteration();
-  state.busy_time += now() - began;
 }
 
 void EventLoop::stop() noexcept {
@@ -249,16 +246,6 @@ void EventLoop::State::fire_timers(Instant now) {
 void EventLoop::State::end_iteration() {
   run_deferred();
   write_streams();
-  if (behind_writes.empty()) {
-    return;
-  }
-  behind_writes_now.swap(behind_writes);
-  for (const std::function<void()>& work : behind_writes_now) {
-    work();
-  }
-  behind_writes_now.clear();
-  run_deferred();
-  write_streams();
 }
 
 /// The owner of a stream sends a bounded part of its backlog, and defers the next part when the stream has drained.
@@ -298,7 +285,6 @@ void EventLoop::State::write_streams() {
 env::TimerId EventLoop::arm(Instant deadline, Callback<> fired) { return state_->timers.arm(deadline, fired); }
 void EventLoop::cancel(env::TimerId timer) { state_->timers.cancel(timer); }
 void EventLoop::defer(Callback<> work) { state_->deferred.push_back(work); }
-void EventLoop::after_writes(std::function<void()> work) { state_->behind_writes.push_back(std::move(work)); }
 void EventLoop::post(std::function<void()> work) { state_->task_queue->post(std::move(work)); }
 std::shared_ptr<TaskRunner> EventLoop::shared_task_runner() const { return state_->task_queue; }
 
@@ -353,7 +339,6 @@ void EventLoop::request_flush(SourceId source) { state_->flushes.push_back(sourc
 void EventLoop::request_last_flush(SourceId source) { state_->last_flushes.push_back(source); }
 
 Watchdog& EventLoop::watchdog() { return state_->watchdog; }
-Duration EventLoop::busy_time() const { return state_->busy_time; }
 std::uint64_t EventLoop::wakeups() const { return state_->task_queue->wakeups(); }
 
 }  // namespace quorate::posix

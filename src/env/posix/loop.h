@@ -73,10 +73,6 @@ class EventLoop final : public env::Loop, public env::Clock, public TaskRunner {
   void cancel(env::TimerId timer) override;
   void defer(Callback<> work) override;
 
-  /// Runs `work` after this loop iteration has written to its streams. If it is called from such work, the new work
-  /// runs in the next iteration.
-  void after_writes(std::function<void()> work);
-
   void post(std::function<void()> work) override;
   /// A task runner that may outlive the loop. Work posted after the loop is destroyed is dropped.
   [[nodiscard]] std::shared_ptr<TaskRunner> shared_task_runner() const;
@@ -104,8 +100,6 @@ class EventLoop final : public env::Loop, public env::Clock, public TaskRunner {
   void request_last_flush(SourceId source);
 
   [[nodiscard]] Watchdog& watchdog();
-  /// The total duration of the finished loop iterations, without their waits for events.
-  [[nodiscard]] Duration busy_time() const;
   /// How often post() had to wake the loop.
   [[nodiscard]] std::uint64_t wakeups() const;
 

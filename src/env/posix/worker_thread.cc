@@ -9,6 +9,7 @@
 namespace quorate::posix {
 
 WorkerThread::WorkerThread(const std::string& name) {
+  sem_init(&pending_, /*pshared=*/0, 0);
   sigset_t all;
   sigset_t before;
   sigfillset(&all);
@@ -22,9 +23,10 @@ WorkerThread::~WorkerThread() {
   {
     const std::lock_guard lock(mutex_);
     stop_ = true;
-    wake_.notify_one();
   }
+  sem_post(&pending_);
   thread_.join();
+  sem_destroy(&pending_);
 }
 
 void WorkerThread::add(std::function<void()> job) {
@@ -32,7 +34,7 @@ void WorkerThread::add(std::function<void()> job) {
     const std::lock_guard lock(mutex_);
     jobs_.push_back(std::move(job));
   }
-  wake_.notify_one();  // without the mutex, or the thread would wake up only to wait for it
+  sem_post(&pending_);  // without the mutex, or the thread would wake up only to wait for it
 }
 
 void WorkerThread::drain() {
@@ -42,9 +44,11 @@ void WorkerThread::drain() {
 }
 
 void WorkerThread::run() {
-  std::unique_lock lock(mutex_);
   while (true) {
-    wake_.wait(lock, [this] { return stop_ || !jobs_.empty(); });
+    if (sem_wait(&pending_) != 0) {
+      continue;  // interrupted
+    }
+    std::unique_lock lock(mutex_);
     if (stop_) {
       return;
     }
@@ -52,7 +56,6 @@ void WorkerThread::run() {
     jobs_.pop_front();
     lock.unlock();
     job();
-    lock.lock();
   }
 }
 

@@ -7,12 +7,13 @@
 // 3. The thread receives no signals.
 // Any thread may call add().
 
-#include <condition_variable>
 #include <deque>
 #include <functional>
 #include <mutex>
 #include <string>
 #include <thread>
+
+#include <semaphore.h>
 
 namespace quorate::posix {
 
@@ -32,7 +33,8 @@ class WorkerThread {
   void run();
 
   std::mutex mutex_;
-  std::condition_variable wake_;
+  /// Counts the jobs, and the request to stop. A condition variable would cost one more system call for each wake-up.
+  sem_t pending_{};
   std::deque<std::function<void()>> jobs_;
   bool stop_ = false;
   std::thread thread_;

@@ -210,8 +210,6 @@ Status EtcdService::listen() {
   Result<ApiConfig> config = api_config();
   QUORATE_TRY(config);
   front_end_->api = std::make_unique<Api>(std::move(*config), *service_, loop, loop);
-  // These clients have no timeout, so the member must be able to send them away if its disk hangs.
-  context_.resources.files->keep_loop_free_while([this] { return front_end_->api->has_streams(); });
   front_end_->pages = std::make_unique<http::HttpEndpoints>(
       *service_, loop, context_.metrics,
       http::Versions{std::string(kServerVersion), std::string(kClusterVersion), std::string(kStorageVersion)});
@@ -334,7 +332,6 @@ void EtcdService::shut_down() {
 }
 
 void EtcdService::close() {
-  context_.resources.files->keep_loop_free_while({});
   backup_source_.reset();
   compaction_.reset();
   corruption_.reset();

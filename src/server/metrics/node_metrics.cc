@@ -13,8 +13,6 @@ void add_disk(Metrics& metrics, const NodeMetricSources& sources) {
                     sources.write_times.writes, kNsPerSecond);
   metrics.histogram("etcd_disk_backend_commit_duration_seconds",
                     "The latency distributions of commit called by backend.", sources.flush_times, kNsPerSecond);
-  metrics.counter("quorate_log_syncs_on_loop_total", "Log syncs that ran on the event loop instead of the sync thread.",
-                  static_cast<double>(sources.files.syncs_on_loop.load()));
   metrics.gauge("etcd_disk_wal_write_bytes_total", "Total number of bytes written in WAL.",
                 static_cast<double>(sources.log.bytes_written));
   metrics.counter("quorate_log_frames_total", "Frames written to the log.", static_cast<double>(sources.log.frames));

@@ -85,12 +85,15 @@ class FakeEnsemble {
   };
 
   void serve(Connection& connection, bool is_first) {
-    const auto close = [&connection] { connection.stream.reset(); };
+    // The inner work runs in the next loop iteration, when the response has been written.
+    const auto close_soon = [this, &connection] {
+      loop_->post([this, &connection] { loop_->post([&connection] { connection.stream.reset(); }); });
+    };
     if (connection.received == "srvr") {
       const int counted_members = word_ == "count" ? script_.members : 0;
       const int others = is_first ? sessions_ + counted_members : count_direct_clients();
       connection.send("Connections: " + std::to_string(others + 1));
-      loop_->after_writes(close);
+      close_soon();
       return;
     }
     const std::string request(tree::JuteReader(connection.received).string());
@@ -99,7 +102,7 @@ class FakeEnsemble {
     }
     connection.received.clear();
     if (!connection.has_session && ++sessions_ > script_.max_sessions) {
-      loop_->after_writes(close);
+      close_soon();
       return;
     }
     tree::JuteWriter frame;

@@ -118,8 +118,6 @@ std::size_t Api::waiting_calls() const {
 
 std::size_t Api::watch_stream_count() const { return services_->watches.count(); }
 
-bool Api::has_streams() const { return services_->watches.count() > 0 || services_->keep_alives.count() > 0; }
-
 void Api::add_watches(service::UsageTables& watches) const { services_->watches.add_watches(watches); }
 
 // ---- call events

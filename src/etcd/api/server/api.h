@@ -40,8 +40,6 @@ class Api : public rpc::Handler {
   [[nodiscard]] const ClientVersions& client_versions() const { return client_versions_; }
   [[nodiscard]] const service::OperatorCalls& operator_calls() const { return config_.operator_calls; }
   [[nodiscard]] std::size_t watch_stream_count() const;
-  /// True if a client watches, or keeps a lease alive.
-  [[nodiscard]] bool has_streams() const;
   void add_watches(service::UsageTables& watches) const;
 
   // rpc::Handler
