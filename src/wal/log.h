@@ -123,7 +123,8 @@ struct LogOptions {
 /// Counters for metrics and tests.
 struct LogStats {
   std::uint64_t syncs = 0;
-  Duration write_time{};  ///< the total time of the `syncs`, as the loop sees it
+  Duration write_time{};                   ///< the total time of the `syncs`, as the loop sees it
+  std::optional<Instant> writing_since{};  ///< when the write in progress began
   std::uint64_t frames = 0;
   std::uint64_t bytes_written = 0;
   std::uint64_t live_segments = 0;
@@ -201,6 +202,8 @@ class Log {
   /// deleted. Until then all segments from the first damaged one on are kept, because recovery after a crash must find
   /// the same damage.
   virtual void damage_recorded() = 0;
+  /// Starts a write without frames, unless a write is pending. stats() then shows whether the disk works.
+  virtual void probe_disk() {}
 
   /// The total number of frames, including those that recovery read. The first durable_frames() of them are durable.
   [[nodiscard]] virtual std::uint64_t added_frames() const = 0;

@@ -207,7 +207,7 @@ void WriteAheadLog::start_write(LogBatch batch, FrameKind end_kind) {
   }
   active.end = batch.end_offset();
   writing_ = std::make_unique<LogBatch>(std::move(batch));
-  write_began_ = clock_.now();
+  stats_.writing_since = clock_.now();
   active.file->write_durably(writing_->start(), writing_->parts(),
                              Callback<Status>::to<&WriteAheadLog::on_written>(this));
 }
@@ -222,7 +222,7 @@ void WriteAheadLog::on_written(std::uint64_t, Status status) {
   }
   const std::unique_ptr<LogBatch> batch = std::move(writing_);
   ++stats_.syncs;
-  stats_.write_time += clock_.now() - write_began_;
+  stats_.write_time += clock_.now() - *std::exchange(stats_.writing_since, std::nullopt);
   stats_.bytes_written += batch->written_bytes();
   for (const LogBatch::FrameRef& frame : batch->frames()) {
     unsynced_bytes_ -= frame.size;
@@ -325,6 +325,14 @@ void WriteAheadLog::on_quiet(std::uint64_t) {
   }
   queue_.emplace_back();
   try_write();
+}
+
+void WriteAheadLog::probe_disk() {
+  const bool is_damaged = uncertain_ || pinned_from_ != kNoSegment;  // such a log stays as it is until its repair
+  if (!failure_.has_value() && !is_damaged && writing_ == nullptr && queue_.empty()) {
+    queue_.emplace_back();
+    try_write();
+  }
 }
 
 void WriteAheadLog::tail_settled() {

@@ -50,6 +50,7 @@ class WriteAheadLog final : public Log {
   void end_fetches(GroupId group) override;
   void verify(Callback<Status> done) override;
   void tail_settled() override;
+  void probe_disk() override;
   void damage_recorded() override { pinned_from_ = kNoSegment; }
   [[nodiscard]] std::uint64_t added_frames() const override { return liveness_.last_serial(); }
   [[nodiscard]] std::uint64_t durable_frames() const override { return durable_serial_; }
@@ -120,8 +121,7 @@ class WriteAheadLog final : public Log {
 
   std::deque<LogBatch> queue_;         ///< batches that wait to be written; the last one takes new frames
   std::unique_ptr<LogBatch> writing_;  ///< the batch that is being written
-  Instant write_began_;
-  std::vector<LogBatch> unused_;  ///< written batches, whose memory is reused
+  std::vector<LogBatch> unused_;       ///< written batches, whose memory is reused
   /// Must be declared after `writing_`, because a file's destructor waits for a write that still reads that batch.
   SegmentFiles segments_;
   bool scheduled_ = false;

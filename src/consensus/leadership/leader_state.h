@@ -22,10 +22,12 @@ struct Transfer {
 };
 
 struct LeaderState {
-  WriteSeq oldest_write;               ///< the leader's oldest write that was not durable at the last regular heartbeat
-  std::uint64_t disk_stall_ticks = 0;  ///< consecutive regular heartbeats during which `oldest_write` did not change
-  std::uint64_t round = 0;             ///< the last heartbeat round sent
-  std::uint64_t confirmed_round = 0;   ///< the last round that a quorum has acknowledged
+  WriteSeq oldest_write;  ///< the leader's oldest write that was not durable at the last regular heartbeat
+  std::uint64_t disk_stall_ticks =
+      0;                              ///< regular heartbeats that count toward a transfer, since `oldest_write` changed
+  LogIndex last_in_early_stall;       ///< the last index when `oldest_write` had stalled for half an election timeout
+  std::uint64_t round = 0;            ///< the last heartbeat round sent
+  std::uint64_t confirmed_round = 0;  ///< the last round that a quorum has acknowledged
   std::uint64_t confirmed_at_tick = 0;  ///< confirmed_round at the last regular heartbeat
   std::uint64_t silent_ticks = 0;       ///< regular heartbeats in a row without a confirmed round
   ReadQueue reads;
@@ -39,6 +41,7 @@ struct LeaderState {
 
   void hash_into(Hasher& hasher, WriteSeq durable) const {
     hasher.add(oldest_write > durable ? oldest_write.value() - durable.value() : 0);
+    hasher.add(last_in_early_stall);
     for (const std::uint64_t number :
          {disk_stall_ticks, round, confirmed_round, confirmed_at_tick, silent_ticks, notice_for.value()}) {
       hasher.add(number);

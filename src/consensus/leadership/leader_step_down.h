@@ -36,23 +36,35 @@ NodeId LeaderBasedCore<Self, Point, Leadership>::most_up_to_date_voter() const {
   return best == nullptr ? NodeId() : best->node();
 }
 
-/// Transfers leadership if one of the leader's disk writes takes a whole election timeout, because that delays every
-/// client. The transfer is safe even if the stalled write completes later.
+/// Transfers leadership if a write of the leader stalls, and the others show that their disks work. They must
+/// commit an entry that was appended after half an election timeout of the stall, and the stall must then last for the
+/// other half. So no leader moves if all disks stall, even if the others stop a little later or resume a little
+/// earlier. The transfer is safe even if the stalled write completes later.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::transfer_if_disk_stalls() {
   if (!is_leader()) {
     return;
   }
-  const WriteSeq oldest = leader_state_->own_writes.empty() ? WriteSeq() : leader_state_->own_writes.front().write_seq;
-  const bool hangs = oldest != WriteSeq() && oldest == leader_state_->oldest_write;
-  leader_state_->disk_stall_ticks = hangs ? leader_state_->disk_stall_ticks + 1 : 0;
-  leader_state_->oldest_write = oldest;
+  Leadership& state = *leader_state_;
+  const WriteSeq oldest = state.own_writes.empty() ? WriteSeq() : state.own_writes.front().write_seq;
+  if (std::exchange(state.oldest_write, oldest) != oldest || oldest == WriteSeq()) {
+    state.disk_stall_ticks = 0;
+    state.last_in_early_stall = LogIndex();
+    return;
+  }
+  const std::uint64_t limit = heartbeats_per_election_timeout(config_);
+  if (2 * state.disk_stall_ticks < limit) {
+    ++state.disk_stall_ticks;
+    state.last_in_early_stall = state.own_writes.back().last;
+    return;
+  }
+  if (commit_ <= state.last_in_early_stall || ++state.disk_stall_ticks < limit) {
+    return;
+  }
   const NodeId successor = most_up_to_date_voter();
-  const bool may_transfer_leadership =
-      !leader_state_->transfer && !successor.is_none() && self().can_transfer_leadership();
-  if (leader_state_->disk_stall_ticks >= heartbeats_per_election_timeout(config_) && may_transfer_leadership) {
+  if (!state.transfer && !successor.is_none() && self().can_transfer_leadership()) {
     trace(Point::own_disk_hangs, oldest.value());
-    leader_state_->disk_stall_ticks = 0;
+    state.disk_stall_ticks = 0;
     self().begin_transfer(successor);
   }
 }

@@ -52,7 +52,9 @@ void ConditionMonitor::tick(ProgressReport progress) {
       own_.disk.pressure != before.disk.pressure || own_.has_slow_disk != before.has_slow_disk;
   const bool has_speed_changed =
       own_.is_slow != before.is_slow || (own_.write_stall > Duration()) != (before.write_stall > Duration());
-  publish(progress.has_news || has_disk_changed || has_speed_changed);
+  // The peers must not compare their disks with an outdated, better value.
+  const bool has_slowed_down = own_.write_latency >= slow_write() && own_.write_latency > before.write_latency;
+  publish(progress.has_news || has_disk_changed || has_speed_changed || has_slowed_down);
   // Deleted records take space until the engine compacts them, and without new writes it may never do that.
   const bool is_critical = is_below_reserve() || inodes_.pressure != DiskPressure::none;
   if (++ticks_ % (is_critical ? 2 : 10) == 0) {
@@ -164,12 +166,17 @@ bool ConditionMonitor::measure_writes() {
   const Duration latency =
       writes == 0 ? own_.write_stall : (log.write_time - log_at_tick_.write_time) / static_cast<Duration::rep>(writes);
   log_at_tick_ = log;
-  own_.write_latency = writes == 0 ? std::max(own_.write_latency, latency) : latency;
+  // The report errs on the slow side. A peer whose ticks are shifted against ours may see the end of a common stall one
+  // tick later, and must not take this disk for a better one then.
+  const Duration reported =
+      std::max({latency, now - log.writing_since.value_or(now), writes == 0 ? write_latency_at_tick_ : Duration()});
+  own_.write_latency = std::max(reported, std::exchange(write_latency_at_tick_, reported));
   const auto is_faster = [latency](const auto& peer) { return kSlowDiskFactor * peer.second.write_latency <= latency; };
   const auto faster = static_cast<std::size_t>(std::ranges::count_if(peers_, is_faster));
-  return latency >= std::max(config_.mesh.silence_limit / 10, kMinLatencyGain) && faster > 0 &&
-         2 * faster >= peers_.size();
+  return latency >= slow_write() && faster > 0 && 2 * faster >= peers_.size();
 }
+
+Duration ConditionMonitor::slow_write() const { return std::max(config_.mesh.silence_limit / 10, kMinLatencyGain); }
 
 /// Returns true if the engine hangs, and that of a peer does not. The probe waits for all earlier reads and flushes.
 bool ConditionMonitor::measure_engine() {
@@ -204,7 +211,8 @@ Duration ConditionMonitor::stall_limit() const {
 }
 
 bool ConditionMonitor::is_engine_behind(const NodeCondition& peer) const {
-  return engine_stall() >= stall_limit() + kSlowDiskFactor * peer.engine_stall;
+  const bool has_working_disk = peer.write_latency < config_.mesh.silence_limit;  // its engine may merely be idle
+  return has_working_disk && engine_stall() >= stall_limit() + kSlowDiskFactor * peer.engine_stall;
 }
 
 /// True if even this node's nearest peer is much further away than two other nodes are from each other.
@@ -251,7 +259,11 @@ void ConditionMonitor::publish(bool is_urgent) {
 
 void ConditionMonitor::on_gossip(NodeId peer) {
   if (std::optional<NodeCondition> condition = decode_condition(node_.mesh->gossip_of(peer)->condition)) {
-    peers_[peer] = std::move(*condition);
+    NodeCondition& known = peers_[peer];
+    if (condition->write_stall > known.write_stall) {
+      node_.log.probe_disk();  // the peer compares its disk with ours, which may have stalled unnoticed
+    }
+    known = std::move(*condition);
     update_pressure();
   }
 }

@@ -2,7 +2,8 @@
 // Measures this node's condition, publishes it in the links' gossip, and keeps the conditions of its peers.
 //
 // Invariants:
-// 1. A node counts as slow only relative to its peers. If all are equally slow, none is.
+// 1. A node counts as slow only relative to its peers. If all are equally slow, none is. A node probes its disk
+//    while that of a peer stalls, so an idle disk does not pass for a working one.
 // 2. Conditions are hints. They decide who leads and which writes are refused, but safety never depends on them.
 // Owned by the host, on the node's loop.
 
@@ -110,6 +111,10 @@ class ConditionMonitor {
   /// True if entries arrive faster than the log is synced, so that further ones would fill the memory. A member that
   /// a leader waits for stays below this limit, because the leader limits its uncommitted bytes.
   [[nodiscard]] bool is_log_overrun() const { return node_.log.unsynced_bytes() / 2 > config_.max_unsynced_bytes; }
+  /// See consensus::Receive::has_room. The limit leaves space for a leader's window below that of is_log_overrun().
+  [[nodiscard]] bool has_room_for_entries() const {
+    return node_.log.unsynced_bytes() < config_.max_unsynced_bytes / 4;
+  }
   /// False if this node must drop a message with `bytes` of entries or of a snapshot.
   [[nodiscard]] bool admit_data(GroupId group, const consensus::Membership& members, std::size_t bytes);
   /// True if this node must drop a partial snapshot, of which it has stored `bytes`, to get its space back.
@@ -121,6 +126,7 @@ class ConditionMonitor {
   void measure_inodes();
   [[nodiscard]] std::uint64_t release_log_if_low(const DiskState& log_disk);
   [[nodiscard]] bool measure_writes();
+  [[nodiscard]] Duration slow_write() const;
   [[nodiscard]] bool measure_engine();
   void on_probed(std::uint64_t) { probe_ticks_ = 0; }
   [[nodiscard]] Duration engine_stall() const;
@@ -154,6 +160,7 @@ class ConditionMonitor {
   std::optional<std::uint64_t> low_space_at_;  ///< the tick at which the log's disk became low on space
 
   wal::LogStats log_at_tick_;
+  Duration write_latency_at_tick_{};
   std::optional<Instant> waits_since_;  ///< the first tick that saw a log write which is still not durable
   int probe_ticks_ = 0;    ///< the ticks that have seen the running probe of the engine, including its first
   int stalled_ticks_ = 0;  ///< the ticks since the engine last accepted writes

@@ -53,7 +53,8 @@ struct ProgressReport {
 
 struct NodeCondition {
   DiskState disk{};
-  Duration write_latency{};    ///< the mean time of a log write, when there last were any
+  /// The mean time of a log write when there last were any, or the age of the running one. The worse of two ticks.
+  Duration write_latency{};
   Duration write_stall{};      ///< how long a log write has been hanging, or the engine if the peers' do not
   bool has_slow_disk = false;  ///< the disk hangs or is much slower than the peers', or was so recently
   bool is_slow = false;        ///< the node responds much later than its peers: it is starved of CPU, or far away

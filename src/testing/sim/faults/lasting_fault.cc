@@ -58,7 +58,7 @@ class LastingFault {
     Server* const leader = cluster_.leader_of(groups_.front());
     Server& victim = leader != nullptr && random_.chance(3, 4) ? *leader : *cluster_.any(random_);
     serving_.emplace(cluster_, victim);
-    switch (random_.between(0, leader == nullptr ? 0 : 10)) {
+    switch (random_.between(0, leader == nullptr ? 0 : 11)) {
       case 0:
       case 1:
       case 2: cut_links(); break;
@@ -74,6 +74,7 @@ class LastingFault {
           observer->repeat_elections(random_.split("elections"));
         }
         break;
+      case 10: stall_all_disks(victim); break;
       default: fill_all_disks();
     }
     cluster_.log_event("the lasting fault is repaired");
@@ -98,6 +99,10 @@ class LastingFault {
 
  private:
   [[nodiscard]] Duration timeout() const { return cluster_.election_timeout(); }
+  /// A random time, in hundredths of the election timeout.
+  [[nodiscard]] Duration hundredths(std::uint64_t low, std::uint64_t high) {
+    return timeout() * static_cast<Duration::rep>(random_.between(low, high)) / 100;
+  }
   [[nodiscard]] Server& server(std::uint32_t host) const { return cluster_.server(host); }
   [[nodiscard]] Servers all_but(const Server& one) const {
     Servers others = all_;
@@ -233,12 +238,7 @@ class LastingFault {
   void slow_down_each_leader() {
     begin("slow links of each leader", "sim.lasting_slow_leader");
     // One move for speed, and one back for priority. A move to a preferred member may also be due from before.
-    const auto priority_of = [](const Server* one) { return one->host().conditions().own().leader_priority; };
-    const std::uint32_t highest = priority_of(std::ranges::max(cluster_.servers(), {}, priority_of));
-    const bool is_move_due = std::ranges::any_of(groups_, [&](GroupId group) {
-      return cluster_.leader_of(group) == nullptr || priority_of(cluster_.leader_of(group)) < highest;
-    });
-    keep(all_, is_move_due ? 3 : 2, [this] {
+    keep(all_, is_move_due() ? 3 : 2, [this] {
       if (const Server* const leader = cluster_.leader_of(groups_.front())) {
         cluster_.network().heal_all();
         cluster_.network().delay(leader->number(), timeout() / 6);
@@ -266,6 +266,50 @@ class LastingFault {
       require_all_accesses(others);
     }
     cluster_.run_for(std::max(end - cluster_.now(), Duration()));
+  }
+
+  /// The disk of `first` stalls a moment before the others, so at times it alone has a write outstanding.
+  void stall_all_disks(Server& first) {
+    cluster_.run_for(kTimeToServe * timeout());
+    if (is_move_due()) {
+      return;
+    }
+    begin("stalls of all disks", "sim.lasting_stalled_disks");
+    const auto terms = [this] {
+      std::vector<Term> all;
+      for (const GroupId group : groups_) {
+        all.push_back(cluster_.leader_of(group) == nullptr ? Term()
+                                                           : cluster_.leader_of(group)->host().status(group).term);
+      }
+      return all;
+    };
+    const std::vector<Term> before = terms();
+    const auto write = [this] {
+      for (const TryAccess& product : products_) {
+        product(*cluster_.any(random_), Access::erase, is_connected_);
+      }
+    };
+    for (int round = 0; round < 3 && !cluster_.has_failed(); ++round) {
+      stall_end_ = cluster_.now() + hundredths(100, 790);
+      for (Server* one : cluster_.servers()) {
+        cluster_.schedule(one == &first ? Duration() : hundredths(0, 8),
+                          Callback<>::to<&LastingFault::on_stall_due>(this, one->number()));
+      }
+      write();
+      for (const bool keeps_writing = random_.chance(1, 2);
+           keeps_writing && cluster_.now() < stall_end_ && !cluster_.has_failed();) {
+        cluster_.run_for(hundredths(1, 50));
+        write();
+      }
+      cluster_.run_for(std::max(stall_end_ - cluster_.now(), Duration()) + kTimeOfARound * timeout());
+      if (terms() != before) {
+        fail("a leader has moved");
+      }
+    }
+  }
+
+  void on_stall_due(std::uint64_t host) {
+    server(static_cast<std::uint32_t>(host)).disk().hang(stall_end_ - cluster_.now() + hundredths(0, 8));
   }
 
   void hang_engine(Server& victim) {
@@ -373,6 +417,15 @@ class LastingFault {
   }
 
   // ---- the checks
+
+  /// True if a group has no leader, or one with less than the highest priority.
+  [[nodiscard]] bool is_move_due() const {
+    const auto priority_of = [](const Server* one) { return one->host().conditions().own().leader_priority; };
+    const std::uint32_t highest = priority_of(std::ranges::max(cluster_.servers(), {}, priority_of));
+    return std::ranges::any_of(groups_, [&](GroupId group) {
+      return cluster_.leader_of(group) == nullptr || priority_of(cluster_.leader_of(group)) < highest;
+    });
+  }
 
   [[nodiscard]] bool is_voter(const Server& one) const {
     return std::ranges::all_of(groups_,
@@ -520,6 +573,7 @@ class LastingFault {
   std::vector<GroupId> groups_;  ///< those that are not ranges
   std::string what_ = "no fault";
   bool is_connected_ = true;
+  Instant stall_end_;
   std::optional<ServingCheck> serving_;
 };
 

@@ -7,6 +7,7 @@
 //   slow links     of the leader, or its process is starved of CPU. All serve, and another member leads
 //   slow leader    whichever member leads has slow links. All serve, and leadership does not keep moving
 //   hung disk      the other members serve, and lead all groups
+//   stalled disks  of all members at about the same time, for up to 8 election timeouts. No leader moves
 //   hung engine    of one member: as for a hung disk. Of all: no member gives way
 //   elections      see ClusterObserver::repeat_elections()
 //   full disks     of one member: the others serve. Of all: writes are refused, but reads and deletions work
