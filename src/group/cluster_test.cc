@@ -326,6 +326,26 @@ TEST_P(SnapshotTest, AMemberThatWasAwayForLongGetsASnapshot) {
   EXPECT_GT(last.records, 400U);
 }
 
+TEST_P(SnapshotTest, NoSnapshotReplacesASecuredStateBeforeTheEngineHasIt) {
+  if (GetParam()->cores.ids_identify_prefix) {
+    GTEST_SKIP() << "its followers ask for a snapshot only when their log is durable";
+  }
+  start_all();
+  cluster_.run(1s);
+  const std::uint64_t victim = follower_of(1);
+  cluster_.nodes[victim - 1].disk_delay = 30s;  // the engine must wait for the log
+  propose(1, "split ");
+  ASSERT_TRUE(cluster_.run_until([&] { return cluster_.state_machine(victim, 1).journal.size() == 1; }));
+  Replica& replica = cluster_.process(victim).host->replica(GroupId(1));
+  replica.persist_commit(replica.applied());
+  ASSERT_EQ(leave_one_behind(), victim);
+  ASSERT_TRUE(cluster_.run_until([&] { return replica.receives_snapshot_since().has_value(); }, 3s));
+  cluster_.run(1s);
+  EXPECT_EQ(cluster_.state_machine(victim, 1).journal.size(), 1U);
+  cluster_.nodes[victim - 1].disk_delay = {};
+  expect_all_there();
+}
+
 /// After a restart, a sender knows recent membership changes only from its log.
 TEST_P(SnapshotTest, BringsTheMembersThatTheSendersLogHas) {
   const consensus::Membership target{.voters = {NodeId(1), NodeId(2)}, .outgoing_voters = {}, .learners = {NodeId(3)}};
@@ -486,6 +506,8 @@ TEST_P(SlowFollowerTest, GetsASnapshotWhenTheLogIsFull) {
     GTEST_SKIP() << "its followers learn what is decided before their disk has it, so this one is not behind";
   }
   cluster_.options.catch_up_entries = 200;
+  // Otherwise the follower would keep up in its memory.
+  cluster_.options.configure = [](HostConfig& config) { config.max_unsynced_bytes = 4U << 10; };
   start_all();
   write_faster_than(follower_of(1), 3s);
   expect_all_there();

@@ -159,8 +159,8 @@ TEST_P(StallsTest, AMajorityOfSlowDisksMakesWritesSlowAndElectsNobody) {
   EXPECT_TRUE(cluster_.run_until([this] { return cluster_.all_equal(); }));
 }
 
-// O-07: if every disk is slower than an election timeout, no leader stays for long, because elections wait for disks
-// too. But nodes do not campaign more often than that, and the cluster recovers when its disks do.
+// O-07: if every disk is slower than an election timeout, nodes do not keep campaigning, and the cluster recovers when
+// its disks do.
 TEST_P(StallsTest, DisksSlowerThanAnElectionCauseNoElectionStorm) {
   for (Cluster::Node& node : cluster_.nodes) {
     node.disk_delay = 1500ms;
@@ -189,6 +189,97 @@ TEST_P(StallsTest, DisksSlowerThanAnElectionCauseNoElectionStorm) {
   ASSERT_TRUE(cluster_.run_until([this] { return cluster_.all_led() && cluster_.all_equal(); }));
   cluster_.run(1s);
   EXPECT_LT(write_one(), 20ms);
+}
+
+/// The nodes also compare their disks by gossip.
+class StalledDiskTest : public StallsTest {
+ protected:
+  void SetUp() override {
+    cluster_.options.configure = [](HostConfig& config) {
+      config.mesh.gossips = true;
+      config.max_unsynced_bytes = 4U << 20;
+    };
+    cluster_.options.log.segment_bytes = 4U << 20;
+    StallsTest::SetUp();
+    cluster_.run(3s);
+  }
+  void stall(std::uint64_t node) { cluster_.nodes[node - 1].disk_delay = 1h; }
+  void resume(std::uint64_t node) { cluster_.nodes[node - 1].disk_delay = {}; }
+  Replica& replica(std::uint64_t node) { return cluster_.process(node).host->replica(GroupId(1)); }
+  /// Proposes a command to group 1 every 10 ms.
+  void write_for(Duration time, std::size_t bytes = 10) {
+    for (; time > Duration(); time -= 10ms) {
+      (void)cluster_.propose(1, std::string(bytes, 'x'));
+      cluster_.run(10ms);
+    }
+  }
+  void expect_current(std::uint64_t node) {
+    const LogIndex applied = replica(cluster_.leader_of(1)).applied();
+    const int served = cluster_.process(node).services[0]->served;
+    replica(node).read(RequestId(++cluster_.last_request_id));
+    cluster_.run(200ms);
+    EXPECT_GE(replica(node).applied(), applied);
+    EXPECT_EQ(cluster_.process(node).services[0]->served, served + 1) << "a linearizable read";
+  }
+};
+INSTANTIATE_TEST_SUITE_P(All, StalledDiskTest, protocols::each_ordered(), protocols::name_of_case);
+
+TEST_P(StalledDiskTest, AFollowerStaysCurrentForManyWindows) {
+  const std::uint64_t follower = cluster_.leader_of(1) % 3 + 1;
+  stall(follower);
+  write_for(8s);
+  expect_current(follower);
+  resume(follower);
+  EXPECT_TRUE(cluster_.run_until([this] { return cluster_.all_equal(); }));
+}
+
+TEST_P(StalledDiskTest, AFollowerBuffersALimitedAmount) {
+  const std::uint64_t follower = cluster_.leader_of(1) % 3 + 1;
+  const LogIndex before = replica(follower).applied();
+  stall(follower);
+  write_for(10s, 20'000);
+  EXPECT_LT(replica(follower).applied().value(), before.value() + 600);
+  resume(follower);
+  EXPECT_TRUE(cluster_.run_until([this] { return cluster_.all_equal(); }));
+}
+
+TEST_P(StalledDiskTest, ALeaderGivesWayAndFollowsItsSuccessor) {
+  const std::uint64_t leader = cluster_.leader_of(1);
+  stall(leader);
+  write_for(1500ms);
+  EXPECT_NE(cluster_.leader_of(1), leader);
+  write_for(6s);
+  expect_current(leader);
+}
+
+TEST_P(StalledDiskTest, AnIdleLeaderGivesWayToo) {
+  const std::uint64_t leader = cluster_.leader_of(1);
+  stall(leader);
+  write_for(10ms);
+  cluster_.run(5s);
+  EXPECT_NE(cluster_.leader_of(1), leader);
+}
+
+TEST_P(StalledDiskTest, AStallOfAllDisksMovesNoLeader) {
+  const std::vector<Term> before = terms();
+  const std::uint64_t leader = cluster_.leader_of(1);
+  const std::uint64_t others[] = {leader % 3 + 1, (leader + 1) % 3 + 1};
+  for (Duration time = 1100ms; time <= 8s; time += 530ms) {
+    for (const bool keeps_writing : {false, true}) {
+      stall(leader);
+      write_for(10ms);  // only the leader's write is outstanding
+      cluster_.run(keeps_writing ? 40ms : 300ms);
+      std::ranges::for_each(others, [this](std::uint64_t node) { stall(node); });
+      keeps_writing ? write_for(time - 400ms) : cluster_.run(time - 400ms);
+      std::ranges::for_each(others, [this](std::uint64_t node) { resume(node); });
+      cluster_.run(90ms);
+      resume(leader);
+      write_for(200ms);
+      cluster_.run(3s);
+      ASSERT_EQ(terms(), before) << time.count() << " ns, " << keeps_writing;
+    }
+  }
+  EXPECT_EQ(cluster_.traces.counts["group.disk_slow"], 0);
 }
 
 // C-06, F-P3: one node loses power. A pause and a cut link decide which nodes confirm a write and which elect the next

@@ -194,7 +194,6 @@ def hung_disk(directory, _node_type):
     try:
         with RangeCluster(directory / "c", data_dirs=[directory / "n1", directory / "n2", disk.mount_point / "data"]) as cluster:
             cluster.start().split_evenly(12)
-            # Writes of this size are synced on their own thread, so the node goes on responding.
             with Load(cluster, clients=4, value=8192, pause="2ms") as load:
                 time.sleep(5)
                 subprocess.run(["fsfreeze", "--freeze", disk.mount_point], check=True)

@@ -146,7 +146,7 @@ def test_a_follower_with_a_full_disk_sends_its_clients_away_and_returns(tmp_path
 
 
 @needs_root
-def test_a_watch_leaves_a_follower_whose_disk_hangs_during_small_writes(tmp_path):
+def test_a_watch_leaves_a_follower_that_falls_behind_while_its_disk_hangs(tmp_path):
     with contextlib.ExitStack() as stack:
         disk = PowerDomain(tmp_path, "disk")
         stack.callback(disk.remove)
@@ -156,16 +156,13 @@ def test_a_watch_leaves_a_follower_whose_disk_hangs_during_small_writes(tmp_path
         cluster.start()
         store = Client(other.endpoint)
         events = stack.enter_context(stream_at(hung, WATCHES, "watch", "master"))
-        syncs_on_loop = hung.metric("quorate_log_syncs_on_loop_total")
-        for _ in range(100):
-            patiently(lambda: store.put(b"small", b""))
-        assert hung.metric("quorate_log_syncs_on_loop_total") == syncs_on_loop
         subprocess.run(["fsfreeze", "--freeze", disk.mount_point], check=True)
         stack.callback(subprocess.run, ["fsfreeze", "--unfreeze", disk.mount_point], check=True)
-        patiently(lambda: store.put(b"small", b""))
-        time.sleep(4)
+        for _ in range(300):  # more than it keeps in memory
+            patiently(lambda: store.put(b"large", bytes(500_000)))
         patiently(lambda: store.put(b"master", b"new"))
         wait_for(lambda: "new" in events.read_text(), 60, "the watch sees the new master")
+        assert hung.metric('quorate_service_serving{service="etcd"}') == 0
         assert hung.get("/livez", 30)[0] == 200
 
 

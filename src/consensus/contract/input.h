@@ -34,6 +34,9 @@ struct Receive {
   NodeId from;
   ByteView message;
   std::span<const Entry> entries;
+  /// True if the node has memory for more entries that are not durable yet. A follower then keeps up with its leader
+  /// while its disk stalls (docs/internals/decisions/stalled-disks.md).
+  bool has_room = false;
 };
 
 /// A client's request to append one entry.

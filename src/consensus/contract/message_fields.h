@@ -40,6 +40,8 @@ inline constexpr std::uint64_t kIsInRepairField = 4;
 /// The number of the optional field that marks a repeated request as a probe, and the version that added it.
 inline constexpr std::uint64_t kProbeField = 5;
 inline constexpr Version kProbeVersion = 6;
+/// The number of the optional field `has_room` in a follower's heartbeat response.
+inline constexpr std::uint64_t kHasRoomField = 6;
 /// The number of a dummy field of the next version, for upgrade tests. No released version uses this number.
 inline constexpr std::uint64_t kNextVersionField = 63;
 /// The value that a core of `version` sends in kNextVersionField. 0 means that the field is omitted.

@@ -2,7 +2,8 @@
 // Collects the effects of a core's steps, and tracks which of its writes are durable.
 //
 // Invariants: 1. at most one Persist per step; write_seq increases by one.
-//             2. a message waits for the last write of the hard state, so it reveals nothing that a crash can lose.
+//             2. a message waits for the last write of the hard state, so it reveals nothing that a crash can lose. The
+//                exception is release_last_send().
 //             3. one step writes the hard state at most once, with its last value.
 // Owned by a core.
 
@@ -28,6 +29,8 @@ class StepOutput {
   /// the Persist.
   [[nodiscard]] std::vector<PersistOp>& write();
   void write_state(Buffer blob);
+  /// Lets the last effect, a Send, go without waiting for any write. The message must promise nothing.
+  void release_last_send() { std::get<Send>(effects_.back()).after = WriteSeq(); }
 
   /// Begins a new step. Its writes go into a new Persist.
   void begin_step() { open_write_.reset(); }

@@ -80,6 +80,18 @@ class LeaderBasedCore : public Core {
     }
   }
 
+  /// Call it after sending a message that promises nothing. To this node's leader it need not wait for the hard state,
+  /// because a quorum has that term already. So a follower can follow a new leader while its disk stalls.
+  void hurry_to_leader(NodeId to, WriteSeq after) {
+    if (has_room_ && to == leader_ && after.is_none()) {
+      output_.release_last_send();
+    }
+  }
+  /// The field `has_room` of a heartbeat response. It is set only while it matters.
+  [[nodiscard]] std::uint64_t room_to_report() const {
+    return has_room_ && std::max(log_write_seq_, output_.state_write()) > output_.durable() ? 1 : 0;
+  }
+
   /// Traces why the entries of a message are rejected.
   void trace_refused(NodeId from, std::span<const Entry> entries) {
     for (const Entry& entry : entries) {
@@ -185,6 +197,7 @@ class LeaderBasedCore : public Core {
   LeaderContact leader_contact_ = LeaderContact::none;
   bool heard_any_leader_ = false;  ///< true if this incarnation has heard from any leader
   bool has_readers_ = false;       ///< clients read this replica's state without asking the leader (LocalReaders)
+  bool has_room_ = false;          ///< Receive::has_room of the last message
   Suspicion suspicion_;
   LogIndex commit_;
   LogIndex min_match_;
@@ -276,7 +289,8 @@ void LeaderBasedCore<Self, Point, Leadership>::hash_shared(Hasher& hasher) const
   hasher.add(static_cast<std::uint64_t>(role_));
   hasher.add(leader_);
   hasher.add(static_cast<std::uint64_t>(leader_contact_));
-  hasher.add((heard_any_leader_ ? 1U : 0U) | (uncertain_tail_ ? 2U : 0U) | (has_readers_ ? 4U : 0U));
+  hasher.add((heard_any_leader_ ? 1U : 0U) | (uncertain_tail_ ? 2U : 0U) | (has_readers_ ? 4U : 0U) |
+             (has_room_ ? 8U : 0U));
   hasher.add(commit_);
   hasher.add(min_match_);
   if (!suspicion_.leader.is_none()) {

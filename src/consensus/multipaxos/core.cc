@@ -138,6 +138,7 @@ std::unique_ptr<Core> MultiPaxosCore::clone() const { return std::make_unique<Mu
 // ---- inputs ---------------------------------------------------------------------------------------------
 
 void MultiPaxosCore::handle(const Receive& input) {
+  has_room_ = input.has_room;
   const std::optional<Message> message = received_message<kTracePrefix, TracePoint>(input, config_, output_, &decode);
   if (!message || !admit(input.from, *message)) {
     return;
@@ -324,6 +325,10 @@ void MultiPaxosCore::write_decided() {
 
 void MultiPaxosCore::send(NodeId to, const Message& message, WriteSeq after) {
   output_.send_urgent(to, encode(message), after);
+  if (std::holds_alternative<HeartbeatResponse>(message) || std::holds_alternative<ReadRequest>(message) ||
+      std::holds_alternative<LearnRequest>(message)) {
+    hurry_to_leader(to, after);
+  }
 }
 
 void MultiPaxosCore::respond_to_probe(NodeId to, std::uint64_t probe) {

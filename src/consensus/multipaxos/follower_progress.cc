@@ -84,6 +84,20 @@ void Follower::on_decided(LogIndex decided) {
   }
 }
 
+bool Follower::release_decided() {
+  const std::size_t before = in_flight_.size();
+  in_flight_.erase_if([this](const Range& range) {
+    const bool is_decided = range.last <= decided_;
+    entries_in_flight_ -= is_decided ? slots_of(range.first, range.last) : 0;
+    return is_decided;
+  });
+  if (in_flight_.size() == before) {
+    return false;
+  }
+  stall_.on_progress();
+  return true;
+}
+
 void Follower::on_send_dropped(LogIndex first, LogIndex last) {
   bool was_shortened = false;
   in_flight_.erase_if([&](Range& range) {

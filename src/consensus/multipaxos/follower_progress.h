@@ -70,6 +70,9 @@ class Follower {
   /// Records that the follower has accepted these slots. Returns false if that was already known for all of them.
   bool on_accepted(LogIndex first, LogIndex last);
   void on_decided(LogIndex decided);
+  /// Stops waiting for the acceptance of slots that the follower knows to be decided, which frees their place in the
+  /// window. Returns false if there were none.
+  bool release_decided();
   /// Records that the slots from `first` to `last` were not sent. If the message was only shortened, they may be resent
   /// at once. If the whole message was dropped (queue full, link down), the leader first waits for any response from
   /// the follower.

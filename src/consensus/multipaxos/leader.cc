@@ -289,6 +289,9 @@ void MultiPaxosCore::on(NodeId from, const HeartbeatResponse& message) {
   note_readers(*follower, message.has_readers != 0);
   follower->is_in_repair = message.is_in_repair != 0;
   follower->on_decided(std::min(message.decided, chosen_));
+  if (message.has_room != 0 && follower->release_decided() && !follower->has_deferred) {
+    replicate_to(*follower);
+  }
   on(from, DecideAck{.ballot = message.ballot, .durable_decided = message.durable_decided});
   if (!leader_state_) {
     return;

@@ -44,7 +44,8 @@ void MultiPaxosCore::respond_to_heartbeat(NodeId from, std::uint64_t round, bool
                          .durable_decided = durable_decided_,
                          .regular = regular,
                          .has_readers = has_readers_ ? 1U : 0U,
-                         .is_in_repair = is_damaged() ? 1U : 0U},
+                         .is_in_repair = is_damaged() ? 1U : 0U,
+                         .has_room = room_to_report()},
        after);
 }
 

@@ -66,6 +66,7 @@ constexpr auto kFields = [](auto& io, auto& m) {
     io.flag(m.regular);
     io.added(consensus::kHasReadersField, 0, m.has_readers);
     io.added(consensus::kIsInRepairField, 0, m.is_in_repair);
+    io.added(consensus::kHasRoomField, 0, m.has_room);
   } else if constexpr (std::is_same_v<M, DecideAck>) {
     io.number(m.durable_decided);
   } else if constexpr (std::is_same_v<M, ReadRequest>) {

@@ -143,6 +143,7 @@ struct HeartbeatResponse {
   bool regular = false;
   std::uint64_t has_readers = 0;   ///< 1 if clients read or watch the sender's local state (LocalReaders)
   std::uint64_t is_in_repair = 0;  ///< 1 while the sender lacks data that it has lost (Loss)
+  std::uint64_t has_room = 0;      ///< 1 if the slots up to `decided` need not count against the leader's window
 };
 /// Tells the leader that the sender has durably recorded a membership change as decided.
 struct DecideAck {

@@ -49,6 +49,7 @@ struct HeartbeatResponse {
   bool uncounted = false;         ///< a damaged disk may have lost the sender's votes; it counts toward no quorum
   std::uint64_t loss = 0;         ///< a Loss::Kind: which data the sender has lost; see AppendAccepted
   std::uint64_t has_readers = 0;  ///< 1 if clients read or watch the sender's local state (LocalReaders)
+  std::uint64_t has_room = 0;     ///< 1 if the entries up to `verified` need not count against the leader's window
 };
 /// Carries only the commit index, so that a follower with waiting clients need not wait for the next heartbeat.
 struct CommitNotice {
@@ -116,6 +117,7 @@ void common_fields(Fields& io, M& m) {
     io.rare_flag(m.uncounted);
     io.added(kLossField, 0, m.loss);
     io.added(kHasReadersField, 0, m.has_readers);
+    io.added(kHasRoomField, 0, m.has_room);
   } else if constexpr (std::is_same_v<One, CommitNotice>) {
     io.number(m.commit);
   } else if constexpr (std::is_same_v<One, ReadRequest>) {

@@ -93,7 +93,12 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   // ---- effects
   void write_state() { output_.write_state(encode(hard_)); }
   /// Sends `message` as soon as the write `after` and the hard state are durable. All messages but appends are urgent.
-  void send(NodeId to, const Message& message, WriteSeq after = {}) { output_.send_urgent(to, encode(message), after); }
+  void send(NodeId to, const Message& message, WriteSeq after = {}) {
+    output_.send_urgent(to, encode(message), after);
+    if (std::holds_alternative<HeartbeatResponse>(message) || std::holds_alternative<ReadRequest>(message)) {
+      Base::hurry_to_leader(to, after);
+    }
+  }
   /// Builds the context for one call into `quiescence_` or `repair_`.
   [[nodiscard]] StepContext context();
 
@@ -229,6 +234,7 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   using Base::handle_read_request;
   using Base::handle_read_response;
   using Base::has_readers_;
+  using Base::has_room_;
   using Base::hash_shared;
   using Base::heard_any_leader_;
   using Base::is_delay_visible;
@@ -493,6 +499,7 @@ void ReplicatedLogCore<Types>::handle(const RolledBack& input) {
 
 template <class Types>
 void ReplicatedLogCore<Types>::handle(const Receive& input) {
+  has_room_ = input.has_room;
   const std::optional<Message> message =
       received_message<Types::Core::kPrefix, Point>(input, config_, output_, Types::kDecode);
   if (!message) {

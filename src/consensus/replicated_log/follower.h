@@ -47,7 +47,8 @@ void ReplicatedLogCore<Types>::respond_to_heartbeat(NodeId from, std::uint64_t r
                                .regular = regular,
                                .uncounted = !repair_.may_vote(),
                                .loss = repair_.loss_to_report(config_),
-                               .has_readers = has_readers_ ? 1U : 0U});
+                               .has_readers = has_readers_ ? 1U : 0U,
+                               .has_room = Base::room_to_report()});
 }
 
 template <class Types>

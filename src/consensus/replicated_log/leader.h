@@ -192,6 +192,10 @@ void ReplicatedLogCore<Types>::on(NodeId from, const HeartbeatResponse& message)
     follower->acknowledged_round = std::max(follower->acknowledged_round, message.round);
   }
   confirm_round();
+  if (message.has_room != 0 && message.verified <= log_.last_index() && follower->on_buffered(message.verified) &&
+      !follower->has_deferred) {
+    replicate_to(*follower);
+  }
   if (!message.regular) {
     return;  // heartbeats for reads are frequent, so the code below runs only for regular ones
   }

@@ -57,6 +57,29 @@ bool Progress::on_accepted(LogIndex match) {
   return is_new;
 }
 
+bool Progress::on_buffered(LogIndex last) {
+  const bool is_probe_unanswered = mode_ == Mode::probe && last.next() < next_;
+  if (mode_ == Mode::snapshot || is_probe_unanswered || last <= std::max(match_, buffered_)) {
+    return false;
+  }
+  // The entries stay in flight until they are durable, so that a lost acknowledgement is noticed.
+  const LogIndex first = std::min(first_unconfirmed(), last);
+  while (in_flight_.size() > 1 && in_flight_[1].last <= last) {
+    in_flight_.pop_front();
+  }
+  if (in_flight_.empty()) {
+    in_flight_.push_back({first, last});
+  }
+  in_flight_.front().first = first;
+  in_flight_.back().last = std::max(in_flight_.back().last, last);
+  mode_ = Mode::replicate;
+  next_ = std::max(next_, last.next());
+  buffered_ = last;
+  stall_.on_progress();
+  paused_ = false;
+  return true;
+}
+
 bool Progress::is_current(LogIndex rejected) const {
   if (rejected <= match_ || mode_ == Mode::snapshot) {
     return false;
@@ -68,12 +91,14 @@ void Progress::probe_from(LogIndex next) {
   QUORATE_ASSERT(next > match_, "a probe begins after match", next, match_);
   mode_ = Mode::probe;
   next_ = next;
+  buffered_ = LogIndex();
   in_flight_.clear();
   paused_ = false;
 }
 
 void Progress::await_snapshot() {
   mode_ = Mode::snapshot;
+  buffered_ = LogIndex();
   in_flight_.clear();
   paused_ = false;
   stall_ = {};
@@ -84,6 +109,7 @@ void Progress::on_send_dropped(LogIndex first) {
     return;  // nothing to undo: no appends are pipelined, or `first` is not in flight
   }
   next_ = first;
+  buffered_ = std::min(buffered_, first.previous());
   while (!in_flight_.empty() && in_flight_.back().first >= first) {
     in_flight_.pop_back();
     paused_ = true;
@@ -119,6 +145,7 @@ void Progress::hash_into(Hasher& hasher) const {
   hasher.add(static_cast<std::uint64_t>(mode_));
   hasher.add(match_);
   hasher.add(next_);
+  hasher.add(buffered_);
   for (const Range& range : in_flight_) {
     hasher.add(range.last);
   }

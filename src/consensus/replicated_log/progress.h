@@ -10,11 +10,12 @@
 // Invariants: 1. match < next (I-15).
 //             2. match never decreases until the follower restarts or loses its log.
 //             3. at most window_messages appends and window_entries entries are in flight, but one append is always
-//                allowed.
+//                allowed. Appends that the follower has buffered count as one append without entries.
 //             4. entries in flight are sent again only if a response shows that they are lost. To ask, the leader sends
 //                an empty append after them.
 // A value inside a leader's state.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
@@ -59,6 +60,9 @@ class Progress {
   void on_sent(LogIndex last);
   /// Records that the follower has all entries up to `match`. Returns false if that was already known.
   bool on_accepted(LogIndex match);
+  /// Records that the follower holds all entries up to `last`, perhaps only in memory, and has room for more. They then
+  /// take only one message's place in the window. Returns false if that changes nothing.
+  bool on_buffered(LogIndex last);
   /// True if a rejection of `rejected` is new information; false if it is stale.
   [[nodiscard]] bool is_current(LogIndex rejected) const;
   /// True if the `hint` of a rejection shows that the follower has lost entries that it had acknowledged.
@@ -101,14 +105,20 @@ class Progress {
  private:
   /// The index after the last confirmed one. If a probed follower has confirmed nothing yet, the index being probed.
   [[nodiscard]] LogIndex first_unconfirmed() const {
+    if (match_.is_none() && has_in_flight()) {
+      return in_flight_.front().first;
+    }
     return mode_ == Mode::probe && match_.is_none() ? next_ : match_.next();
   }
-  [[nodiscard]] std::uint64_t entries_in_flight() const { return next_.value() - 1 - match_.value(); }
+  [[nodiscard]] std::uint64_t entries_in_flight() const {
+    return next_.value() - 1 - std::max(match_, buffered_).value();
+  }
 
   NodeId node_;
   Mode mode_ = Mode::probe;
   LogIndex match_;
   LogIndex next_;
+  LogIndex buffered_;  ///< see on_buffered(); less than `next_`
   struct Range {
     LogIndex first;
     LogIndex last;

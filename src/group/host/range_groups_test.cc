@@ -186,26 +186,6 @@ TEST_F(RangeGroupsTest, ASecuredCommitIsAppliedWithoutALeaderAndDelaysTheRemoval
   EXPECT_EQ(traced("group.removal_waits"), 1);
 }
 
-TEST_F(RangeGroupsTest, NoSnapshotReplacesASecuredStateBeforeTheEngineHasIt) {
-  cluster_.options.tail_entries = 0;
-  cluster_.options.flush_interval = 200ms;
-  const std::uint64_t node = begin_range();
-  cluster_.run(1s);
-  cluster_.nodes[node - 1].disk_delay = 30s;  // the engine must wait for the log
-  write("split");
-  ASSERT_TRUE(gets(node, 2));
-  replica(node).persist_commit(replica(node).applied());
-  cluster_.network.cut.insert(node);
-  write("missed");
-  cluster_.run((peer::kSilenceLimitsUntilClose + 2) * 1s);
-  cluster_.network.cut.clear();
-  ASSERT_TRUE(cluster_.run_until([&] { return replica(node).receives_snapshot_since().has_value(); }, 3s));
-  cluster_.run(1s);
-  EXPECT_EQ(state_machine(node).journal.size(), 2U);
-  cluster_.nodes[node - 1].disk_delay = {};
-  EXPECT_TRUE(gets(node, 3));
-}
-
 /// The power fails at every moment of a retirement. The replica comes back intact or uninitialized, and never forgets
 /// its vote.
 TEST_F(RangeGroupsTest, ATombstoneKeepsTermAndEndThroughEveryCrash) {

@@ -1,6 +1,7 @@
 #include "group/replica/core_driver.h"
 
 #include "base/assert.h"
+#include "group/conditions/condition_monitor.h"
 #include "group/range_groups.h"
 #include "group/repair/damage_assessment.h"
 
@@ -120,7 +121,7 @@ void CoreDriver::give_back_buffers() {
 
 void CoreDriver::on_message(NodeId from, ByteView core_bytes, std::span<const Entry> entries) {
   if (rollback_ != RollbackRecovery::isolated) {
-    handle(Receive{from, core_bytes, entries});
+    handle(Receive{from, core_bytes, entries, node_.conditions != nullptr && node_.conditions->has_room_for_entries()});
   }
 }
 

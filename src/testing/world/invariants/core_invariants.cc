@@ -45,7 +45,7 @@ std::vector<std::unique_ptr<Invariant>> core_invariants(const consensus::CoreFac
   }
   all.push_back(std::make_unique<ElectionSafety>());
   all.push_back(std::make_unique<Monotonicity>());
-  all.push_back(std::make_unique<DurableBeforeSend>(logs));
+  all.push_back(std::make_unique<DurableBeforeSend>(logs, protocol.promise_in));
   if (protocol.commits_by_quorum) {
     all.push_back(std::make_unique<DurableOnQuorum>(logs, protocol.ids_identify_prefix ? &memberships : nullptr,
                                                     config.quorum_sizes));
