@@ -108,6 +108,19 @@ TEST_F(DetourTest, OnlyASteadyDirectConnectionReplacesIt) {
   EXPECT_EQ(node(1).link(NodeId(3)).losses, 1U);
 }
 
+TEST_F(DetourTest, ProbesOfTheDirectPathCostLittle) {
+  start_line(3);
+  std::size_t bytes = 0;
+  network.bend = [&bytes](const std::string& chunk) {
+    bytes += chunk[4] == static_cast<char>(FrameType::probe) ? chunk.size() : 0;
+    return std::vector{chunk};
+  };
+  node(1).mesh->set_peer({NodeId(3), address_of(NodeId(3))});
+  network.run(seconds(6));
+  EXPECT_TRUE(node(1).mesh->is_up(NodeId(3)) && node(1).link(NodeId(3)).relay.is_none());
+  EXPECT_LT(bytes, 100'000U);
+}
+
 TEST_F(DetourTest, ALargeClusterReplacesAKilledRelayAlthoughItGossipsRarely) {
   start_nodes(17, 0, [](auto self, auto other) { return self + other != 3; });
   for (int killed = 0; killed < 3; ++killed) {

@@ -8,7 +8,8 @@ namespace quorate::peer {
 namespace {
 
 constexpr int kSteadySilenceLimits = 3;
-/// Probes are sent in bursts above the size of a jumbo frame. A path that drops only large packets must not pass.
+/// Until the first echo, probes are sent in bursts above the size of a jumbo frame. A path that drops only large
+/// packets must not pass. More bursts would fill a slow link.
 constexpr int kProbesPerBurst = 20;
 
 }  // namespace
@@ -99,11 +100,12 @@ void DirectProbe::send_probe() {
   hello.resize(kMaxHandshakeBytes);
   const Buffer body = Buffer::adopt(std::move(hello));
   FrameBatch batch;
-  for (int i = 0; i < kProbesPerBurst; ++i) {
+  for (int i = 0; i < (first_echo_ ? 1 : kProbesPerBurst); ++i) {
     batch.add({.type = FrameType::probe, .sender = context_.config.instance.incarnation}, {&body, 1});
   }
   connection_->send(batch);
-  timer_.arm(context_.clock.now() + context_.config.heartbeat_interval);
+  const Duration pause = first_echo_ ? context_.config.heartbeat_interval : context_.config.silence_limit / 2;
+  timer_.arm(context_.clock.now() + pause);
 }
 
 void DirectProbe::on_frame(Connection& /*connection*/, Frame& frame) {
@@ -114,7 +116,10 @@ void DirectProbe::on_frame(Connection& /*connection*/, Frame& frame) {
   }
   const MeshConfig& config = context_.config;
   const Instant now = context_.clock.now();
-  first_echo_ = first_echo_.value_or(now);
+  if (!first_echo_) {
+    first_echo_ = now;
+    timer_.arm(now + config.heartbeat_interval);
+  }
   deadline_ = now + config.heartbeat_interval + config.silence_limit / 2;
   // Both ends probe. The one with the greater id waits longer, so that they do not switch at the same time.
   const int limits = kSteadySilenceLimits + (config.self < link_.peer().node ? 0 : 2);
