@@ -39,7 +39,11 @@ class RangeTableService final : public service::ReplicatedService,
   [[nodiscard]] bool is_leader() const { return engine_context_.leadership.is_leader(); }
   /// The leader of the range table's group; none if unknown.
   [[nodiscard]] NodeId leader() const { return engine_context_.leadership.leader(); }
-  [[nodiscard]] bool is_linked(NodeId node) const { return engine_context_.replica->linked_since(node).has_value(); }
+  [[nodiscard]] bool is_linked(NodeId node) const { return linked_since(node).has_value(); }
+  /// See group::Replica::linked_since().
+  [[nodiscard]] std::optional<Instant> linked_since(NodeId node) const {
+    return engine_context_.replica->linked_since(node);
+  }
   /// The cluster's version as this node knows it.
   [[nodiscard]] Version cluster_version() const { return engine_context_.replica->cluster_version(); }
   /// Proposes `command` from any node. On success this node has applied the command; result_of() gives its result.

@@ -44,15 +44,24 @@ void RequestRouter::on_sweep(std::uint64_t, Table::Call& call, CallStatus status
                             .reason = "range " + std::to_string(call.range.value()) + reason});
     return;
   }
-  if (context_.now() >= call.send_at) {
+  if (context_.now() >= call.send_at && is_on_its_way(call)) {
+    call.send_at = context_.now() + context_.election_timeout;
+  } else if (context_.now() >= call.send_at) {
     send(call);
   }
   outgoing_.sweep_at(std::min(call.send_at, call.deadline));
 }
 
+bool RequestRouter::is_on_its_way(const Outgoing& call) const {
+  return !call.sent_to.is_none() && cluster_.leader_of(call.range) == call.known_leader &&
+         range_table_.linked_since(call.sent_to).value_or(Instant::max()) <= call.sent_at;
+}
+
 void RequestRouter::send(Table::Call& call) {
   call.may_be_applied |= !call.sent_to.is_none();
-  const NodeId leader = call.hint.is_none() ? cluster_.leader_of(call.range) : std::exchange(call.hint, NodeId());
+  call.sent_at = context_.now();
+  call.known_leader = cluster_.leader_of(call.range);
+  const NodeId leader = call.hint.is_none() ? call.known_leader : std::exchange(call.hint, NodeId());
   const bool is_sent = range_table_.send(leader, RoutedRequest{context_.incarnation, call.ticket, call.request});
   call.sent_to = is_sent ? leader : NodeId();
   call.send_at = context_.now() + (is_sent ? kElectionTimeoutsPerCall * context_.election_timeout

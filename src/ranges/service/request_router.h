@@ -2,8 +2,9 @@
 // Routes a request to a range's leader on any node, for merges, manual splits and backups. Clients do not use this;
 // they find the leader themselves.
 //
-// A request is resent until a leader responds, so it may be applied twice.
-// Owned by the key space, on the loop.
+// A request is resent until a leader responds, so it may be applied twice. It is not resent while its leader and the
+// link to it stay the same: the request or its response may be large, and the link slow. Owned by the key space, on the
+// loop.
 
 #include <cstdint>
 #include <map>
@@ -27,8 +28,10 @@ class RequestRouter {
     RangeId range;
     Buffer request;
     Instant send_at{};
-    NodeId sent_to{};  ///< none unless a response is outstanding
-    NodeId hint{};     ///< the leader that the last response named
+    Instant sent_at{};
+    NodeId known_leader{};  ///< as of `sent_at`
+    NodeId sent_to{};       ///< none unless a response is outstanding
+    NodeId hint{};          ///< the leader that the last response named
     bool is_write = false;
     bool may_be_applied = false;
   };
@@ -40,6 +43,7 @@ class RequestRouter {
   using Table = service::PendingCalls<Outgoing, Reply>;
 
   void on_sweep(std::uint64_t, Table::Call& call, CallStatus status);
+  [[nodiscard]] bool is_on_its_way(const Outgoing& call) const;
   void send(Table::Call& call);
   void on_served(std::uint64_t key, const Reply& reply);
 
