@@ -82,7 +82,11 @@ void ReplicaImpl::add_follower_holds(const CoreStatus& status, std::vector<LogHo
   const std::vector<MemberProgress> members = core_->progress();
   for (const MemberProgress& member : members) {
     if (counts_as_connected(member.node) && !sender_.index_for(member.node)) {
-      holds.push_back({LogHold::Reader::connected_follower, std::max(member.settled, status.min_match)});
+      // A new member may be below the minimum match index. If it is catching up from the log, it must be able to
+      // finish.
+      const bool uses_log = !member.settled.is_none() && member.settled >= discarded_.index;
+      holds.push_back({LogHold::Reader::connected_follower,
+                       uses_log ? member.settled : std::max(member.settled, status.min_match)});
     }
   }
   if (members.empty() && !absence) {
