@@ -145,6 +145,9 @@ void Quiescence::on_idle_heartbeat_timer(const StepContext& replica, const Heart
 /// Shortens the pause between heartbeats when a lagging follower responds. That follower is not quiesced, so it needs a
 /// heartbeat before its election timer expires.
 void Quiescence::after_message(const StepContext& replica, NodeId from) {
+  if (from == replica.leader) {
+    has_excused_leader_ = false;
+  }
   const std::uint64_t in_time = std::max<std::uint64_t>(heartbeats_per_election_timeout(replica.config) / 2, 1);
   const Progress* follower = pause_ > in_time ? progress_of(replica, from) : nullptr;
   if (follower != nullptr && is_awaited(replica, *follower)) {
@@ -231,14 +234,17 @@ bool Quiescence::on_peer_without_leader(const StepContext& replica, NodeId node)
 
 /// Handles a link that has come up. Returns true if `node` was the leader and has restarted, so it no longer leads. A
 /// leader that has not restarted gets one election timeout to respond, so that a brief link failure causes no election.
+/// It gets that only once. Otherwise a link that keeps reconnecting, and delivers nothing, would prevent all elections.
 bool Quiescence::on_peer_up(const StepContext& replica, NodeId node, bool has_restarted) {
   if (node != replica.leader) {
     return false;
   }
   if (has_restarted) {
     distrust_leader(replica);
-  } else {
+  } else if (!std::exchange(has_excused_leader_, true) || is_quiesced_) {
     wake_and_query_leader(replica, 1);
+  } else {
+    replica.send(replica.leader, Wake{.term = replica.term});
   }
   return has_restarted;
 }

@@ -32,6 +32,8 @@ class Quiescence {
   [[nodiscard]] bool is_quiesced() const { return is_quiesced_; }
   /// The delay of a quiesced leader's heartbeat timer, in heartbeat intervals. 0: the timer is off.
   [[nodiscard]] std::uint64_t pause() const { return pause_; }
+  /// True if the link to the leader has come up, and the leader has sent nothing since.
+  [[nodiscard]] bool has_excused_leader() const { return has_excused_leader_; }
   /// Called when the core itself starts or stops its timers. Emits nothing.
   void set_quiesced(bool quiesced) {
     is_quiesced_ = quiesced;
@@ -81,6 +83,7 @@ class Quiescence {
   void distrust_leader(const StepContext& replica);
 
   bool is_quiesced_ = false;
+  bool has_excused_leader_ = false;
   std::uint64_t pause_ = 0;
 };
 

@@ -39,7 +39,8 @@ void ReplicatedLogCore<Types>::hash_into(Hasher& hasher) const {
     add_leadership(hasher, *leader_state_, output_.durable());
   }
   if (config_.may_quiesce || config_.campaigns_at_once) {
-    hasher.add(quick_campaigns_ << 1 | (quiescence_.is_quiesced() ? 1U : 0U));
+    hasher.add(quick_campaigns_ << 2 | (quiescence_.has_excused_leader() ? 2U : 0U) |
+               (quiescence_.is_quiesced() ? 1U : 0U));
     hasher.add(leader_state_ ? quiescence_.pause() : 0);
   }
   hash_shared(hasher);
