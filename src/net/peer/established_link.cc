@@ -265,13 +265,14 @@ void EstablishedLink::handle_heartbeat(const Frame& frame) {
 void EstablishedLink::measure_round_trip(const Heartbeat& heartbeat, Instant sent_at, Duration round_trip) {
   const Instant now = context_.clock.now();
   status_.round_trip = round_trip;
-  status_.round_trips.add(round_trip);
   timeout_.on_delay(now, round_trip);
   queue_.on_round_trip(now, sent_at, round_trip);
-  // The peers choose leaders and relays by this figure. Bulk data would follow the leader, and so would its delay.
-  const bool is_saturated = status_.is_peer_saturated || queue_.waiting_bytes() > 0;
-  if (!is_saturated || round_trips_.get() == Duration()) {
+  // The peers choose leaders and relays by the round trip, so it must not include this link's own queue. The load
+  // follows the leader, which would therefore always look slow.
+  const bool was_idle = queue_.was_idle_since(sent_at) && !heartbeat.is_loaded;
+  if (was_idle || round_trips_.get() == Duration()) {
     round_trips_.add(round_trip);
+    status_.round_trips.add(round_trip);
   }
   if (heartbeat.wall_ms && round_trip <= kMaxRoundTripForClockOffset) {
     const auto ahead =
@@ -324,7 +325,8 @@ void EstablishedLink::append_heartbeat(FrameType type, Instant now, std::uint64_
                       .held = echo_ == 0 ? 0 : stamp(now) - stamp(echo_since_),
                       .wall_ms = static_cast<std::uint64_t>(context_.clock.wall().unix_ms),
                       .gossip = gossip,
-                      .is_saturated = queue_.waiting_bytes() > 0};
+                      .is_saturated = queue_.waiting_bytes() > 0,
+                      .is_loaded = queue_.is_loaded()};
   if (checks_history_) {
     heartbeat.disk = context_.known_incarnations.own().ancestry.progress();
   }

@@ -11,6 +11,7 @@ constexpr std::uint8_t kGossipFlag = 2;
 constexpr std::uint8_t kDiskFlag = 4;
 constexpr std::uint8_t kPositionsFlag = 8;
 constexpr std::uint8_t kSaturatedFlag = 16;
+constexpr std::uint8_t kLoadedFlag = 32;
 
 }  // namespace
 
@@ -22,7 +23,7 @@ Buffer encode_heartbeat(const Heartbeat& heartbeat) {
   const auto flags = static_cast<std::uint8_t>(
       (heartbeat.is_keepalive ? kKeepaliveFlag : 0) | (heartbeat.gossip.empty() ? 0 : kGossipFlag) |
       (heartbeat.disk ? kDiskFlag : 0) | (heartbeat.positions ? kPositionsFlag : 0) |
-      (heartbeat.is_saturated ? kSaturatedFlag : 0));
+      (heartbeat.is_saturated ? kSaturatedFlag : 0) | (heartbeat.is_loaded ? kLoadedFlag : 0));
   if (heartbeat.wall_ms || flags != 0) {
     body.u64(heartbeat.wall_ms.value_or(0));
   }
@@ -56,6 +57,7 @@ std::optional<Heartbeat> decode_heartbeat(ByteView body) {
   heartbeat.is_keepalive = reader.ok() && (flags & kKeepaliveFlag) != 0;
   heartbeat.gossip = (flags & kGossipFlag) != 0 ? reader.sized_bytes() : ByteView();
   heartbeat.is_saturated = (flags & kSaturatedFlag) != 0;
+  heartbeat.is_loaded = (flags & kLoadedFlag) != 0;
   if ((flags & kDiskFlag) != 0) {
     const DiskProgress disk{reader.varint(), reader.varint()};
     heartbeat.disk = reader.ok() ? std::optional(disk) : std::nullopt;

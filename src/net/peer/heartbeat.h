@@ -25,6 +25,7 @@ struct Heartbeat {
   std::optional<DiskProgress> disk{};        ///< of the sender; set if both nodes check their history
   std::optional<LinkPositions> positions{};  ///< set if both nodes run version 6 or later
   bool is_saturated = false;                 ///< messages of the sender wait for its window
+  bool is_loaded = false;                    ///< frames in flight may have delayed this one
 };
 
 [[nodiscard]] Buffer encode_heartbeat(const Heartbeat& heartbeat);

@@ -114,8 +114,8 @@ struct LinkStatus {
   ProcessInstance instance;  ///< the peer's last accepted instance
   Version version = 0;       ///< the version that the peer announced in its handshake
   LinkError last_error;
-  Duration round_trip{};  ///< the round-trip time of the last heartbeat
-  Histogram round_trips{kRoundTripBounds};
+  Duration round_trip{};                    ///< the round-trip time of the last heartbeat
+  Histogram round_trips{kRoundTripBounds};  ///< without those that the link's own queue may have delayed
   /// The peer's wall clock minus ours, with an error of up to half a round trip; none: not known.
   std::optional<Duration> clock_offset;
   std::optional<ClockReading> clock{};  ///< from the last heartbeat; it is kept while the link is down

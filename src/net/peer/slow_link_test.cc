@@ -141,6 +141,16 @@ TEST_F(SlowLinkTest, AFastPastDoesNotOpenTheWindowOfASlowPath) {
   EXPECT_LT(time_of_urgent_message(), milliseconds(300));
 }
 
+TEST_F(SlowLinkTest, TheRoundTripForChoosingLeadersIgnoresTheLinksOwnQueue) {
+  start_path(250'000, milliseconds(15));
+  for (std::size_t sent = 1; sent <= 50; ++sent) {
+    ASSERT_TRUE(send(GroupId(1), std::string(30'000, 'x')));
+    run_until_received(sent);
+    EXPECT_LT(one->mesh->own_gossip().links.at(0).round_trip, milliseconds(60));
+    EXPECT_LT(two->mesh->own_gossip().links.at(0).round_trip, milliseconds(60));
+  }
+}
+
 TEST_F(SlowLinkTest, OneGroupDoesNotStarveAnother) {
   start_path(375'000, milliseconds(15));
   while (send(GroupId(1), std::string(kMegabyte, 'x'))) {

@@ -69,6 +69,10 @@ class SendQueue {
   [[nodiscard]] std::uint64_t acknowledged_bytes() const { return acknowledged_ - discarded_bytes_; }
   /// The bytes in the lanes.
   [[nodiscard]] std::size_t waiting_bytes() const { return waiting_bytes_; }
+  /// True if so much is in flight that it may delay a heartbeat.
+  [[nodiscard]] bool is_loaded() const { return in_flight() > SendWindow::kIdleBytes; }
+  /// See SendWindow::was_idle_since().
+  [[nodiscard]] bool was_idle_since(Instant sent_at) const { return window_.was_idle_since(sent_at); }
   /// When the peer last acknowledged new frames, or had all of them.
   [[nodiscard]] Instant last_progress() const { return last_progress_; }
 

@@ -41,9 +41,8 @@ void SendWindow::on_heartbeat_sent(Instant now, std::uint64_t in_flight) {
 }
 
 void SendWindow::on_round_trip(Instant now, Instant sent_at, Duration round_trip) {
-  const bool was_idle = sent_at > loaded_at_;
   const bool was_drained = sent_at >= drains_at() + horizon();
-  if (was_idle || was_drained || round_trip < idle_round_trip_) {
+  if (was_idle_since(sent_at) || was_drained || round_trip < idle_round_trip_) {
     idle_round_trip_ = round_trip;
   }
   if (round_trip <= idle_round_trip_ + config_.heartbeat_interval / 2) {

@@ -40,6 +40,8 @@ class SendWindow {
   /// Records the round trip of the heartbeat that left at `sent_at`.
   void on_round_trip(Instant now, Instant sent_at, Duration round_trip);
 
+  /// True if the heartbeats since `sent_at` have left on an idle path.
+  [[nodiscard]] bool was_idle_since(Instant sent_at) const { return sent_at > loaded_at_; }
   /// The window in bytes.
   [[nodiscard]] std::size_t at(Instant now);
 
