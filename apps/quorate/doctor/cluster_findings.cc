@@ -20,10 +20,11 @@
 namespace quorate {
 namespace {
 
-constexpr double kFullShare = 0.8;         // a quota or limit is nearly full at this fraction
-constexpr double kFewestDescriptors = 64;  // minimum number of free file descriptors
-constexpr double kFewestRoundTrips = 10;   // minimum number of samples for a meaningful average
-constexpr double kTripsPerElection = 10;   // etcd's rule: an election timeout of at least ten round trips
+constexpr double kFullShare = 0.8;          // a quota or limit is nearly full at this fraction
+constexpr double kFewestDescriptors = 64;   // minimum number of free file descriptors
+constexpr double kFewestRoundTrips = 10;    // minimum number of samples for a meaningful average
+constexpr double kTripsPerElection = 10;    // the advice, as for etcd
+constexpr double kMinTripsPerElection = 3;  // with fewer, one retransmission can take as long as the timeout
 constexpr auto kCertificateEnds = std::chrono::days(30);
 
 std::string number_text(double value) {
@@ -295,7 +296,7 @@ void ClusterChecker::check_network(const v1::MemberDescription& member) {
     // A few pauses of a member also raise the average, so check that most round trips are slow.
     const bool is_typical = count_up_to(probe(member).metrics, trips, "To=\"" + id + "\"", average / 2) < count / 2;
     const bool is_average_reliable = count >= kFewestRoundTrips && is_typical;
-    const bool is_timeout_short = timeout > 0 && average * kTripsPerElection > timeout;
+    const bool is_timeout_short = timeout > 0 && average * kMinTripsPerElection > timeout;
     if (member.id() == view_.leader && is_average_reliable && is_timeout_short) {
       findings_.push_back({.urgency = Urgency::soon,
                            .kind = "election_timeout_short",

@@ -275,12 +275,14 @@ TEST_F(ClusterDoctorTest, repeated_elections_and_a_saturated_link_are_found_but_
 
 TEST_F(ClusterDoctorTest, a_network_that_is_slow_for_the_election_timeout) {
   set_metric(1, "etcd_network_peer_round_trip_time_seconds_sum{To=\"2\"}", "15");
+  EXPECT_EQ(kinds(), "") << "several regions need no tuning";
+  set_metric(1, "etcd_network_peer_round_trip_time_seconds_sum{To=\"2\"}", "40");
   EXPECT_EQ(kinds(), "election_timeout_short");
 }
 
 TEST_F(ClusterDoctorTest, a_few_long_round_trips_are_no_slow_network) {
   const std::string bucket = "etcd_network_peer_round_trip_time_seconds_bucket{To=\"2\",le=";
-  set_metric(1, "etcd_network_peer_round_trip_time_seconds_sum{To=\"2\"}", "15");
+  set_metric(1, "etcd_network_peer_round_trip_time_seconds_sum{To=\"2\"}", "40");
   observed_.probes[1].metrics += bucket + "\"0.0001\"} 0\n" + bucket + "\"0.0512\"} 90\n" + bucket + "\"+Inf\"} 100\n";
   EXPECT_EQ(kinds(), "") << "a member was paused";
   set_metric(1, bucket + "\"0.0512\"}", "10");
