@@ -11,6 +11,7 @@ constexpr int kElectionTimeoutsOfAnExemption = 5;
 constexpr std::uint64_t kExtraPercent = 20;
 constexpr std::uint64_t kBytesPerWrite = 300;
 constexpr std::uint64_t kBytesPerPeerAndElectionTimeout = 4000;
+constexpr std::uint64_t kBytesPerPeerAndDropout = 48'000;  // probes of a new connection, and the frames that it repeats
 
 }  // namespace
 
@@ -37,6 +38,7 @@ void SteadinessCheck::on_write_failed(const Server& member, GroupId group, Insta
 
 void SteadinessCheck::on_dropout(const Server& member, Duration time) {
   with_dropouts_.insert(member.id());
+  ++dropouts_;
   for (const GroupId group : member.host().groups()) {
     if (member.host().status(group).role == consensus::Role::leader) {
       exempt(group, 2 * time);  // the retransmission timeout doubles
@@ -95,8 +97,8 @@ std::string SteadinessCheck::check_bytes() const {
   }
   const std::vector<Server*> members = cluster_.members();
   const auto timeouts = static_cast<std::uint64_t>((cluster_.now() - began_) / cluster_.election_timeout()) + 1;
-  const std::uint64_t limit =
-      written_bytes_ * (100 + kExtraPercent) / 100 + (members.size() - 1) * timeouts * kBytesPerPeerAndElectionTimeout;
+  const std::uint64_t per_peer = timeouts * kBytesPerPeerAndElectionTimeout + dropouts_ * kBytesPerPeerAndDropout;
+  const std::uint64_t limit = written_bytes_ * (100 + kExtraPercent) / 100 + (members.size() - 1) * per_peer;
   for (const Server* member : members) {
     if (const std::uint64_t bytes = cluster_.network().segment_bytes_to(member->number()); bytes > limit) {
       return "V-16: " + member->name() + " has received " + std::to_string(bytes) + " bytes for " +

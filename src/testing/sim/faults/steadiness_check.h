@@ -47,6 +47,7 @@ class SteadinessCheck final : public CoreObserver {
   std::map<GroupId, Instant> exempt_until_;
   std::map<ReplicaId, Instant> last_snapshots_;
   std::set<NodeId> with_dropouts_;
+  std::uint64_t dropouts_ = 0;
   std::map<std::pair<NodeId, NodeId>, std::uint64_t> earlier_losses_;  ///< by node and peer
   std::string deposed_leader_;                                         ///< the first violation of V-14
   std::string failed_write_;                                           ///< the first violation of V-17
