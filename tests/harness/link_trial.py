@@ -21,7 +21,6 @@ from link_scenario import AddLearner, Dropout, Pause, Write, WrongMtu
 from processes import Cluster, free_ports, wait_for
 from ranges import go_program
 from routed_network import RoutedNetwork
-from systems import RealZookeeper
 from zookeeper_servers import ask
 
 START_SECONDS = 120
@@ -29,6 +28,7 @@ SETTLE_SECONDS = 2  # for the members and TCP to measure the new round trips
 WATCH_SECONDS = 45  # for the watchers to see the last write
 POLL_SECONDS = 0.25
 VALUE_BYTES = 4000
+ELECTED = '"to":"leader"'
 TRANSFER = "transferring leadership to a better member"
 
 
@@ -127,7 +127,7 @@ class Trial:
         self.outcome = Outcome()
         self.authority = Authority(cluster.directory / "certificates")
         self.authority.issue("peer", "peer", ",".join(f"IP:{network.address(name)}" for name in network.names))
-        self.is_zookeeper = isinstance(cluster.nodes[0], RealZookeeper)
+        self.has_tree = scenario.api == "zookeeper"  # its leader counts, which in Quorate need not be that of etcd's API
         self.admins = {}
         self.sites = []  # the members, by site
         self.clients = []  # likewise
@@ -136,7 +136,7 @@ class Trial:
     def attach(self, node):
         self.network.attach_node(node)
         node.use_peer_tls(self.authority, "peer")
-        if self.scenario.api == "zookeeper":
+        if self.has_tree:
             node.tree_port = self.network.expose_port(node)
         self.admins[node] = self.stack.enter_context(contextlib.closing(Client(node.endpoint)))
 
@@ -147,9 +147,10 @@ class Trial:
 
     def term_led_by(self, node):
         """None unless the member leads."""
-        if self.is_zookeeper:
+        if self.has_tree:
             found = re.search(r"Zxid: (\w+)\nMode: leader", ask(node.tree_port, "srvr"))
-            return found and int(found[1], 16) >> 32
+            # Quorate's zxids have no epoch, so its elections are counted in the log.
+            return found and (node.name, int(found[1], 16) >> 32, node.log().count(ELECTED))
         status = self.status(node)
         return status.raftTerm if status.leader and status.leader == status.header.member_id else None
 
@@ -160,7 +161,9 @@ class Trial:
         self.terms.update(filter(None, map(self.term_led_by, self.sites)))
 
     def count_transfers(self):
-        return sum(node.log().count(TRANSFER) for node in self.sites)
+        """Only those that may be deliberate: if all links are equal, no member is better than the leader."""
+        are_links_equal = len(set(self.scenario.links.values())) == 1
+        return 0 if are_links_equal else sum(node.log().count(TRANSFER) for node in self.sites)
 
     def move_leader_by_rank(self):
         ids = {node: wait_for(lambda: self.status(node).header.member_id, START_SECONDS, f"the ID of {node.name}") for node in self.cluster.nodes}
@@ -179,7 +182,7 @@ class Trial:
         for node in self.cluster.nodes:
             node.start()
         wait_for(lambda: time.sleep(POLL_SECONDS) or all(node.serves() for node in self.cluster.nodes), START_SECONDS, "all members serve")
-        if not self.is_zookeeper:
+        if not self.has_tree:
             self.move_leader_by_rank()
         leader = self.leader()
         self.sites = sorted(self.cluster.nodes, key=lambda node: node is not leader)
