@@ -505,10 +505,17 @@ void Link::on_silent(Duration silence) {
   has_tried_address_ = true;
   probe_.stop();
   probe_.start(Duration());
-  // If the peer has failed, the other members notice that at about the same time. Their gossip needs a moment.
-  arm(context_.clock.now() + 2 * context_.config.heartbeat_interval);
+  arm(context_.clock.now() + time_until_detour());
   end_challenge();
   report_down();
+}
+
+/// If the peer has failed, the other members notice that at about the same time, and their gossip needs a moment. On a
+/// long path, a few lost packets are enough for a silence, so TCP also gets the time for another retransmission.
+Duration Link::time_until_detour() const {
+  constexpr int kRoundTrips = 6;
+  return 2 * context_.config.heartbeat_interval +
+         std::min(kRoundTrips * established_.round_trip(), 2 * context_.config.silence_limit);
 }
 
 void Link::check_silent_connection() {

@@ -119,6 +119,7 @@ class Link final : public ConnectionOwner, private EstablishedLinkOwner {
   void come_up();
   void report_up();
   void report_down();
+  [[nodiscard]] Duration time_until_detour() const;
   void check_silent_connection();
   void end_challenge();
   /// Closes the connection. `backs_off`: use the maximum backoff, because an early retry cannot succeed.
