@@ -6,6 +6,11 @@
 namespace quorate::service {
 namespace {
 
+/// No items are added to a message beyond these sizes. The leader proposes a message's writes only when all have
+/// arrived, so on a slow link they must come in small parts. And the link lets only small messages overtake.
+constexpr std::size_t kMaxBatchBytes = 64U << 10;
+constexpr std::size_t kMaxUrgentBatchBytes = 4096;
+
 bool begins_with_urgent_item(codec::Reader items) {
   Item first;
   return read_item(items, first) && is_urgent(first);

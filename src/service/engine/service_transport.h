@@ -33,9 +33,6 @@ class ServiceTransportEvents {
 
 class ServiceTransport {
  public:
-  static constexpr std::size_t kMaxBatchBytes = 1U << 20;    ///< no items are added to a message beyond this size
-  static constexpr std::size_t kMaxUrgentBatchBytes = 4096;  ///< the link lets only small messages overtake
-
   ServiceTransport(EngineContext& context, ServiceTransportEvents& events) : context_(context), events_(events) {}
 
   /// True if send() may be called for `node`. Otherwise starts the hello exchange with it, and on_reachable() is called

@@ -19,6 +19,7 @@ ETCD_CASES = {
     "lossy-regions": Scenario("etcd", regions(0.5), LARGE_WRITES),
     "large-writes": Scenario("etcd", all_links(Link(30, 5)), LARGE_WRITES),
     "steady-writes": Scenario("etcd", all_links(Link(30, 5)), [Write(0, 100, 100, 1)]),
+    "forwarded-writes": Scenario("etcd", all_links(Link(200, 3)), [Write(2, 30, 73, 32)]),
     "quiet-member": Scenario("etcd", remote_site(Link(30, 3)), [Write(0, 1000), Pause(10)], quiet_sites=(2,), max_link_megabytes=3.3),
     "hiccups": Scenario("etcd", all_links(Link(2, 100)), 3 * [Dropout(1, 1.5), Pause(8)]),
     "wrong-mtu": Scenario("etcd", all_links(Link(30, 100)), [WrongMtu(), Pause(3)], quiet_sites=(0,)),
@@ -27,6 +28,6 @@ ETCD_CASES = {
     "new-member-dropouts": Scenario("etcd", all_links(Link()), [AddLearner(Link(30, 20), 0.7)], stored_megabytes=40, flags=FEW_ENTRIES),
 }
 CASES = ETCD_CASES | {f"{name}-zookeeper": dataclasses.replace(ETCD_CASES[name], api="zookeeper")
-                      for name in ("three-regions", "lossy-regions", "large-writes", "hiccups")}
+                      for name in ("three-regions", "lossy-regions", "large-writes", "forwarded-writes", "hiccups")}
 #: The originals have no detours, so Quorate runs alone, and must lose nothing.
 CASES_WITHOUT_ORIGINAL = {"slow-detour"}
