@@ -234,7 +234,7 @@ void EstablishedLink::handle_heartbeat(const Frame& frame) {
   }
   if (heartbeat->positions && has_positions()) {
     reassembler_.on_position(heartbeat->positions->next);
-    queue_.on_acknowledged(now, heartbeat->positions->received);
+    queue_.on_acknowledged(now, heartbeat->positions->received, heartbeat->is_saturated);
     if (queue_.waiting_bytes() > 0) {
       request_flush();
     }
@@ -266,7 +266,7 @@ void EstablishedLink::measure_round_trip(const Heartbeat& heartbeat, Instant sen
   const Instant now = context_.clock.now();
   status_.round_trip = round_trip;
   timeout_.on_delay(now, round_trip);
-  queue_.on_round_trip(now, sent_at, round_trip);
+  queue_.on_round_trip(now, sent_at, round_trip, heartbeat.sent_at);
   // The peers choose leaders and relays by the round trip, so it must not include this link's own queue. The load
   // follows the leader, which would therefore always look slow.
   const bool was_idle = queue_.was_idle_since(sent_at) && !heartbeat.is_loaded;

@@ -120,6 +120,19 @@ TEST_F(SlowLinkTest, BulkDataFillsThePathAndCrossesItOnce) {
   EXPECT_LT(carried, 15 * kMegabyte * 102 / 100);
 }
 
+TEST_F(SlowLinkTest, AFullWayBackDoesNotCloseTheWindow) {
+  start_path(375'000, milliseconds(100));
+  ASSERT_TRUE(two->send(NodeId(1), std::string(10 * kMegabyte, 'y')));
+  run(seconds(2));
+  ASSERT_TRUE(send(GroupId(1), std::string(kMegabyte, 'x')));
+  EXPECT_LT(run_until_received(1), seconds(4));
+  ASSERT_TRUE(send(GroupId(1), std::string(10 * kMegabyte, 'x')));
+  for (int i = 0; i < 22; ++i) {
+    run(seconds(1));
+    EXPECT_LT(time_of_urgent_message(), milliseconds(800)) << i;
+  }
+}
+
 TEST_F(SlowLinkTest, TheWindowAdaptsWhenThePathGetsLongerUnderLoad) {
   start_path(500'000, milliseconds(1));
   ASSERT_TRUE(send(GroupId(1), std::string(15 * kMegabyte, 'x')));

@@ -113,7 +113,7 @@ bool SendQueue::take(Instant now, std::vector<Buffer>& chunks) {
   batch_.clear();
   if (!peer_acknowledges_) {
     requested_ = sent_;
-    on_acknowledged(now, sent_);
+    on_acknowledged(now, sent_, /*is_peer_saturated=*/false);
   }
   return unrequested() >= step;
 }
@@ -159,7 +159,7 @@ void SendQueue::on_heartbeat_sent(Instant now, bool is_request) {
   }
 }
 
-void SendQueue::on_acknowledged(Instant now, std::uint64_t position) {
+void SendQueue::on_acknowledged(Instant now, std::uint64_t position, bool is_peer_saturated) {
   position = std::min(position, sent_);
   if (position > acknowledged_ || position == sent_) {
     last_progress_ = now;
@@ -167,7 +167,7 @@ void SendQueue::on_acknowledged(Instant now, std::uint64_t position) {
   if (position <= acknowledged_) {
     return;
   }
-  window_.on_acknowledged(now, position - acknowledged_);
+  window_.on_acknowledged(now, position - acknowledged_, is_peer_saturated);
   acknowledged_ = position;
   requested_ = std::max(requested_, position);
   while (!retained_.empty() && retained_.front().until <= position) {

@@ -61,8 +61,11 @@ class SendQueue {
   [[nodiscard]] bool take(Instant now, std::vector<Buffer>& chunks);
   /// `is_request`: the peer will respond to it.
   void on_heartbeat_sent(Instant now, bool is_request);
-  void on_acknowledged(Instant now, std::uint64_t position);
-  void on_round_trip(Instant now, Instant sent_at, Duration time) { window_.on_round_trip(now, sent_at, time); }
+  void on_acknowledged(Instant now, std::uint64_t position, bool is_peer_saturated);
+  /// See SendWindow::on_round_trip().
+  void on_round_trip(Instant now, Instant sent_at, Duration time, std::uint64_t responded_at) {
+    window_.on_round_trip(now, sent_at, time, responded_at);
+  }
 
   [[nodiscard]] std::uint64_t sent() const { return sent_; }
   /// The bytes that the peer has acknowledged, without those that were discarded.
