@@ -520,8 +520,9 @@ Duration Link::time_until_detour() const {
 
 void Link::check_silent_connection() {
   const Instant now = context_.clock.now();
-  const Instant failed_at = now - context_.config.silence_limit;
-  const bool has_detour = !context_.detours->routes_to(peer_.node, failed_at).empty();
+  // A newer route means that the peer is back, and this connection will probably resume too.
+  const Instant up_since = now - context_.config.silence_limit / 2;
+  const bool has_detour = !context_.detours->routes_to(peer_.node, up_since).empty();
   if (!has_detour && now < established_.expires_at()) {
     arm(now + context_.config.heartbeat_interval);
     return;
