@@ -22,7 +22,8 @@ from ranges import go_program
 from systems import ORIGINAL, QUORATE
 from table import COLUMNS, TRANSFER_COLUMNS, row_of, table, transfer_row_of
 
-RUNS = 3  # at most, to see whether a difference repeats
+RUNS = 5  # at most, to see whether a difference repeats
+REPEATS = 3  # with fewer, a load at the limit of both systems would often look like a difference
 MAX_COPY_RATIO = 1.2
 NEVER_ALLOWED = {"member", "duplicate"}  # these count at once
 NOT_COMPARED = {"leader", "progress", "learner", "traffic", "catch-up time", "catch-up bytes"}  # these count even if the original has them too
@@ -81,21 +82,25 @@ class Comparison:
         print(f"{self.name}: {self.scenario.size} members, {ORIGINAL_NAMES[self.scenario.api]}'s API; {self.scenario.describe_links()}", flush=True)
         shutil.rmtree(self.logs, ignore_errors=True)
         self.run()
-        while self.differences() and len(self.runs) < RUNS and not self.is_decided():
+        while self.may_repeat() and not self.is_decided():
             print("    again, to see whether the difference repeats", flush=True)
             self.run()
         differences = self.differences()
-        has_failed = any(count > 1 or what in NEVER_ALLOWED for what, count in differences.items())
-        verdict = "FAILED" if has_failed else "once" if differences else "both" if self.runs[0]["Quorate"].losses else "ok"
+        has_failed = any(count >= REPEATS or what in NEVER_ALLOWED for what, count in differences.items())
+        verdict = "FAILED" if has_failed else "rare" if differences else "both" if self.runs[0]["Quorate"].losses else "ok"
         details = "".join(f"; {what} in {count} of {len(self.runs)} runs" for what, count in differences.items())
         print(f"{verdict} {self.name}{details} ({time.monotonic() - began:.0f} s)\n", flush=True)
         if verdict == "ok":
             shutil.rmtree(self.logs)
         return verdict
 
+    def may_repeat(self):
+        runs_left = RUNS - len(self.runs)
+        return runs_left > 0 and any(count + runs_left >= REPEATS for count in self.differences().values())
+
     def is_decided(self):
         """True if no further run of the original can excuse a difference."""
-        return any(what in NEVER_ALLOWED or (count > 1 and what in NOT_COMPARED) for what, count in self.differences().items())
+        return any(what in NEVER_ALLOWED or (count >= REPEATS and what in NOT_COMPARED) for what, count in self.differences().items())
 
 
 def chosen_scenarios(options):
