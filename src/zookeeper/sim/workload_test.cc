@@ -12,7 +12,7 @@ class ZnodeRuns : public testing::TestWithParam<const consensus::Protocol*> {};
 INSTANTIATE_TEST_SUITE_P(All, ZnodeRuns, protocols::each_ordered(), protocols::name_of_case);
 
 TEST_P(ZnodeRuns, GiveClientsWhatZooKeeperPromises) {
-  constexpr std::uint64_t kRuns = 20;
+  constexpr std::uint64_t kRuns = 40;  // only a few runs have reads in read-only mode
   SearchStats search;
   std::uint64_t events = 0;
   std::uint64_t with_batches = 0;
