@@ -53,7 +53,10 @@ void RequestRouter::on_sweep(std::uint64_t, Table::Call& call, CallStatus status
 }
 
 bool RequestRouter::is_on_its_way(const Outgoing& call) const {
-  return !call.sent_to.is_none() && cluster_.leader_of(call.range) == call.known_leader &&
+  if (call.sent_to.is_none() || cluster_.leader_of(call.range) != call.known_leader) {
+    return false;
+  }
+  return call.sent_to == context_.self ||
          range_table_.linked_since(call.sent_to).value_or(Instant::max()) <= call.sent_at;
 }
 
