@@ -6,6 +6,7 @@
 
 #include "base/ids.h"
 #include "consensus/contract/effect.h"
+#include "group/state_machine/command.h"
 
 namespace quorate::group {
 
@@ -35,6 +36,8 @@ class GroupEvents {
   virtual void on_read_ready(RequestId request_id) = 0;
   /// Delivers a message that the same group's service on another node has sent.
   virtual void on_service_message(NodeId from, Buffer message) = 0;
+  /// The bytes of a client's write that this node has received and not yet answered. Empty if there is no such write.
+  [[nodiscard]] virtual ByteView pending_request(const RequestOrigin& /*origin*/) const { return {}; }
   virtual void on_peer_down(NodeId node) = 0;
   /// See consensus::ConfigurationChanged: called when the configuration takes effect, and again when it is committed.
   virtual void on_configuration_changed(const consensus::ConfigurationChanged& /*change*/) {}

@@ -13,6 +13,7 @@ using wal::LogEntry;
 
 constexpr std::size_t kMinEntryBytes = 2;  // kind and size of an empty payload
 constexpr std::uint64_t kLineageOfMessageField = 1;
+constexpr std::uint64_t kOmittedRequestsField = 2;
 constexpr std::uint8_t kLastKind = static_cast<std::uint8_t>(EntryKind::configuration);
 
 void append_term_runs(std::span<const LogEntry> entries, std::string& out) {
@@ -73,7 +74,7 @@ bool read_payloads(codec::Reader& reader, const Buffer& message, GroupMessage& o
 }  // namespace
 
 void encode_message(ByteView core_bytes, std::span<const LogEntry> entries, std::string& scratch,
-                    std::vector<Buffer>& parts, ByteView lineage) {
+                    std::vector<Buffer>& parts, ByteView lineage, ByteView omitted) {
   scratch.clear();
   codec::append_varint(scratch, core_bytes.size());
   scratch.append(core_bytes);
@@ -94,10 +95,15 @@ void encode_message(ByteView core_bytes, std::span<const LogEntry> entries, std:
       parts.push_back(entry.payload);
     }
   }
+  codec::Writer fields;
   if (!lineage.empty()) {
-    codec::Writer field;
-    codec::write_added_field(field, kLineageOfMessageField, lineage);
-    parts.push_back(field.take_buffer());
+    codec::write_added_field(fields, kLineageOfMessageField, lineage);
+  }
+  if (!omitted.empty()) {
+    codec::write_critical_field(fields, kOmittedRequestsField, kFirstVersionWithOmittedRequests, omitted);
+  }
+  if (fields.size() > 0) {
+    parts.push_back(fields.take_buffer());
   }
 }
 
@@ -115,6 +121,7 @@ bool decode_message(const Buffer& message, GroupMessage& out, codec::UnknownFiel
   }
   codec::AddedFields fields;
   out.lineage = fields.find(reader, kLineageOfMessageField).value_or(ByteView());
+  out.omitted = fields.find(reader, kOmittedRequestsField).value_or(ByteView());
   const bool is_readable = fields.finish(reader);
   if (unknown != nullptr && fields.unknown().is_present()) {
     *unknown = fields.unknown();

@@ -45,6 +45,9 @@ class GroupObserver final : public group::GroupEvents {
   void on_term_applied(Term term) override { service_.on_term_applied(term); }
   void on_read_ready(RequestId id) override { service_.on_read_ready(id); }
   void on_service_message(NodeId from, Buffer message) override;
+  [[nodiscard]] ByteView pending_request(const group::RequestOrigin& origin) const override {
+    return service_.pending_request(origin);
+  }
   [[nodiscard]] bool has_local_readers() const override { return service_.has_local_readers(); }
   void on_reconfiguration_refused(RequestId id, consensus::ReconfigureRefusal reason) override {
     service_.on_reconfiguration_refused(id, reason);

@@ -43,6 +43,11 @@ def test_a_member_without_clients_gets_a_large_entry_over_a_slow_link(tmp_path):
 
 
 @pytest.mark.parametrize("api", ["etcd", "zookeeper"])
+def test_a_large_write_is_not_sent_back_to_the_follower_that_forwarded_it(tmp_path, api):
+    assert_loses_nothing(Scenario(api, remote_site(SLOW), [Write(2, 1000)], quiet_sites=(0, 1), max_link_megabytes=2.9), tmp_path)
+
+
+@pytest.mark.parametrize("api", ["etcd", "zookeeper"])
 def test_a_short_dropout_of_a_follower_fails_no_write(tmp_path, api):
     assert_loses_nothing(Scenario(api, all_links(Link()), [Dropout(1, 1.5), Pause(1)]), tmp_path)
 

@@ -523,6 +523,24 @@ TEST(WriteRouter, AbandonedOnesGetNoResponse) {
   EXPECT_EQ(cluster[1].store->revision(), 2) << "it happened all the same";
 }
 
+TEST(WriteRouter, AFollowerKeepsALargeRequestForAWhileAfterItIsAbandoned) {
+  Cluster cluster;
+  cluster.elect(1);
+  cluster.commits = false;
+  const std::string value(20'000, 'x');
+  const Submitted& put = cluster.put(2, "a", value);
+  cluster.settle();
+  const group::RequestOrigin origin = group::decode_command(cluster.log.back().command.view())->header.request;
+  const group::GroupEvents& follower = cluster[2].events();
+  EXPECT_TRUE(follower.pending_request(origin).contains(value));
+  cluster[2].service->abandon(put.ticket);
+  cluster.pass(1s);
+  EXPECT_TRUE(follower.pending_request(origin).contains(value));
+  EXPECT_EQ(follower.pending_request({origin.origin, Incarnation(99), origin.number}), "");
+  cluster.pass(10s);
+  EXPECT_EQ(follower.pending_request(origin), "");
+}
+
 TEST(WriteRouter, PhysicalCompactionCompletesAfterTheRemoval) {
   Cluster cluster;
   cluster.elect(1);

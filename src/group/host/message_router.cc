@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "group/conditions/condition_monitor.h"
+#include "group/forwarded_requests.h"
 #include "group/range_groups.h"
 #include "group/snapshot/message.h"
 
@@ -201,10 +202,19 @@ void MessageRouter::on_message(NodeId from, peer::Channel channel, GroupId group
   }
 }
 
-bool MessageRouter::admits(const HostedGroups::Hosted& hosted, NodeId from, std::size_t bytes) const {
+bool MessageRouter::admits(const HostedGroups::Hosted& hosted, NodeId from, std::size_t bytes) {
   ReplicaImpl* const replica = hosted.replica;
   if (replica == nullptr) {
-    return true;
+    return received_.omitted.empty();
+  }
+  if (!received_.omitted.empty()) {
+    const std::optional<std::size_t> restored_bytes = restore_forwarded_requests(received_, replica->events());
+    node_.traces.trace({restored_bytes ? "group.forwarded_request_restored" : "group.forwarded_request_missing",
+                        replica->group().value(), from.value()});
+    if (!restored_bytes) {
+      return false;
+    }
+    bytes += *restored_bytes;
   }
   if (!replica->check_lineage(from, received_) || replica->is_fenced()) {
     return false;

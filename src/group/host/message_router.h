@@ -76,8 +76,8 @@ class MessageRouter final : private peer::MeshEvents {
   [[nodiscard]] Buffer describe_members(std::string_view joining) override { return members_.describe(joining); }
   [[nodiscard]] std::vector<peer::MemberNames> member_names() override { return events_.member_names(); }
 
-  /// True if the core may get `received_`, a message of this size.
-  [[nodiscard]] bool admits(const HostedGroups::Hosted& hosted, NodeId from, std::size_t bytes) const;
+  /// True if the core may get `received_`, a message of this size. Completes its entries first.
+  [[nodiscard]] bool admits(const HostedGroups::Hosted& hosted, NodeId from, std::size_t bytes);
   /// True if the disk has no space for the entries or the snapshot that this replica has received.
   [[nodiscard]] bool drops_data(const CoreDriver& replica, std::size_t bytes) const;
   void end_listening(std::uint64_t);

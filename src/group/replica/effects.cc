@@ -116,7 +116,7 @@ LogOp ReplicaImpl::to_log_op(PersistOp& op, LogIndex& lowest) {
       op);
 }
 
-void ReplicaImpl::process_effect(Send& effect) { outbox_.send(std::move(effect)); }
+void ReplicaImpl::process_effect(Send& effect) { outbox_.send(std::move(effect), /*is_new=*/is_proposing_); }
 
 void ReplicaImpl::process_effect(Commit& effect) {
   if (lineage_.on_commit(effect.up_to)) {

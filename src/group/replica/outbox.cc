@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "group/conditions/condition_monitor.h"
+#include "group/forwarded_requests.h"
 #include "group/message.h"
 
 namespace quorate::group {
@@ -20,12 +21,12 @@ constexpr std::size_t kMessagesPerFetch = 4;
 
 }  // namespace
 
-void Outbox::send(Send message) {
+void Outbox::send(Send message, bool is_new) {
   if (stopped_) {
     return;
   }
   if (message.is_urgent) {
-    pass_to_links(message);
+    pass_to_links(message, is_new);
     return;
   }
   if (const auto queue = std::ranges::find(queues_, message.to, &PeerQueue::to);
@@ -34,7 +35,7 @@ void Outbox::send(Send message) {
     return;
   }
   LogIndex missing;
-  const Attempt outcome = attempt(message, missing);
+  const Attempt outcome = attempt(message, is_new, missing);
   if (outcome == Attempt::finished) {
     return;
   }
@@ -55,7 +56,7 @@ Outbox::PeerQueue& Outbox::queue_of(NodeId node) {
   return queues_.emplace_back(PeerQueue{.to = node});
 }
 
-Outbox::Attempt Outbox::attempt(const Send& message, LogIndex& missing) {
+Outbox::Attempt Outbox::attempt(const Send& message, bool is_new, LogIndex& missing) {
   if (message.attach.has_value()) {
     const Attach& attach = *message.attach;
     // While a message waits for the disk, its entries may be truncated or discarded from the log. No fetch could load
@@ -83,7 +84,7 @@ Outbox::Attempt Outbox::attempt(const Send& message, LogIndex& missing) {
       back_off(queue_of(message.to));
     }
   }
-  pass_to_links(message);
+  pass_to_links(message, is_new);
   node_.message.entries.clear();
   return Attempt::finished;
 }
@@ -174,10 +175,12 @@ Outbox::Attempt Outbox::collect(const Attach& attach, std::size_t max_bytes, Log
   return Attempt::finished;
 }
 
-void Outbox::pass_to_links(const Send& message) {
+void Outbox::pass_to_links(const Send& message, bool is_new) {
   auto& [entries, parts, head] = node_.message;
+  const bool may_omit = is_new && node_.cluster_version >= kFirstVersionWithOmittedRequests;
+  const std::string omitted = may_omit ? omit_forwarded_requests(message.to, entries) : std::string();
   encode_message(message.message.view(), entries, head, parts,
-                 node_.mesh == nullptr ? std::string() : lineage_.attachment_for(message.to));
+                 node_.mesh == nullptr ? std::string() : lineage_.attachment_for(message.to), omitted);
   const bool sent = node_.mesh != nullptr &&
                     (message.is_urgent ? node_.mesh->send_urgent(message.to, peer::Channel::consensus, group_, parts)
                                        : node_.mesh->send(message.to, peer::Channel::consensus, group_, parts));
@@ -242,7 +245,7 @@ void Outbox::on_pause_ended(std::uint64_t) {
 void Outbox::send_parked(PeerQueue& queue) {
   while (!queue.fetching && !queue.parked.empty()) {
     LogIndex missing;
-    switch (attempt(queue.parked.front(), missing)) {
+    switch (attempt(queue.parked.front(), /*is_new=*/false, missing)) {
       case Attempt::finished: queue.parked.pop_front(); break;
       case Attempt::needs_disk: fetch(queue, missing); return;
       case Attempt::paused: return;

@@ -37,7 +37,9 @@ class Outbox {
         wake_(wake),
         next_iteration_(node.loop, wake) {}
 
-  void send(consensus::Send message);
+  /// `is_new`: the attached entries have just been proposed, so the nodes that forwarded them still have the requests
+  /// (forwarded_requests.h).
+  void send(consensus::Send message, bool is_new);
   /// Appends to `out` the entry ranges that could not be sent since the last call.
   void take_dropped(std::vector<consensus::SendDropped>& out);
   /// Frees the memory that no message uses.
@@ -59,7 +61,7 @@ class Outbox {
 
   /// Finds or creates the queue for `node`. The reference is valid until the next call.
   [[nodiscard]] PeerQueue& queue_of(NodeId node);
-  [[nodiscard]] Attempt attempt(const consensus::Send& message, LogIndex& missing);
+  [[nodiscard]] Attempt attempt(const consensus::Send& message, bool is_new, LogIndex& missing);
   [[nodiscard]] bool drops_entries(NodeId node) const;
   /// Charges the collected entries to the rate limit of a node that drops entries.
   void back_off(PeerQueue& queue);
@@ -70,7 +72,7 @@ class Outbox {
   [[nodiscard]] Attempt collect_paced(PeerQueue& queue, const consensus::Attach& attach, LogIndex& missing);
   /// Collects the attached entries into the node's buffer: up to `max_bytes`, but at least one.
   [[nodiscard]] Attempt collect(const consensus::Attach& attach, std::size_t max_bytes, LogIndex& missing);
-  void pass_to_links(const consensus::Send& message);
+  void pass_to_links(const consensus::Send& message, bool is_new);
   void park(PeerQueue& queue, consensus::Send message);
   void send_parked(PeerQueue& queue);
   void on_pause_ended(std::uint64_t);

@@ -492,7 +492,9 @@ void ReplicaImpl::propose_batches() {
       return;
     }
     proposals_.take_batch(limits_.max_attached_bytes, propose_input_);
+    is_proposing_ = true;
     handle(propose_input_);
+    is_proposing_ = false;
     proposals_.reuse(propose_input_);
   }
   throttle_.on_none_waiting();

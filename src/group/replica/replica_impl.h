@@ -307,6 +307,7 @@ class ReplicaImpl final : public CoreDriver,
   std::vector<consensus::Dropped> dropped_;
   std::vector<consensus::SendDropped> unsent_;
   consensus::Input propose_input_;
+  bool is_proposing_ = false;  ///< the core is handling `propose_input_`
 };
 
 }  // namespace quorate::group

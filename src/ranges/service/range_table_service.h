@@ -78,6 +78,9 @@ class RangeTableService final : public service::ReplicatedService,
 
   // group::GroupEvents: all events go to the request engine, except messages for the key space
   void on_service_message(NodeId from, Buffer message) override;
+  [[nodiscard]] ByteView pending_request(const group::RequestOrigin& origin) const override {
+    return engine_.pending_request(origin);
+  }
   void on_role_changed(const consensus::RoleChanged& change) override { engine_.on_role_changed(change); }
   void on_dropped(RequestId id, consensus::Dropped::Outcome outcome) override { engine_.on_dropped(id, outcome); }
   void on_term_applied(Term term) override { engine_.on_term_applied(term); }

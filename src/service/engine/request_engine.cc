@@ -261,6 +261,7 @@ bool RequestEngine::abandon(Ticket ticket) {
   const bool may_be_appended = request->may_be_appended();
   context_.trace(TracePoint::abandoned, static_cast<std::uint64_t>(request->stage));
   context_.stats.on_abandoned(*request);
+  abandoned_.add(*request);
   context_.requests.release(*request);
   return may_be_appended;
 }
@@ -307,6 +308,14 @@ bool RequestEngine::wants_reply(const group::RequestOrigin& origin) const {
   }
   const Request* waiting = context_.requests.find(origin.number);
   return waiting != nullptr && waiting->stage != Stage::completed;
+}
+
+ByteView RequestEngine::pending_request(const group::RequestOrigin& origin) const {
+  if (origin.origin != context_.self || origin.incarnation != context_.incarnation) {
+    return {};
+  }
+  const Request* request = context_.requests.find(origin.number);
+  return request != nullptr ? request->bytes.view() : abandoned_.find(origin.number);
 }
 
 Request* RequestEngine::on_applied(const group::RequestOrigin& origin) {

@@ -22,6 +22,7 @@
 #include "env/timer.h"
 #include "group/host/host.h"
 #include "group/state_machine/command.h"
+#include "service/engine/abandoned_requests.h"
 #include "service/engine/engine_context.h"
 #include "service/engine/leadership_transfer.h"
 #include "service/engine/lessor.h"
@@ -117,6 +118,7 @@ class RequestEngine final : public group::GroupEvents, private ServiceTransportE
   void on_term_applied(Term term) override;
   void on_read_ready(RequestId request_id) override;
   void on_service_message(NodeId from, Buffer message) override;
+  [[nodiscard]] ByteView pending_request(const group::RequestOrigin& origin) const override;
   void on_peer_down(NodeId node) override;
   void on_configuration_changed(const consensus::ConfigurationChanged& change) override;
   void on_reconfiguration_refused(RequestId request_id, consensus::ReconfigureRefusal reason) override;
@@ -160,6 +162,7 @@ class RequestEngine final : public group::GroupEvents, private ServiceTransportE
   Lessor expiry_;
   LeadershipTransfer transfer_;
   MemberChanger member_changer_;
+  AbandonedRequests abandoned_{context_};
   env::Timer deadline_timer_{context_.loop, Callback<>::to<&RequestEngine::on_deadline_timer>(this)};
   env::Timer retry_timer_{context_.loop, Callback<>::to<&RequestEngine::on_retry_timer>(this)};
   Ticket catch_up_read_ = 0;  ///< 0 until begin_catch_up() has started it
