@@ -195,6 +195,10 @@ class Log {
   /// ErrorCode::corrupt error says where the damage is. Only one verification may run at a time.
   virtual void verify(Callback<Status> done) = 0;
 
+  /// Replaces all files of the log by new ones, which get only the live records. So no file has discarded entries any
+  /// more. Then calls `done` on the loop. After an error the log continues as before. One purge may run at a time.
+  virtual void purge(Callback<Status> done) { done(Status()); }
+
   /// Call it when every replica has resolved the uncertain tail with the other members. Later recoveries do not report
   /// the tail again.
   virtual void tail_settled() = 0;

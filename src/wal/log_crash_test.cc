@@ -42,9 +42,20 @@ struct Met {
   std::uint64_t uncertain = 0;
   std::uint64_t recycled = 0;
   std::uint64_t rewritten = 0;
+  std::uint64_t purges = 0;
+  std::uint64_t crashed_purges = 0;
 };
 
-void live_through_crashes(std::uint64_t seed, Met& met) {
+/// Starts a purge whenever none runs, and lets its time pass.
+void keep_purging(LogNode& node, Met& met) {
+  if (node.purged) {
+    met.purges += node.purged->has_value() ? 1 : 0;
+    node.start_purge();
+  }
+  node.loop.pass(std::chrono::milliseconds(10));
+}
+
+void live_through_crashes(std::uint64_t seed, Met& met, bool purges = false) {
   std::mt19937_64 random(seed);
   LogOptions options = small_log();
   options.segment_bytes = (8U << 10) << (random() % 3);
@@ -66,7 +77,13 @@ void live_through_crashes(std::uint64_t seed, Met& met) {
     if (node.recovery.uncertain_tail && random() % 2 == 0) {
       node.log->tail_settled();
     }
+    if (purges) {
+      node.start_purge();
+    }
     for (std::uint64_t steps = random() % 200; steps > 0; --steps) {
+      if (purges) {
+        keep_purging(node, met);
+      }
       replicas[random() % 100 < 80 ? 0 : random() % 3].append_something();
       if (random() % 3 != 0) {
         node.loop.end_iteration();
@@ -81,6 +98,7 @@ void live_through_crashes(std::uint64_t seed, Met& met) {
       }
     }
     ASSERT_FALSE(node.failure.has_value());
+    met.crashed_purges += purges && !node.purged ? 1 : 0;
     met.recycled += node.log->stats().recycled_segments;
     met.rewritten += node.log->stats().rewritten_bytes;
     node.loop.end_iteration();
@@ -106,6 +124,15 @@ TEST(LogCrash, KeepsAPrefixWithEverythingConfirmed) {
   EXPECT_GT(met.uncertain, 10U);
   EXPECT_GT(met.recycled, 200U);
   EXPECT_GT(met.rewritten, 10'000U);
+}
+
+TEST(LogCrash, APurgeLosesNothing) {
+  Met met;
+  for (std::uint64_t seed = 1; seed <= 20 && !HasFailure(); ++seed) {
+    live_through_crashes(seed, met, /*purges=*/true);
+  }
+  EXPECT_GT(met.purges, 100U);
+  EXPECT_GT(met.crashed_purges, 50U);
 }
 
 /// A small log of two segments and several batches. Each test gets a damaged copy.

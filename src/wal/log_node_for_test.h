@@ -156,6 +156,11 @@ class LogNode : public LogEvents {
     last_write_seq = last_write_seq.next();
     log->append(GroupId(group), last_write_seq, std::move(ops));
   }
+  void start_purge() {
+    purged.reset();
+    log->purge(Callback<Status>::to<&LogNode::on_purged>(this));
+  }
+  void on_purged(std::uint64_t, Status status) { purged = std::move(status); }
   /// Completes writes until none is left.
   void settle() {
     loop.end_iteration();
@@ -219,6 +224,7 @@ class LogNode : public LogEvents {
   WriteSeq last_write_seq;
   std::uint64_t confirmations = 0;
   std::optional<Error> failure;
+  std::optional<Status> purged;  ///< the outcome of the last purge, once it has ended
   std::uint64_t confirmations_at_failure = 0;
   std::uint64_t writes_at_failure = 0;
   bool failed_before = false;

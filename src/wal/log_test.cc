@@ -312,6 +312,60 @@ TEST(Log, DiscardedSegmentsAreUsedAgain) {
   node.check_recovered();
 }
 
+/// Runs a purge to its end.
+Status purge(LogNode& node) {
+  node.start_purge();
+  for (int step = 0; step < 1000 && !node.purged; ++step) {
+    node.loop.pass(milliseconds(10));
+    node.settle();
+  }
+  return node.purged.value_or(fail(ErrorCode::io, "the purge does not end"));
+}
+
+bool has_bytes(const LogNode& node, ByteView bytes) {
+  return std::ranges::any_of(node.disk.files, [&](const auto& file) { return file.second.durable.contains(bytes); });
+}
+
+TEST(Log, APurgeLeavesOnlyLiveRecordsInTheFiles) {
+  LogNode node(small_log());
+  ASSERT_TRUE(node.open().has_value());
+  node.append(2, {state_op("an idle vote"), put_op(1, 1, "an idle entry")});
+  for (std::uint64_t i = 1; i <= 500; ++i) {
+    node.append(1, {put_op(i, 1, std::string(200, i <= 400 ? 's' : 'k'))});
+    if (i % 200 == 0) {
+      node.append(1, {discard_op(i, 1, "m")});
+    }
+    node.settle();
+  }
+  EXPECT_TRUE(has_bytes(node, "ssssssss"));
+  EXPECT_TRUE(purge(node));
+  EXPECT_FALSE(has_bytes(node, "ssssssss"));
+  EXPECT_TRUE(purge(node)) << "with nothing new";
+  node.kill();
+  ASSERT_TRUE(node.open().has_value());
+  node.check_recovered();
+}
+
+TEST(Log, APurgeOnAFullDiskFailsAndTheLogContinues) {
+  LogNode node(small_log());
+  ASSERT_TRUE(node.open().has_value());
+  node.append(1, {put_op(1, 1, "entry")});
+  node.settle();
+  node.files->disk_full = true;
+  const Status purged = purge(node);
+  EXPECT_TRUE(!purged && purged.error().code == ErrorCode::no_space);
+  for (std::uint64_t i = 2; i <= 20; ++i) {
+    node.append(1, {put_op(i, 1, std::string(200, 'x'))});
+    node.settle();
+  }
+  EXPECT_FALSE(node.failure.has_value());
+  node.files->disk_full = false;
+  EXPECT_TRUE(purge(node));
+  node.kill();
+  ASSERT_TRUE(node.open().has_value());
+  node.check_recovered();
+}
+
 TEST(Log, SegmentsThatAreReleasedTogetherAreUsedAgain) {
   LogNode node(small_log());
   ASSERT_TRUE(node.open().has_value());

@@ -1,6 +1,7 @@
 #include "wal/segment_files.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/assert.h"
 
@@ -69,7 +70,7 @@ void SegmentFiles::adopt_spare(SegmentFile segment) {
       std::min<std::uint64_t>(options_.kept_segments, options_.kept_bytes / options_.segment_bytes));
   const bool has_right_size =
       segment.size >= options_.segment_bytes && segment.size <= kLargestSpare * options_.segment_bytes;
-  if (!has_right_size || spares_.size() >= max) {
+  if (!has_right_size || spares_.size() >= max || segment.number <= last_retired_) {
     const std::string path = path_of(segment.number);
     segment.file.reset();
     (void)files_.remove(path);  // if removal fails, the next start finds the file and handles it again
@@ -167,6 +168,19 @@ std::size_t SegmentFiles::release_below(std::uint64_t sequence) {
     ++released;
   }
   return released;
+}
+
+void SegmentFiles::retire_files() {
+  last_retired_ = last_number_;
+  for (const std::unique_ptr<SegmentFile>& spare : std::exchange(spares_, {})) {
+    adopt_spare(std::move(*spare));
+  }
+}
+
+bool SegmentFiles::is_retired(std::uint64_t sequence) const {
+  return last_retired_ != 0 && std::ranges::any_of(live_, [&](const auto& segment) {
+           return segment->header.sequence == sequence && segment->number <= last_retired_;
+         });
 }
 
 }  // namespace quorate::wal

@@ -69,6 +69,16 @@ class SegmentFiles {
   /// Recycles the segments below `sequence`, which must be durably obsolete, as spares. Returns how many were released.
   std::size_t release_below(std::uint64_t sequence);
 
+  /// Retires all present files: each is deleted instead of recycled. The next segment stays, so that the log can always
+  /// continue.
+  void retire_files();
+  /// Ends the effect of retire_files().
+  void keep_files() { last_retired_ = 0; }
+  /// True if the live segment with this sequence number is in a retired file.
+  [[nodiscard]] bool is_retired(std::uint64_t sequence) const;
+  /// Files are used in order, so the retired ones are the oldest segments.
+  [[nodiscard]] bool has_retired_files() const { return is_retired(oldest_sequence()); }
+
  private:
   [[nodiscard]] bool expects_spare() const;
   void write_next_header(std::uint64_t first_live);
@@ -88,6 +98,7 @@ class SegmentFiles {
   bool header_failed_ = false;
   std::vector<std::unique_ptr<SegmentFile>> spares_;
   std::uint32_t last_number_ = 0;
+  std::uint32_t last_retired_ = 0;  ///< the files up to this number are retired
   std::uint64_t first_live_ = 0;
   bool preparing_ = false;
   bool prepare_failed_ = false;

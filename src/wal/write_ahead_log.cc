@@ -31,6 +31,7 @@ constexpr std::size_t kKeptBatches = 2;
 /// verify() reads this many bytes at a time, and then pauses.
 constexpr std::size_t kVerifiedAtOnce = 256U << 10;
 constexpr Duration kVerifyPause = std::chrono::milliseconds(10);
+constexpr Duration kPurgeStep = std::chrono::milliseconds(10);
 
 std::uint64_t position_after(const SegmentFile& segment) { return (segment.header.sequence << 32) + segment.end; }
 
@@ -193,7 +194,9 @@ void WriteAheadLog::try_write() {
   queue_.pop_front();
   const std::uint64_t size = segments_.active().size;
   const bool nearly_full = !fits(batch.frame_bytes() + size / kNearlyFull);
-  start_write(std::move(batch), nearly_full && segments_.next_ready() ? FrameKind::segment_end : FrameKind::batch_end);
+  const bool closes_segment =
+      (nearly_full || segments_.is_retired(segments_.active().header.sequence)) && segments_.next_ready();
+  start_write(std::move(batch), closes_segment ? FrameKind::segment_end : FrameKind::batch_end);
 }
 
 void WriteAheadLog::start_write(LogBatch batch, FrameKind end_kind) {
@@ -275,6 +278,7 @@ void WriteAheadLog::fail_log(const Error& error) {
   }
   failure_ = error;
   quiet_timer_.cancel();
+  end_purge(std::unexpected(error));
   on_report_failure(0);
 }
 
@@ -285,6 +289,9 @@ void WriteAheadLog::on_report_failure(std::uint64_t) {
 }
 
 void WriteAheadLog::on_segments_changed(std::uint64_t, Status status) {
+  if (!status.has_value()) {
+    end_purge(status);  // first, so that the retired files can be reused again
+  }
   const bool lacks_segment = !status.has_value() && waiting_ && !segments_.header_failed();
   if (lacks_segment && kept_from_ < first_live_) {
     release_segments();  // the disk is full: recycle obsolete segments earlier than usual instead of stopping
@@ -427,6 +434,7 @@ void WriteAheadLog::on_fetched(std::uint64_t token, Result<Buffer> bytes) {
     fail_log(status.error());  // recovery handles the damage after a restart
   } else {
     move_budget_ = 0;  // stop moving records, and retry when the next segment begins
+    end_purge(status);
   }
 }
 
@@ -498,6 +506,46 @@ void WriteAheadLog::end_verification(const Status& status) {
   done(status);
 }
 
+// ---- purging ----------------------------------------------------------------------------------------------
+
+void WriteAheadLog::purge(Callback<Status> done) {
+  QUORATE_ASSERT(!purge_done_, "the log is purged once at a time");
+  purge_done_ = done;
+  if (failure_.has_value() || uncertain_ || pinned_from_ != kNoSegment) {
+    end_purge(fail(ErrorCode::busy, "the log is damaged, and keeps its files until it is repaired"));
+    return;
+  }
+  segments_.retire_files();
+  purge_timer_.arm(clock_.now());
+}
+
+/// A purge only hurries what the log does anyway: it closes segments, moves their live records, and releases them.
+/// Each of these steps needs a write, so an idle log writes empty batches.
+void WriteAheadLog::advance_purge(std::uint64_t) {
+  if (!segments_.has_retired_files()) {
+    end_purge(Status());
+    return;
+  }
+  purge_timer_.arm(clock_.now() + kPurgeStep);
+  const bool must_close = segments_.is_retired(segments_.active().header.sequence);
+  if (must_close && !segments_.next_ready()) {
+    segments_.prepare(kept_from_, true);
+    return;
+  }
+  if (!must_close) {
+    move_budget_ = options_.segment_bytes / kBatchesPerSegment;
+  }
+  probe_disk();
+}
+
+void WriteAheadLog::end_purge(const Status& status) {
+  if (purge_done_) {
+    purge_timer_.cancel();
+    segments_.keep_files();
+    std::exchange(purge_done_, {})(status);
+  }
+}
+
 // ---- recycling segments -----------------------------------------------------------------------------------
 
 /// Releases obsolete segments, but only once another batch follows the one that made them obsolete. The latter may hold
@@ -514,7 +562,8 @@ void WriteAheadLog::release_segments() {
 
 /// Decides whether to free the oldest needed segment by rewriting its live records at the tail. If so, returns its
 /// position in Liveness::segments(). The log must have many segments, and that segment's live bytes must be below a
-/// threshold. The threshold grows with the log's wasted space, which bounds the size of the log.
+/// threshold. The threshold grows with the log's wasted space, which bounds the size of the log. A purge empties every
+/// retired segment, as soon as the records would go to a new file.
 std::optional<std::size_t> WriteAheadLog::oldest_to_empty() const {
   if (pinned_from_ != kNoSegment) {
     return std::nullopt;
@@ -523,6 +572,9 @@ std::optional<std::size_t> WriteAheadLog::oldest_to_empty() const {
   const std::uint64_t needed = liveness_.first_needed();
   const auto oldest = std::ranges::find_if(segments, [needed](const auto& each) { return each.sequence == needed; });
   const auto count = static_cast<std::size_t>(segments.end() - oldest);
+  if (segments_.is_retired(needed) && !segments_.is_retired(segments.back().sequence)) {
+    return segments.size() - count;
+  }
   const bool is_nearly_empty = count > 0 && oldest->live.bytes <= options_.segment_bytes / kVeryFewRecords;
   if (count + (is_nearly_empty ? 1 : 0) < options_.rewrite_from_segments || count < 2) {
     return std::nullopt;
@@ -564,6 +616,7 @@ void WriteAheadLog::move_old_records() {
         // The payload is damaged and cannot be moved. Stop until the log opens its next segment, which renews the
         // budget. The payload may be repaired by then.
         move_budget_ = 0;
+        end_purge(fail(ErrorCode::corrupt, "the log has a damaged entry, and keeps its file until it is repaired"));
       }
       return;
     }

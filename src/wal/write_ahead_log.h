@@ -49,6 +49,7 @@ class WriteAheadLog final : public Log {
   void fetch(GroupId group, LogIndex first, LogIndex last, std::size_t max_bytes, Callback<Status> done) override;
   void end_fetches(GroupId group) override;
   void verify(Callback<Status> done) override;
+  void purge(Callback<Status> done) override;
   void tail_settled() override;
   void probe_disk() override;
   void damage_recorded() override { pinned_from_ = kNoSegment; }
@@ -78,6 +79,11 @@ class WriteAheadLog final : public Log {
   void verify_next(std::uint64_t);
   void on_verified(std::uint64_t, Result<Buffer> bytes);
   void end_verification(const Status& status);
+
+  // The steps of purge().
+  void advance_purge(std::uint64_t);
+  /// Does nothing unless a purge runs.
+  void end_purge(const Status& status);
 
   // Writing.
   LogBatch& open_batch(std::uint64_t more_bytes);
@@ -146,6 +152,8 @@ class WriteAheadLog final : public Log {
   std::uint64_t last_fetch_ = 0;
   std::optional<Verification> verification_;
   env::Timer verify_timer_{loop_, Callback<>::to<&WriteAheadLog::verify_next>(this)};
+  Callback<Status> purge_done_;  ///< set while a purge runs
+  env::Timer purge_timer_{loop_, Callback<>::to<&WriteAheadLog::advance_purge>(this)};
 
   // Moving old records.
   std::uint64_t move_budget_ = 0;           ///< bytes of old records that may still be moved to the active segment

@@ -67,7 +67,7 @@ struct ApiConfig {
   std::size_t max_waiting_keep_alives = 4096;  ///< maximum number of pending lease renewals per stream
   std::function<NodeReport()> report_node;     ///< builds the NodeReport; may be empty
   service::OperatorCalls operator_calls;       ///< handlers for operator calls to this member's other services
-  env::RecordStore* records = nullptr;         ///< for Defragment; may be null
+  std::function<void(std::function<void(const Status&)> done)> defragment;  ///< may be empty
   const history::NodeHistory* history = nullptr;
   history::SentMessages* sent_messages = nullptr;  ///< records sent peer messages for inspection; may be null
   PasswordHasher* passwords = nullptr;             ///< needed, with `entropy`, to support password logins

@@ -167,7 +167,7 @@ Result<ApiConfig> EtcdService::api_config() {
   config.scheduler = &context_.scheduler;
   config.report_node = [this] { return report_node(); };
   config.operator_calls = context_.operator_calls();
-  config.records = &node_.environment().records;
+  config.defragment = [this](auto done) { node_.host().defragment(std::move(done)); };
   config.history = &node_.history();
   config.sent_messages = sent_.get();
   config.has_certificate_users = context_.clients.tls.settings.client_cert_auth;

@@ -15,6 +15,7 @@
 #include "group/apply_time_budget.h"
 #include "group/concurrency_limit.h"
 #include "group/engine_writer.h"
+#include "group/host/defragmenter.h"
 #include "group/host/group_recovery.h"
 #include "group/host/group_removals.h"
 #include "group/host/history_guard.h"
@@ -101,6 +102,7 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   }
   [[nodiscard]] const ConditionMonitor& conditions() const override { return conditions_; }
   void lend_data_memory(std::uint64_t bytes) override { conditions_.set_lent_memory(bytes); }
+  void defragment(std::function<void(const Status&)> done) override { defragmenter_.start(std::move(done)); }
   [[nodiscard]] const wal::LogStats& log_stats() const override { return log_->stats(); }
   [[nodiscard]] const Histogram& flush_times() const override { return engine_.flush_times(); }
   [[nodiscard]] const wal::Recovery& recovery() const override { return logged().found(); }
@@ -158,6 +160,9 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   /// Checks that the group may be added, and recovers it. `state_machine` is null for a group without a log.
   [[nodiscard]] Result<ReplicaStart> recover(const GroupConfig& config, StateMachine* state_machine);
   void add(GroupId group, HostedGroups::Hosted hosted);
+  [[nodiscard]] bool may_purge_log() const {
+    return !groups_.is_stopped() && !conditions_.has_low_log_space() && !conditions_.is_below_reserve();
+  }
   void share_limits();
   void save_backup_holds();
   void on_tick(std::uint64_t);
@@ -196,6 +201,7 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   GroupRecovery recovery_;
   ConditionMonitor conditions_;
   LeaderMover leaders_{config_, node_, groups_, conditions_, events_};
+  Defragmenter defragmenter_{node_.records, engine_, *log_, [this] { return may_purge_log(); }};
   env::Timer tick_timer_{node_.loop, Callback<>::to<&HostImpl::on_tick>(this)};
   std::uint64_t noted_log_bytes_ = 0;   ///< LogStats::bytes_written, as far as `conditions_` knows it
   std::map<GroupId, Leaving> leaving_;  ///< groups whose removal is requested but has not begun

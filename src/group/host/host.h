@@ -190,6 +190,9 @@ class Host {
   [[nodiscard]] virtual const ConditionMonitor& conditions() const = 0;
   /// Lowers HostConfig::max_data_memory_bytes by `bytes`, which others use, until the next call.
   virtual void lend_data_memory(std::uint64_t bytes) = 0;
+  /// Removes deleted data from the files of the storage engine and of the log (defragmenter.h). The log is left alone
+  /// while its disk is short of space, because it needs new files.
+  virtual void defragment(std::function<void(const Status&)> done) = 0;
   [[nodiscard]] virtual const wal::LogStats& log_stats() const = 0;
   /// The latencies of the storage engine's flushes.
   [[nodiscard]] virtual const Histogram& flush_times() const = 0;

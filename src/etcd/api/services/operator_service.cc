@@ -63,7 +63,7 @@ void handle::defragment(Request& request) {
                          std::make_shared<OperatorsCall>(request.api.responder, request.call)](const Status& status) {
     status ? call->respond({}) : call->finish({rpc::Code::resource_exhausted, "quorate: " + status.error().text});
   };
-  request.api.config.records != nullptr ? request.api.config.records->defragment(done) : done({});
+  request.api.config.defragment ? request.api.config.defragment(done) : done({});
 }
 
 void handle::inspect(Request& request) { pass_to_service(request, false); }
