@@ -1,13 +1,30 @@
 #include "server/client_port.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
+
+#include <sys/stat.h>
 
 #include "env/posix/unix_socket.h"
 #include "server/config/node_config.h"
 #include "server/listen/tls_setup.h"
 
 namespace quorate::server {
+namespace {
+
+/// While it exists, new files and sockets are only for their owner. A chmod() would come after the first connections.
+class PrivateUmask {
+ public:
+  PrivateUmask() = default;
+  ~PrivateUmask() { ::umask(before_); }
+  PrivateUmask(const PrivateUmask&) = delete;
+
+ private:
+  const mode_t before_ = ::umask(0077);
+};
+
+}  // namespace
 
 ClientPort::ClientPort(const ServiceContext& context, rpc::Handler& handler, rpc::HttpHandler& http)
     : options_(context.clients),
@@ -78,6 +95,10 @@ Status ClientPort::listen(const std::vector<Url>& urls, ClientListener& clients)
         security = Security::both;
       } else if (url.is_secure()) {
         security = Security::tls;
+      }
+      std::optional<PrivateUmask> mask;
+      if (options_.private_socket && url.text() == options_.private_socket->text()) {
+        mask.emplace();
       }
       if (&clients == &clients_) {
         QUORATE_TRY(transport_.listen(url.address(), security, clients));

@@ -292,9 +292,12 @@ def test_our_commands_reach_the_socket_of_a_server(tmp_path, start):
     folder = pathlib.Path(tempfile.mkdtemp(prefix="zoo"))
     try:
         server = Server(folder / "short", free_ports(1)[0], "")
+        mask = os.umask(0)
         start(server)
+        os.umask(mask)
         wait_for(lambda: "ready to serve client requests" in server.log(), 60, "all its services are ready")
         socket_path = server.folder / "data" / "etcd.sock"
+        assert socket_path.stat().st_mode & 0o077 == 0, "only the server's user may connect"
         for endpoint in (f"unix:{socket_path}", f"unix://{socket_path}"):
             for command in ("status", "doctor"):
                 output_when_well(command, f"--endpoints={endpoint}")

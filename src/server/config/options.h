@@ -93,7 +93,8 @@ struct ClientOptions {
   std::vector<Url> http_urls;
   std::vector<Url> metrics_urls;
   std::vector<Url> advertise_urls;
-  bool skips_long_sockets = false;  ///< skip unix sockets whose path is too long, with a warning
+  bool skips_long_sockets = false;    ///< skip unix sockets whose path is too long, with a warning
+  std::optional<Url> private_socket;  ///< only this process's user may connect to it, whatever the umask is
   TlsOptions tls;
   std::optional<std::uint32_t> threads;  ///< the client threads of each API; none: by the number of usable cores
   std::uint32_t max_request_bytes = 1'572'864;

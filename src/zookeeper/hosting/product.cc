@@ -116,7 +116,9 @@ Status ZookeeperProduct::complete(server::ServerOptions& server, server::EventLo
   clients.skips_long_sockets = !settings_.data_dir.empty();
   // Serve the etcd API on a Unix socket by default; see zookeeper/config/config.h.
   if (clients.listen_urls.empty() && !settings_.data_dir.empty()) {
-    clients.advertise_urls = clients.listen_urls = {server::Url{"unix", settings_.data_dir + "/etcd.sock"}};
+    // Nobody has asked for this endpoint, and it can change the membership.
+    clients.private_socket = server::Url{"unix", settings_.data_dir + "/etcd.sock"};
+    clients.advertise_urls = clients.listen_urls = {*clients.private_socket};
   }
   // setenv() is safe here, because no other thread reads the environment yet.
   if (!settings_.kerberos_config.empty()) {
