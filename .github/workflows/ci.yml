@@ -26,7 +26,10 @@ jobs:
       - uses: actions/setup-go@v5
         with:
           go-version: "1.26"
+          check-latest: true # etcdctl and etcdutl in the image get Go's security updates
           cache: false
+      - if: github.ref_type == 'tag' # before the tests, so that they run on the libraries that are published
+        run: ./dev update-libraries
       - if: github.ref_type != 'tag' # a release is compiled from nothing
         uses: actions/cache@v4
         with:
@@ -64,6 +67,8 @@ jobs:
     permissions:
       contents: write
       packages: write
+      attestations: write
+      id-token: write # to sign the attestations
     env:
       GH_TOKEN: ${{ github.token }}
     steps:
@@ -79,7 +84,12 @@ jobs:
           awk -v version="$version" '$1 == "##" { is_wanted = $2 == version; next } is_wanted' CHANGELOG.md |
             sed -E "s|\]\(([^):]+)\)|]($GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/\1)|g" >notes.md # absolute links
           test -s notes.md
+      - name: Attest the provenance of the packages
+        uses: actions/attest-build-provenance@v3
+        with:
+          subject-checksums: packages/SHA256SUMS
       - name: Push the image
+        id: image
         run: |
           version=${GITHUB_REF_NAME#v}
           podman login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
@@ -87,7 +97,13 @@ jobs:
           for architecture in amd64 arm64; do
             podman manifest add quorate "oci-archive:packages/quorate-$version-$architecture-oci.tar"
           done
-          podman manifest push --all quorate "docker://ghcr.io/${GITHUB_REPOSITORY,,}:$version"
+          podman manifest push --all --digestfile digest quorate "docker://ghcr.io/${GITHUB_REPOSITORY,,}:$version"
+          printf 'name=%s\ndigest=%s\n' "ghcr.io/${GITHUB_REPOSITORY,,}" "$(cat digest)" >>"$GITHUB_OUTPUT"
+      - name: Attest the provenance of the image
+        uses: actions/attest-build-provenance@v3
+        with:
+          subject-name: ${{ steps.image.outputs.name }}
+          subject-digest: ${{ steps.image.outputs.digest }}
       - run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file notes.md packages/*
 
   site:
