@@ -2,6 +2,7 @@
 
 import os
 import random
+import re
 import shutil
 import subprocess
 import time
@@ -16,7 +17,7 @@ from repository import Repository, now_ms, utc
 from small_disks import fill, small_disks
 from test_auth import auth, enable
 from test_backup_repository import OFTEN, ROOT_USER, client_of, keys_of, output_of
-from test_clock import CLOCK_SOURCE, WallClock
+from test_clock import CLOCK_SOURCE, WallClock, clocks_of
 from zookeeper_tree import Tree
 
 FOR_EVERY_PROTOCOL = False
@@ -144,6 +145,33 @@ def test_verify_skips_a_backup_that_is_pruned_meanwhile(tmp_path, repository):
         wait_for(lambda: scratch.stat().st_mtime > 0, 120, "verify has read the catalog")
         repository.run("prune", "--keep=1")
         assert f"{oldest} etcd: skipped" in output.read() and verify.wait() == 0
+
+
+def test_an_ambiguous_restore_prints_each_choice_with_what_it_lacks(tmp_path, repository):
+    with Cluster(tmp_path / "old", 1) as old:
+        ((node, clock),) = clocks_of(old, tmp_path).items()
+        clock.set(8 * 3600)
+        client_of(old.start()).put(b"early", b"")
+        with repository.archiver(old, OFTEN, "--snapshot-interval=1s"):
+            wait_for(lambda: len(repository.windows()) >= 2, 120, "backups from the wrong clock")
+            node.stop()
+            clock.set(0)
+            old.start()
+
+            def from_right_clock():
+                return [one for one in repository.windows() if one["from_ms"] < now_ms()]
+
+            wait_for(lambda: len(from_right_clock()) >= 3, 120, "the logs of the earlier backups have ended")
+            client_of(old).put(b"late", b"")
+            written = now_ms()
+            wait_for(lambda: any(one["to_ms"] > written for one in from_right_clock()), 120, "the key is archived")
+    with Cluster(tmp_path / "new", 1) as new:
+        choices = re.findall(r"\n  (--.*)\n    has .*; lacks (.*)", repository.restore(new, code=1))
+    assert [lacks.split()[:3] for _, lacks in choices] == [["nothing", "if", "a"], ["the", "log", "entries"]]
+    for number, keys in enumerate(([b"early", b"late"], [b"early"])):
+        with Cluster(tmp_path / f"choice{number}", 1) as new:
+            repository.restore(new, *choices[number][0].split())
+            assert list(keys_of(client_of(new.start()))) == keys
 
 
 def test_prune_follows_no_link_out_of_the_repository(tmp_path, repository):

@@ -245,6 +245,11 @@ int restore_main(std::span<const std::string> arguments) {
   app.add_option("--to-zxid", target.zxid, "restore this zxid of the tree, and other services to its time")
       ->excludes("--to-time")
       ->excludes("--to-revision");
+  app.add_flag("--to-end", target.is_end, "restore each service to the end of its log in --backup")
+      ->needs("--backup")
+      ->excludes("--to-time")
+      ->excludes("--to-revision")
+      ->excludes("--to-zxid");
   app.add_option("--range-prefix", options.prefix, "of TiKV's key spaces, restore only the keys with this prefix")
       ->type_name("KEY");
   app.add_flag_callback(

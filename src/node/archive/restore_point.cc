@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <functional>
 #include <ranges>
 
+#include "base/text.h"
 #include "base/utc_text.h"
 
 namespace quorate::archive {
@@ -12,6 +14,57 @@ namespace {
 auto newest_first(const Catalog& catalog, const std::string& service) {
   return std::views::reverse(catalog.windows) |
          std::views::filter([&service](const Window& one) { return one.part.service == service; });
+}
+
+/// One way to resolve an ambiguous target.
+struct Choice {
+  std::string flags;
+  std::string has;
+  std::string lacks;
+};
+
+std::unexpected<Error> ambiguous(const std::string& reason, const std::vector<Choice>& choices) {
+  const auto line = [](const Choice& one) {
+    return "\n  " + one.flags + "\n    has " + one.has + "; lacks " + one.lacks;
+  };
+  return fail(ErrorCode::invalid, reason + ". The choices are:" + join(choices, "", line));
+}
+
+/// The flags that select `point`.
+std::string flags_of(const Catalog& catalog, const RestorePoint& point) {
+  const Window& window = *point.window;
+  const bool is_snapshot = point.index == window.part.position.index && point.time_ms == window.part.time_ms;
+  if (catalog.advises_since) {
+    return is_snapshot ? window.part.backup : precise_utc_text(point.time_ms);
+  }
+  const bool is_end = point.index == window.end() && point.time_ms == window.end_ms;
+  return "--backup " + window.part.backup + (is_end ? " --to-end" : " --to-time " + precise_utc_text(point.time_ms));
+}
+
+/// Compares points whose indexes and times disagree about their order. The repository cannot tell why. If a clock
+/// went back, the longest log has everything. If disks went back, the newest backup has writes that the others lack.
+std::vector<Choice> compare(const Catalog& catalog, const std::vector<RestorePoint>& points) {
+  const RestorePoint& longest = *std::ranges::max_element(points, {}, &RestorePoint::index);
+  const Part& newest = std::ranges::max(points, {}, [](const RestorePoint& one) {
+                         return std::pair(one.time_ms, one.window->part.time_ms);
+                       }).window->part;
+  std::vector<Choice> choices;
+  for (const RestorePoint& point : points) {
+    std::vector<std::string> lacks;
+    if (point.index < longest.index) {
+      lacks.push_back("the log entries " + std::to_string(point.index.value() + 1) + " to " +
+                      std::to_string(longest.index.value()) + " of backup " + longest.window->part.backup);
+    }
+    if (&point.window->part != &newest) {
+      lacks.push_back(std::string(lacks.empty() ? "nothing if a clock went back, but " : "") +
+                      "the later writes of backup " + newest.backup + " if disks went back");
+    }
+    choices.push_back(
+        {flags_of(catalog, point),
+         "the log up to index " + std::to_string(point.index.value()) + ", dated " + precise_utc_text(point.time_ms),
+         lacks.empty() ? "nothing" : join(lacks, ", and ")});
+  }
+  return choices;
 }
 
 /// The segments that may have commands from around `time_ms`. A segment's commands precede the time of the next one.
@@ -23,6 +76,20 @@ std::span<const Segment> segments_around(std::span<const Segment> all, std::int6
     all = all.first(all.size() - 1);
   }
   return all;
+}
+
+/// `fall` is the first entry after the clock went back from `latest_ms`, across the target `time_ms`.
+std::unexpected<Error> clock_went_back(const Catalog& catalog, const RestorePoint& fall, std::int64_t time_ms,
+                                       std::int64_t latest_ms) {
+  const std::string index = std::to_string(fall.index.value());
+  const std::string target = precise_utc_text(time_ms);
+  const Choice before{flags_of(catalog, {fall.window, {}, fall.time_ms - 1}), "no write after " + target,
+                      "all writes after " + precise_utc_text(fall.time_ms - 1) + ", from before and after that index"};
+  const Choice after{flags_of(catalog, {fall.window, {}, latest_ms}),
+                     "also the later writes up to " + precise_utc_text(latest_ms), "no write up to " + target};
+  return ambiguous(
+      target + " is ambiguous for " + fall.window->part.service + ", because the clock went back at log index " + index,
+      {before, after});
 }
 
 Result<RestorePoint> search_log(ObjectStore& store, const Catalog& catalog, const Window& window,
@@ -49,10 +116,7 @@ Result<RestorePoint> search_log(ObjectStore& store, const Catalog& catalog, cons
         continue;
       }
       if (latest_ms > time_ms) {
-        return fail(ErrorCode::invalid, precise_utc_text(time_ms) + " is ambiguous for " + window.part.service +
-                                            ", because the clock went back at log index " +
-                                            std::to_string(entry.position.index.value()) + ". The candidates are " +
-                                            precise_utc_text(its_ms - 1) + " and " + precise_utc_text(latest_ms));
+        return clock_went_back(catalog, {&window, entry.position.index, its_ms}, time_ms, latest_ms);
       }
       point.index = entry.position.index;
     }
@@ -81,17 +145,70 @@ bool disproves_segment(const Part& other, const RestorePoint& point) {
 }
 
 /// A backup from a time when the cluster's clock was ahead claims times that it does not have.
-Status check_against_other_backups(const Catalog& catalog, const RestorePoint& point) {
-  const Part& own = point.window->part;
-  for (const Window& other : newest_first(catalog, own.service)) {
+Status check_against_other_backups(ObjectStore& store, const Catalog& catalog, const RestorePoint& point) {
+  const std::string& service = point.window->part.service;
+  std::vector<RestorePoint> points{point};
+  std::optional<RestorePoint> nearest;  // of the backups that do not have the time
+  const auto distance_ms = [&point](const RestorePoint& one) { return std::abs(one.time_ms - point.time_ms); };
+  for (const Window& other : newest_first(catalog, service)) {
     const bool contradicts = had_more_writes(other, point) || disproves_segment(other.part, point);
-    if (contradicts && !other.part.lacks_quorum) {
-      return fail(ErrorCode::invalid, precise_utc_text(point.time_ms) + " is ambiguous for " + own.service +
-                                          ", because the clock went back. Add --backup " + other.part.backup +
-                                          " or --backup " + own.backup);
+    if (!contradicts || other.part.lacks_quorum) {
+      continue;
+    }
+    const RestorePoint edge =
+        point.time_ms < other.part.time_ms ? RestorePoint::start_of(other) : RestorePoint::end_of(other);
+    if (other.covers(point.time_ms)) {
+      points.push_back(search_log(store, catalog, other, point.time_ms).value_or(edge));
+    } else if (!nearest || distance_ms(edge) < distance_ms(*nearest)) {
+      nearest = edge;
     }
   }
-  return {};
+  if (nearest) {
+    points.push_back(*nearest);
+  }
+  if (points.size() == 1) {
+    return {};
+  }
+  return ambiguous(precise_utc_text(point.time_ms) + " is ambiguous for " + service + ", because the clock went back",
+                   compare(catalog, points));
+}
+
+/// The ends of the logs that can be the latest: `longest`, and each shorter one that is newer than all longer ones.
+std::vector<RestorePoint> latest_candidates(const Catalog& catalog, const Window& longest) {
+  std::vector<RestorePoint> ends;
+  for (const Window& window : newest_first(catalog, longest.part.service)) {
+    if (!window.part.lacks_quorum) {
+      ends.push_back(RestorePoint::end_of(window));
+    }
+  }
+  std::ranges::stable_sort(ends, std::greater(),
+                           [](const RestorePoint& one) { return std::pair(one.index, one.time_ms); });
+  std::vector<RestorePoint> candidates{RestorePoint::end_of(longest)};
+  for (const RestorePoint& end : ends) {
+    if (end.time_ms > candidates.back().time_ms + kClockSkewMs) {
+      candidates.push_back(end);
+    }
+  }
+  return candidates;
+}
+
+/// Each point has the version in another history. They are ordered from the newest.
+std::unexpected<Error> several_histories(const Catalog& catalog, const std::vector<RestorePoint>& points) {
+  std::vector<Choice> choices;
+  for (const RestorePoint& point : points) {
+    const Window& window = *point.window;
+    std::vector<std::string> lacks;
+    if (&point != &points.front()) {
+      lacks.push_back("the writes after the rollback that followed " + precise_utc_text(window.end_ms));
+    }
+    if (&point != &points.back()) {
+      lacks.push_back("the writes that were rolled back before " + precise_utc_text(window.part.time_ms));
+    }
+    choices.push_back({(catalog.advises_since ? "" : "--backup ") + window.part.backup,
+                       "the history of " + precise_utc_text(window.part.time_ms), join(lacks, ", and ")});
+  }
+  return ambiguous("the disks of the cluster were rolled back, so the target is ambiguous. Keep it, and add a backup",
+                   choices);
 }
 
 /// Both windows cover the time.
@@ -120,13 +237,11 @@ Result<RestorePoint> latest_point(const Catalog& catalog, const std::string& ser
       return fail(error.code, error.text + nearest_point(catalog, latest->end_ms));
     }
   }
+  if (const std::vector<RestorePoint> candidates = latest_candidates(catalog, *latest); candidates.size() > 1) {
+    return ambiguous("the latest point of " + service + " is ambiguous, because disks or clocks went back",
+                     compare(catalog, candidates));
+  }
   for (const Window& window : windows) {
-    if (!window.part.lacks_quorum && window.end_ms > latest->end_ms + kClockSkewMs) {
-      return fail(ErrorCode::invalid, "the latest point of " + service +
-                                          " is ambiguous, because disks or clocks went back: backup " +
-                                          latest->part.backup + " has the longest log, but " + window.part.backup +
-                                          " is newer" + nearest_point(catalog, window.end_ms));
-    }
     if (window.lost_until_ms > latest->end_ms) {
       return fail(ErrorCode::not_found, "the log of " + service + " in backup " + window.part.backup +
                                             " is missing after index " + std::to_string(window.end().value()) +
@@ -154,7 +269,7 @@ Result<RestorePoint> point_at_time(ObjectStore& store, const Catalog& catalog, c
   if (best != nullptr) {
     Result<RestorePoint> point = search_log(store, catalog, *best, time_ms);
     QUORATE_TRY(point);
-    QUORATE_TRY(check_against_other_backups(catalog, *point));
+    QUORATE_TRY(check_against_other_backups(store, catalog, *point));
     return point;
   }
   return fail(ErrorCode::not_found,
@@ -162,25 +277,26 @@ Result<RestorePoint> point_at_time(ObjectStore& store, const Catalog& catalog, c
 }
 
 Result<RestorePoint> point_at_version(const Catalog& catalog, const std::string& service, std::int64_t version) {
-  std::optional<RestorePoint> point;
+  std::vector<RestorePoint> points;
   std::int64_t near_ms = 0;
   for (const Window& window : newest_first(catalog, service)) {
     near_ms = std::max(near_ms, window.part.version <= version ? window.end_ms : 0);
     if (window.part.version > version || (window.part.version < version && window.segments.empty())) {
       continue;
     }
-    if (!point) {
-      point = {&window, window.end(), window.end_ms, version};
-    } else if (const Part& later = point->window->part;
-               window.end() > later.position.index && window.end_ms + kClockSkewMs < later.time_ms) {
-      return fail(ErrorCode::invalid,
-                  "the disks of the cluster were rolled back, so the target is ambiguous. Add --backup " +
-                      window.part.backup + " or --backup " + later.backup);
+    const auto was_rolled_back_before = [&window](const Part& later) {
+      return window.end() > later.position.index && window.end_ms + kClockSkewMs < later.time_ms;
+    };
+    if (points.empty() || was_rolled_back_before(points.back().window->part)) {
+      points.push_back({&window, window.end(), window.end_ms, version});
     }
   }
-  return point ? Result<RestorePoint>(*point)
-               : fail(ErrorCode::not_found,
-                      "no backup has " + service + " at " + std::to_string(version) + nearest_point(catalog, near_ms));
+  if (points.size() > 1) {
+    return several_histories(catalog, points);
+  }
+  return !points.empty() ? Result<RestorePoint>(points.front())
+                         : fail(ErrorCode::not_found, "no backup has " + service + " at " + std::to_string(version) +
+                                                          nearest_point(catalog, near_ms));
 }
 
 std::string nearest_point(const Catalog& catalog, std::int64_t time_ms) {

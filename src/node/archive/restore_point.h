@@ -1,7 +1,8 @@
 #pragma once
 // Finds the backup and the log index for what an operator wants to restore. The catalog has one timeline.
 //
-// Invariant: a target that cannot be reached exactly is refused, and never replaced by an earlier one. Blocking.
+// Invariant: a target that cannot be reached exactly is refused, and never replaced by an earlier one. The error for an
+// ambiguous target lists every choice, with what it lacks. Blocking.
 
 #include <optional>
 #include <string>

@@ -16,8 +16,9 @@ struct Target {
   std::optional<std::int64_t> time_ms{};
   std::optional<std::int64_t> revision{};
   std::optional<std::int64_t> zxid{};
+  bool is_end = false;  ///< the end of the log of `backup`
 
-  [[nodiscard]] bool needs_log() const { return time_ms || revision || zxid; }
+  [[nodiscard]] bool needs_log() const { return time_ms || revision || zxid || is_end; }
 };
 
 /// The timeline of the target's backup, or the only one; empty if there is none. A time never selects a timeline: the
