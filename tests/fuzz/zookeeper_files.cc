@@ -19,7 +19,10 @@ void read_whole_files(ByteView input) {
   ServerState state;
   std::string left = text(input);
   (void)read_snapshot_file([&left]() -> Result<std::string> { return std::exchange(left, {}); }, state);
-  for (LogFile file(input); file.next().value_or(std::nullopt);) {
+  const auto read = [input](std::uint64_t offset, std::size_t size) {
+    return text(input.substr(std::min(offset, input.size()), size));
+  };
+  for (LogFile file(read); file.next().value_or(std::nullopt);) {
   }
 }
 
@@ -52,7 +55,7 @@ void run(ByteView input) {
       return;
     }
   }
-  if (state.is_complete() && state.check_sessions()) {
+  if (state.is_complete() && state.check_ephemerals() && state.check_sessions()) {
     state.add_missing_sessions();
     start_from(state);
   }

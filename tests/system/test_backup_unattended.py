@@ -178,7 +178,7 @@ def test_prune_follows_no_link_out_of_the_repository(tmp_path, repository):
     (tmp_path / "precious").touch()
     (repository.location / "data").mkdir(parents=True)
     (repository.location / "data" / "20200101T000000Z-00000000").symlink_to(tmp_path)
-    assert "Not a directory" in repository.run("prune", "--keep=1", code=1)
+    assert "is a symbolic link" in repository.run("prune", "--keep=1", code=1)
     assert (tmp_path / "precious").exists()
 
 

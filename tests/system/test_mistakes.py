@@ -96,7 +96,7 @@ MISTAKES = [
     ("snapshot save x --endpoints 127.0.0.1:1", 1, "connection refused"),
     ("snapshot save x --endpoints https://127.0.0.1:1", 1, "connection refused"),
     ("snapshot status absent", 1, "cannot open 'absent': No such file or directory"),
-    ("snapshot status mine", 1, "'mine' is not a file"),
+    ("snapshot status mine", 1, "'mine' is not a regular file"),
     ("snapshot status junk", 1, "'junk' has no trailing SHA-256", "--skip-hash-check"),
     ("snapshot status junk -w xml", 2, "--write-out xml: must be simple or table or json"),
     ("snapshot restore junk --data-dir mine", 1, "'mine' is not empty", "specify another directory"),

@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "base/text.h"
+#include "codec/quoted.h"
 #include "node/archive/bucket_policy.h"
+#include "node/archive/object_store.h"
 
 namespace quorate::backup_cli {
 
@@ -31,6 +33,22 @@ std::vector<std::string_view> elements_of(std::string_view xml, const std::strin
 
 std::string element_of(std::string_view xml, const std::string& tag) { return join(elements_of(xml, tag), ""); }
 
+std::optional<ListingPage> parse_listing(std::string_view xml, std::string_view prefix) {
+  if (!xml.contains("</ListBucketResult>")) {
+    return std::nullopt;
+  }
+  ListingPage page{.next_token = element_of(xml, "NextContinuationToken")};
+  for (const char* tag : {"Key", "Prefix"}) {
+    for (const std::string_view key : elements_of(xml, tag)) {
+      const std::string_view name = key.starts_with(prefix) ? trim(key.substr(prefix.size()), "/") : "";
+      if (archive::is_plain_name(name)) {
+        page.names.push_back(name);
+      }
+    }
+  }
+  return page;
+}
+
 Result<std::string> aws_call(const HttpCall& call) {
   Result<HttpResult> result = http_call(call);
   const std::string what = call.method + " " + call.url.substr(0, call.url.find('?'));
@@ -41,7 +59,9 @@ Result<std::string> aws_call(const HttpCall& call) {
     return std::move(result->body);
   }
   const std::string code = element_of(result->body, "Code");
-  const std::string reason = code.empty() ? "" : " " + code + ": " + element_of(result->body, "Message");
+  const std::string shown_code = archive::is_plain_name(code) ? code : codec::quoted(code);
+  const std::string reason =
+      code.empty() ? "" : " " + shown_code + ": " + codec::quoted(element_of(result->body, "Message"));
   return fail(archive::bucket_error_of(result->status, code), what + ": " + std::to_string(result->status) + reason);
 }
 

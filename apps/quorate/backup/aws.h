@@ -1,6 +1,7 @@
 #pragma once
 // HTTP calls to S3 and to the credentials services of AWS. Blocking and thread-safe.
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,6 +19,14 @@ namespace quorate::backup_cli {
 /// The texts of all XML elements with this tag. Our names and tokens have no characters that XML escapes.
 [[nodiscard]] std::vector<std::string_view> elements_of(std::string_view xml, const std::string& tag);
 [[nodiscard]] std::string element_of(std::string_view xml, const std::string& tag);
+
+struct ListingPage {
+  std::vector<std::string_view> names{};  ///< they point into the XML
+  std::string next_token{};               ///< empty on the last page
+};
+/// The plain names (node/archive/object_store.h) after `prefix` in a response to ListObjectsV2. None if it is no such
+/// response.
+[[nodiscard]] std::optional<ListingPage> parse_listing(std::string_view xml, std::string_view prefix);
 
 /// Makes one attempt, and returns the body. The error codes are those of archive::bucket_error_of().
 [[nodiscard]] Result<std::string> aws_call(const HttpCall& call);

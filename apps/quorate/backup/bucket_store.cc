@@ -22,6 +22,9 @@ namespace {
 
 constexpr int kBucketTimeoutMs = 15'000;
 constexpr int kMinBucketAttempts = 2;
+/// A page has 1000 names, but may have fewer in a bucket with many deleted versions.
+constexpr std::size_t kMaxListedPages = archive::kMaxListedNames / 100;
+constexpr std::size_t kMaxPageBytes = 16U << 20;
 
 /// In base64. Empty if OpenSSL does not offer the algorithm.
 std::string encoded_digest(const EVP_MD* algorithm, ByteView bytes) {
@@ -46,14 +49,14 @@ class BucketStore final : public archive::ObjectStore {
   BucketStore(HttpCall bucket, std::string prefix, AwsCredentials::Source source, std::chrono::seconds retry_timeout)
       : bucket_(std::move(bucket)), prefix_(std::move(prefix)), retry_timeout_(retry_timeout), credentials_(source) {}
 
-  Status put(const std::string& name, ByteView bytes) override {
+  Status put_object(const std::string& name, ByteView bytes) override {
     QUORATE_TRY(send("PUT", prefix_ + name, bytes));
     return {};
   }
-  Result<std::string> get(const std::string& name) override { return send("GET", prefix_ + name); }
-  NextObject read_in_order(std::vector<std::string> names) override {
+  Result<std::string> get_object(const std::string& name) override { return send("GET", prefix_ + name); }
+  NextObject read_objects(std::vector<std::string> names) override {
     if (names.size() <= 1) {
-      return ObjectStore::read_in_order(std::move(names));
+      return ObjectStore::read_objects(std::move(names));
     }
     const auto fetch = [this](const std::string& name, std::size_t max_bytes) {
       HttpCall call = request("GET", prefix_ + name, {});
@@ -62,33 +65,35 @@ class BucketStore final : public archive::ObjectStore {
     };
     return std::bind_front(&ReadAhead::next, std::make_shared<ReadAhead>(*this, std::move(names), fetch));
   }
-  Status remove(const std::string& name) override {
+  Status remove_object(const std::string& name) override {
     const Result<std::string> done = send("DELETE", prefix_ + name);
     return done || done.error().code == ErrorCode::not_found ? Status() : std::unexpected(done.error());
   }
 
-  Result<std::vector<std::string>> list(const std::string& folder) override {
+  Result<std::vector<std::string>> list_folder(const std::string& folder) override {
     const std::string prefix = prefix_ + folder + "/";
     std::vector<std::string> names;
     std::string token;
-    do {  // the signature needs the parameters in alphabetical order
+    for (std::size_t pages = 0; pages < kMaxListedPages && names.size() <= archive::kMaxListedNames; ++pages) {
+      // The signature needs the parameters in alphabetical order.
       const Result<std::string> page =
           send("GET", (token.empty() ? "?" : "?continuation-token=" + percent_encoded(token) + "&") +
                           "delimiter=%2F&list-type=2&prefix=" + percent_encoded(prefix));
       QUORATE_TRY(page);
-      if (!page->contains("</ListBucketResult>")) {
+      const std::optional<ListingPage> listed = parse_listing(*page, prefix);
+      if (!listed) {
         return fail(ErrorCode::invalid, bucket_.url + " does not respond like an S3 bucket", "check AWS_ENDPOINT_URL");
       }
-      for (const char* tag : {"Key", "Prefix"}) {
-        for (const std::string_view name : elements_of(*page, tag)) {
-          if (name.starts_with(prefix) && name != prefix) {
-            names.emplace_back(trim(name.substr(prefix.size()), "/"));
-          }
-        }
+      names.insert(names.end(), listed->names.begin(), listed->names.end());
+      if (listed->next_token.empty()) {
+        return names;
       }
-      token = element_of(*page, "NextContinuationToken");
-    } while (!token.empty());
-    return names;
+      if (std::exchange(token, listed->next_token) == listed->next_token) {
+        break;
+      }
+    }
+    return fail(ErrorCode::io, "the listing of " + bucket_.url + prefix + " does not end within " +
+                                   std::to_string(archive::kMaxListedNames) + " names");
   }
 
  private:
@@ -97,6 +102,7 @@ class BucketStore final : public archive::ObjectStore {
     HttpCall call = bucket_;
     call.method = method;
     call.url += path;
+    call.max_response_bytes = path.starts_with('?') ? kMaxPageBytes : kMaxObjectBytes;
     call.body = body;
     call.headers.push_back("x-amz-content-sha256: " + bytes_to_hex(codec::sha256(body.value_or(""))));
     if (body) {
@@ -167,7 +173,6 @@ Result<StorePointer> open_bucket(std::string_view bucket_and_prefix, std::chrono
       .url = endpoint.empty() ? "https://" + bucket + "." + aws : std::string(trim(endpoint, "/")) + "/" + bucket + "/",
       .headers = {"Content-Type: application/octet-stream"},
       .timeout_ms = kBucketTimeoutMs,
-      .max_response_bytes = kMaxObjectBytes,
       .ca_file = variable_or("AWS_CA_BUNDLE"),
       .aws_scope = aws_region() + ":s3"};
   return std::make_unique<BucketStore>(

@@ -1,9 +1,12 @@
 // A repository in a directory. Only its owner can read it.
+//
+// Invariant: no symbolic link inside it is followed. Each operation descends from the root, one folder at a time.
 
 #include <cerrno>
 #include <filesystem>
-#include <fstream>
+#include <memory>
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <sys/fsuid.h>
 #include <sys/stat.h>
@@ -13,6 +16,7 @@
 #include "base/text.h"
 #include "env/posix/descriptor.h"
 #include "env/posix/entropy.h"
+#include "env/posix/input/input_file.h"
 #include "env/posix/system_error.h"
 #include "server/data/wal_directory.h"
 
@@ -43,7 +47,7 @@ Status write_durably(const posix::Descriptor& file, ByteView bytes, const std::s
 }
 
 /// While it exists, a thread of root accesses files as the repository's owner, who must be able to read and delete
-/// them. With chown() instead, that user could redirect root's writes with a symbolic link.
+/// them.
 class AsRepositoryOwner {
  public:
   explicit AsRepositoryOwner(const posix::Descriptor& root) {
@@ -69,17 +73,45 @@ class AsRepositoryOwner {
   bool is_switched_ = false;
 };
 
-/// Replaces `folder` by its subfolder `name`, which is created if needed. `path` is for errors.
-Status enter_folder(posix::Descriptor& folder, const std::string& name, const std::string& path) {
-  if (::mkdirat(folder.get(), name.c_str(), 0700) == 0) {
-    QUORATE_TRY(check_file_call(::fsync(folder.get()) == 0, "sync the folder of", path));
-  } else {
-    QUORATE_TRY(check_file_call(errno == EEXIST, "create", path));
+enum class Access : std::uint8_t { read, create };
+
+/// Opens the folder `inside`, a relative path below `folder`. With Access::create, it creates missing folders. `path`
+/// is that of `folder`, for errors.
+Result<posix::Descriptor> descend(posix::Descriptor folder, std::filesystem::path path,
+                                  const std::filesystem::path& inside, Access access) {
+  const bool creates = access == Access::create;
+  for (const std::filesystem::path& name : inside) {
+    path /= name;
+    if (creates && ::mkdirat(folder.get(), name.c_str(), 0700) == 0) {
+      QUORATE_TRY(check_file_call(::fsync(folder.get()) == 0, "sync the folder of", path));
+    } else if (creates) {
+      QUORATE_TRY(check_file_call(errno == EEXIST, "create", path));
+    }
+    posix::Descriptor inner(::openat(folder.get(), name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+    if (!inner.is_open() && (errno == ENOTDIR || errno == ELOOP)) {
+      return fail(ErrorCode::io, "'" + path.string() + "' is a symbolic link or a file",
+                  "a repository has only real folders, so delete it or mount the folder there");
+    }
+    QUORATE_TRY(check_file_call(inner.is_open(), "open", path));
+    folder = std::move(inner);
   }
-  posix::Descriptor inner(::openat(folder.get(), name.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  QUORATE_TRY(check_file_call(inner.is_open(), "create", path));
-  folder = std::move(inner);
-  return {};
+  return folder;
+}
+
+Result<std::vector<std::string>> names_in_folder(const posix::Descriptor& folder, const std::string& path) {
+  const std::unique_ptr<DIR, int (*)(DIR*)> stream(::fdopendir(::fcntl(folder.get(), F_DUPFD_CLOEXEC, 0)), ::closedir);
+  QUORATE_TRY(check_file_call(stream != nullptr, "list", path));
+  std::vector<std::string> names;
+  while (names.size() <= archive::kMaxListedNames) {
+    errno = 0;
+    const dirent* const entry = ::readdir(stream.get());
+    if (entry == nullptr) {
+      QUORATE_TRY(check_file_call(errno == 0 || errno == ENOENT, "list", path));
+      return names;
+    }
+    names.emplace_back(entry->d_name);
+  }
+  return fail(ErrorCode::io, "'" + path + "' has more than " + std::to_string(archive::kMaxListedNames) + " files");
 }
 
 Status replace_file(const posix::Descriptor& folder, const std::filesystem::path& path, ByteView bytes) {
@@ -104,57 +136,65 @@ class DirectoryStore final : public archive::ObjectStore {
  public:
   explicit DirectoryStore(const std::string& path) : root_(std::filesystem::absolute(path)) {}
 
-  Status put(const std::string& name, ByteView bytes) override {
-    const std::filesystem::path path = root_ / name;
+ private:
+  Status put_object(const std::string& name, ByteView bytes) override {
     QUORATE_TRY(make_durable_folder(root_));
     // Paths are relative from here on, because the owner may have no access to the directories above.
-    posix::Descriptor folder(::open(root_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    QUORATE_TRY(check_file_call(folder.is_open(), "open", root_));
-    const AsRepositoryOwner as_owner(folder);
-    for (const std::filesystem::path& subfolder : std::filesystem::path(name).parent_path()) {
-      QUORATE_TRY(enter_folder(folder, subfolder, path));
-    }
-    return replace_file(folder, path, bytes);
+    Result<posix::Descriptor> root = open_folder({});
+    QUORATE_TRY(root);
+    const AsRepositoryOwner as_owner(*root);
+    const Result<posix::Descriptor> folder = descend(std::move(*root), root_, folder_of(name), Access::create);
+    QUORATE_TRY(folder);
+    return replace_file(*folder, root_ / name, bytes);
   }
 
-  Result<std::string> get(const std::string& name) override {
+  Result<std::string> get_object(const std::string& name) override {
     const std::filesystem::path path = root_ / name;
-    std::error_code error;
-    const std::uintmax_t size = std::filesystem::file_size(path, error);
-    if (error) {
-      return std::unexpected(posix::system_error("read '" + path.string() + "'", error.value()));
+    const Result<posix::Descriptor> folder = open_folder(folder_of(name));
+    if (is_missing(folder)) {
+      return std::unexpected(posix::system_error("open '" + path.string() + "'", ENOENT));
     }
-    std::string bytes(std::min<std::uintmax_t>(size, kMaxObjectBytes), '\0');
-    std::ifstream file(path, std::ios::binary);
-    QUORATE_TRY(check_file_call(file.read(bytes.data(), std::ssize(bytes)).good(), "read", path));
-    return bytes;
+    QUORATE_TRY(folder);
+    return posix::InputFile::read_all(posix::InputFile::open_in(*folder, path.filename(), path), kMaxObjectBytes);
   }
 
-  Result<std::vector<std::string>> list(const std::string& folder) override {
-    std::vector<std::string> names;
-    std::error_code error;
-    for (std::filesystem::directory_iterator at(root_ / folder, error), end; !error && at != end; at.increment(error)) {
-      names.push_back(at->path().filename());
+  Result<std::vector<std::string>> list_folder(const std::string& name) override {
+    const Result<posix::Descriptor> folder = open_folder(name);
+    if (is_missing(folder)) {
+      return std::vector<std::string>();
     }
-    if (error && error != std::errc::no_such_file_or_directory) {
-      return std::unexpected(posix::system_error("list '" + (root_ / folder).string() + "'", error.value()));
-    }
-    return names;
+    QUORATE_TRY(folder);
+    return names_in_folder(*folder, root_ / name);
   }
 
-  Status remove(const std::string& name) override {
+  Status remove_object(const std::string& name) override {
     const std::filesystem::path path = root_ / name;
-    // Pruning deletes all files in a backup's folder. With a link there, the owner could make root empty any directory.
-    const bool is_in_backup_folder = std::filesystem::path(name).parent_path().has_parent_path();
-    const int flags = O_PATH | O_DIRECTORY | O_CLOEXEC | (is_in_backup_folder ? O_NOFOLLOW : 0);
-    const posix::Descriptor folder(::open(path.parent_path().c_str(), flags));
-    const bool is_removed = folder.is_open() && ::unlinkat(folder.get(), path.filename().c_str(), 0) == 0;
-    QUORATE_TRY(check_file_call(is_removed || errno == ENOENT, "delete", path));
-    ::rmdir(path.parent_path().c_str());  // if it is empty now
+    const std::filesystem::path inside = folder_of(name);
+    const Result<posix::Descriptor> folder = open_folder(inside);
+    if (is_missing(folder)) {
+      return {};
+    }
+    QUORATE_TRY(folder);
+    const std::string file = path.filename();
+    QUORATE_TRY(check_file_call(::unlinkat(folder->get(), file.c_str(), 0) == 0 || errno == ENOENT, "delete", path));
+    if (const Result<posix::Descriptor> above = open_folder(inside.parent_path())) {
+      ::unlinkat(above->get(), inside.filename().c_str(), AT_REMOVEDIR);  // if it is empty now
+    }
     return {};
   }
 
- private:
+  static std::filesystem::path folder_of(const std::string& name) { return std::filesystem::path(name).parent_path(); }
+  static bool is_missing(const Result<posix::Descriptor>& folder) {
+    return !folder && folder.error().code == ErrorCode::not_found;
+  }
+
+  /// The operator names the root, so that may be a symbolic link.
+  [[nodiscard]] Result<posix::Descriptor> open_folder(const std::filesystem::path& inside) const {
+    posix::Descriptor root(::open(root_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    QUORATE_TRY(check_file_call(root.is_open(), "open", root_));
+    return descend(std::move(root), root_, inside, Access::read);
+  }
+
   const std::filesystem::path root_;
 };
 

@@ -125,8 +125,14 @@ Result<std::vector<server::NewGroup>> restore_key_space(archive::ObjectStore& st
                                                         env::RecordStore& records) {
   const bool is_raw = part.service == ranges::service_name(ranges::KeySpaceKind::raw);
   const auto kind = is_raw ? ranges::KeySpaceKind::raw : ranges::KeySpaceKind::transactional;
+  if (is_raw != (part.version == 0)) {
+    return fail(ErrorCode::corrupt, "manifests/" + part.backup + " is malformed: " + part.service +
+                                        " cannot have the timestamp " + std::to_string(part.version));
+  }
+  const Result<archive::Part> with_splits = archive::read_part(store, part.backup, part.service);
+  QUORATE_TRY(with_splits);
   std::vector<ranges::Descriptor> bounds(1);
-  for (const archive::Part::Split& split : part.splits) {
+  for (const archive::Part::Split& split : with_splits->splits) {
     if (std::string start = ranges::bound_of(kind, split.key);
         start > bounds.back().start && split.key.starts_with(prefix)) {
       bounds.push_back({.start = std::move(start), .is_manual_split = split.is_manual});

@@ -29,6 +29,8 @@ constexpr std::size_t kMaxSecretBytes = 4096;
 constexpr std::size_t kKeyIdBytes = 8;
 constexpr int kNonceBytes = 12;
 constexpr int kTagBytes = 16;
+/// A block of zstd takes at least 4 bytes, and gives at most 128 KiB.
+constexpr std::size_t kMaxZstdRatio = 32U << 10;
 
 enum class Direction : std::uint8_t { decrypt, encrypt };
 
@@ -68,7 +70,7 @@ class Repository final : public archive::ObjectStore {
  public:
   Repository(StorePointer base, std::string key) : base_(std::move(base)), key_(std::move(key)) {}
 
-  Status put(const std::string& name, ByteView bytes) override {
+  Status put_object(const std::string& name, ByteView bytes) override {
     // The log is uploaded continuously, so its progress would be printed forever.
     const std::size_t progress_bytes = name.starts_with("log/") ? 0 : bytes.size();
     QUORATE_TRY(count(progress_bytes));
@@ -94,14 +96,14 @@ class Repository final : public archive::ObjectStore {
     return base_->put(name, object.view());
   }
 
-  Result<std::string> get(const std::string& name) override { return content_of(name, base_->get(name)); }
-  NextObject read_in_order(std::vector<std::string> names) override {
+  Result<std::string> get_object(const std::string& name) override { return content_of(name, base_->get(name)); }
+  NextObject read_objects(std::vector<std::string> names) override {
     return [this, names, next = base_->read_in_order(names), at = std::size_t{0}]() mutable {
       return content_of(names[at++], next());
     };
   }
-  Result<std::vector<std::string>> list(const std::string& folder) override { return base_->list(folder); }
-  Status remove(const std::string& name) override { return base_->remove(name); }
+  Result<std::vector<std::string>> list_folder(const std::string& folder) override { return base_->list(folder); }
+  Status remove_object(const std::string& name) override { return base_->remove(name); }
 
  private:
   /// An object counts as damaged only after a second read, because the network may have changed it.
@@ -126,7 +128,11 @@ class Repository final : public archive::ObjectStore {
       body = ByteView(decrypted).substr(kNonceBytes, decrypted.size() - kNonceBytes - kTagBytes);
     }
     const auto size = ZSTD_getFrameContentSize(body->data(), body->size());
-    std::string bytes(size <= kMaxObjectBytes ? size : 0, '\0');
+    if (const std::size_t limit = std::min(kMaxObjectBytes, body->size() * kMaxZstdRatio); size > limit) {
+      return fail(ErrorCode::corrupt,
+                  name + " has no size in its zstd frame, or one above " + std::to_string(limit) + " bytes");
+    }
+    std::string bytes(size, '\0');
     if (ZSTD_decompress(bytes.data(), bytes.size(), body->data(), body->size()) != bytes.size()) {
       return fail(ErrorCode::corrupt, name + " cannot be decompressed");
     }
@@ -190,6 +196,10 @@ Result<std::string> read_key(const std::string& path) {
 
 }  // namespace
 
+StorePointer seal_objects(StorePointer base, std::string key) {
+  return std::make_unique<Repository>(std::move(base), std::move(key));
+}
+
 std::string repository_identity(const std::string& location) {
   std::string host;
   std::filesystem::path path = location;
@@ -221,7 +231,7 @@ Result<StorePointer> open_repository(const std::string& location, const std::str
   Result<StorePointer> base =
       location.starts_with(kS3) ? open_bucket(location.substr(kS3.size()), retry_timeout) : open_directory(location);
   QUORATE_TRY(base);
-  return std::make_unique<Repository>(std::move(*base), *key);
+  return seal_objects(std::move(*base), *key);
 }
 
 }  // namespace quorate::backup_cli

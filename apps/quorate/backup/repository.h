@@ -25,6 +25,9 @@ using StorePointer = std::unique_ptr<archive::ObjectStore>;
 /// between machines and S3 endpoints. It is not stored in the repository, whose failure must be reported too.
 [[nodiscard]] std::string repository_identity(const std::string& location);
 
+/// Compresses and checksums the objects of `base`. `key` has 32 bytes and encrypts them, or is empty.
+[[nodiscard]] StorePointer seal_objects(StorePointer base, std::string key);
+
 // These store the bytes as they are.
 [[nodiscard]] StorePointer open_directory(const std::string& path);
 [[nodiscard]] Result<StorePointer> open_bucket(std::string_view bucket_and_prefix, std::chrono::seconds retry_timeout);

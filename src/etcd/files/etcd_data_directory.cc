@@ -1,24 +1,22 @@
 #include "etcd/files/etcd_data_directory.h"
 
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
-#include <fstream>
 #include <limits>
 #include <optional>
 #include <set>
-#include <sstream>
 #include <tuple>
 
-#include <fcntl.h>
 #include <sys/file.h>
-#include <unistd.h>
 #include <yaml-cpp/yaml.h>
 
 #include "base/text.h"
 #include "codec/crc32c.h"
 #include "codec/proto_fields.h"
+#include "codec/quoted.h"
+#include "env/posix/input/input_file.h"
 #include "env/posix/system_error.h"
+#include "etcd/files/backup/command_check.h"
 #include "etcd/files/backup/etcd_wal.h"
 #include "etcd/files/backup/wal_commands.h"
 #include "etcd/files/bcrypt.h"
@@ -32,17 +30,20 @@ namespace fs = std::filesystem;
 constexpr std::string_view kStartOnceMore =
     ": restart this etcd member, wait until it is serving, stop it with SIGTERM, and import again";
 
+/// etcd begins a new WAL file after 64 MB. The write that passes this mark may have 512 messages of 1 MiB.
+constexpr std::uint64_t kMaxEtcdFileBytes = 1U << 30;
+
+Result<std::string> read_etcd_file(const fs::path& path) {
+  return posix::InputFile::read_all(posix::InputFile::open(path), kMaxEtcdFileBytes);
+}
+
 /// Parses the first log index that a WAL file may contain from its name: SEQUENCE-INDEX.wal, in hexadecimal.
 std::optional<std::uint64_t> first_index(const fs::path& file) {
   const std::string name = file.filename().string();
   constexpr std::size_t kDigits = 16;
-  std::uint64_t index = 0;
-  const char* begin = name.data() + kDigits + 1;
-  if (name.size() != 2 * kDigits + 5 || !name.ends_with(".wal") ||
-      std::from_chars(begin, begin + kDigits, index, 16).ptr != begin + kDigits) {
-    return std::nullopt;
-  }
-  return index;
+  const bool is_wal = name.size() == 2 * kDigits + 5 && name.ends_with(".wal") && name[kDigits] == '-' &&
+                      parse_number(name.substr(0, kDigits), 16);
+  return is_wal ? parse_number(name.substr(kDigits + 1, kDigits), 16) : std::nullopt;
 }
 
 /// Returns the WAL files that may contain entries after index `applied`, in order. If `with_older` is set, the earlier
@@ -78,13 +79,9 @@ Result<backup::EtcdWal> read_log(const fs::path& directory, std::uint64_t applie
   QUORATE_TRY(files);
   backup::EtcdWal log(applied);
   for (const fs::path& path : *files) {
-    std::ostringstream bytes;
-    std::ifstream file(path, std::ios::binary);
-    bytes << file.rdbuf();
-    if (!file) {
-      return fail(ErrorCode::io, "'" + path.string() + "' cannot be read");
-    }
-    if (const Status added = log.add_file(bytes.view(), path == files->back()); !added) {
+    const Result<std::string> bytes = read_etcd_file(path);
+    QUORATE_TRY(bytes);
+    if (const Status added = log.add_file(*bytes, path == files->back()); !added) {
       return std::unexpected(added.error().with_context("'" + path.string() + "'"));
     }
   }
@@ -97,13 +94,11 @@ Result<backup::EtcdWal> scan_whole_log(const fs::path& directory) {
   return read_log(directory, kAllApplied, /*with_older=*/true);
 }
 
-/// Returns the last snapshot that `log` names; empty if there is none.
+/// Returns the last snapshot that `log` names; empty if it cannot be read.
 std::string read_snapshot_file(const fs::path& member, const backup::EtcdWal& log) {
   const auto padded = [](std::uint64_t number) { return std::string(16 - hex(number).size(), '0') + hex(number); };
   const std::string name = padded(log.snapshot_term()) + "-" + padded(log.snapshot_index()) + ".snap";
-  std::ostringstream snapshot;
-  snapshot << std::ifstream(member / "snap" / name, std::ios::binary).rdbuf();
-  return std::move(snapshot).str();
+  return read_etcd_file(member / "snap" / name).value_or("");
 }
 
 struct ContentHash final : group::RecordSink {
@@ -122,6 +117,10 @@ std::optional<server::MemberIdentity> added_member(ByteView change) {
     member.id = fields.is_varint(3) ? NodeId(fields.value()) : member.id;
     context = fields.is_bytes(4) ? std::string(fields.bytes()) : context;
   }
+  constexpr std::size_t kMaxContextBytes = 64U << 10;  // the parser needs a hundred times as much memory
+  if (context.size() > kMaxContextBytes) {
+    return std::nullopt;
+  }
   try {
     member.peer_urls = YAML::Load(context)["peerURLs"].as<std::vector<std::string>>();
   } catch (const YAML::Exception&) {
@@ -136,11 +135,15 @@ Result<server::ClusterIdentity> restored_identity(const backup::EtcdWal& log, co
   for (const backup::EtcdEntry& entry : log.entries()) {
     const std::optional<server::MemberIdentity> member = added_member(entry.data);
     if (!member) {
-      return fail(ErrorCode::corrupt, "etcd's log in '" + wal_dir + "': a member is not readable");
+      return fail(ErrorCode::corrupt, "etcd's log in '" + wal_dir + "': the member in entry " +
+                                          std::to_string(entry.index) + " is not readable");
     }
     const Result<std::vector<server::Url>> urls = server::parse_urls("initial-cluster", join(member->peer_urls, ","));
-    if (!urls || std::ranges::any_of(*urls, &server::Url::is_unix)) {
-      return fail(ErrorCode::invalid, "the restore has the peer URL " + join(member->peer_urls, ","),
+    const auto is_visible = [](char c) { return c > ' ' && c <= '~'; };
+    if (!urls || std::ranges::any_of(*urls, &server::Url::is_unix) ||
+        !std::ranges::all_of(join(member->peer_urls, ","), is_visible)) {
+      return fail(ErrorCode::invalid,
+                  "etcd's log in '" + wal_dir + "' has the peer URL " + codec::quoted(join(member->peer_urls, ",")),
                   "restore again with http://HOST:PORT or https://HOST:PORT");
     }
     identity.members.push_back(*member);
@@ -156,10 +159,9 @@ Result<server::ClusterIdentity> restored_identity(const backup::EtcdWal& log, co
 }  // namespace
 
 Result<posix::Descriptor> lock_etcd_database(const std::string& database) {
-  posix::Descriptor file(::open(database.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!file.is_open()) {
-    return std::unexpected(posix::system_error("open '" + database + "'", errno));
-  }
+  Result<posix::InputFile> opened = posix::InputFile::open(database);
+  QUORATE_TRY(opened);
+  posix::Descriptor file = std::move(*opened).release();
   if (::flock(file.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
     return fail(ErrorCode::invalid, "etcd is still running on '" + database + "'", "stop it first");
   }
@@ -216,9 +218,14 @@ Result<EtcdDirectory> read_etcd_directory(const std::string& path, const std::st
       return fail(command.error().code,
                   "'" + path + "': " + command.error().text + std::string(has_remedy ? kStartOnceMore : ""));
     }
-    if (*command) {
-      directory.commands_to_replay.push_back(std::move(**command));
+    if (!*command) {
+      continue;
     }
+    if (const Status checked = backup::check_command((*command)->view()); !checked) {
+      return std::unexpected(
+          checked.error().with_context("'" + wal.string() + "': entry " + std::to_string(entry.index)));
+    }
+    directory.commands_to_replay.push_back(std::move(**command));
   }
   directory.cluster = ClusterId(log->cluster_id());
   directory.member = NodeId(log->member_id());

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "codec/quoted.h"
 #include "env/posix/data_directory.h"
 #include "etcd/files/etcd_data_directory.h"
 #include "etcd/files/restore.h"
@@ -91,7 +92,7 @@ class RestoredFolder {
   [[nodiscard]] Status check_nothing_waits() const {
     const Result<std::vector<std::string>> names = names_in_member();
     QUORATE_TRY(names);
-    return names->empty() ? Status() : unclear("has `" + names->front() + "`, but no snap/db");
+    return names->empty() ? Status() : unclear("has " + codec::quoted(names->front()) + ", but no snap/db");
   }
 
   [[nodiscard]] std::unexpected<Error> unclear(const std::string& finding) const {

@@ -3,12 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "codec/sha256.h"
-#include "env/posix/system_error.h"
 
 namespace quorate::etcd {
 namespace {
@@ -24,41 +19,21 @@ std::unexpected<Error> in_file(const std::string& path, const Error& error) {
 
 }  // namespace
 
-SnapshotFile::SnapshotFile(std::string path, posix::Descriptor file, std::uint64_t file_bytes)
-    : path_(std::move(path)), file_(std::move(file)), file_bytes_(file_bytes) {
-  const bool has_checksum = file_bytes_ % kUnitBytes == codec::kSha256Bytes;
-  database_bytes_ = has_checksum ? file_bytes_ - codec::kSha256Bytes : file_bytes_;
+SnapshotFile::SnapshotFile(std::string path, posix::InputFile file) : path_(std::move(path)), file_(std::move(file)) {
+  const bool has_checksum = file_.size_bytes() % kUnitBytes == codec::kSha256Bytes;
+  database_bytes_ = file_.size_bytes() - (has_checksum ? codec::kSha256Bytes : 0);
 }
 
 Result<SnapshotFile> SnapshotFile::open(const std::string& path) {
-  posix::Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  struct stat about{};
-  if (!file.is_open() || ::fstat(file.get(), &about) != 0) {
-    return std::unexpected(posix::system_error("open '" + path + "'", errno));
-  }
-  if (!S_ISREG(about.st_mode)) {
-    return fail(ErrorCode::invalid, "'" + path + "' is not a file");
-  }
-  return SnapshotFile(path, std::move(file), static_cast<std::uint64_t>(about.st_size));
+  Result<posix::InputFile> file = posix::InputFile::open(path);
+  QUORATE_TRY(file);
+  return SnapshotFile(path, std::move(*file));
 }
 
-Result<std::string> SnapshotFile::read(std::uint64_t offset, std::size_t size) {
-  std::string bytes(size, '\0');
-  for (std::size_t done = 0; done < size;) {
-    const ssize_t got = ::pread(file_.get(), bytes.data() + done, size - done, static_cast<off_t>(offset + done));
-    if (got < 0) {
-      return std::unexpected(posix::system_error("read '" + path_ + "'", errno));
-    }
-    if (got == 0) {
-      return fail(ErrorCode::corrupt, "'" + path_ + "' became shorter while it was read");
-    }
-    done += static_cast<std::size_t>(got);
-  }
-  return bytes;
-}
+Result<std::string> SnapshotFile::read(std::uint64_t offset, std::size_t size) { return file_.read(offset, size); }
 
 Status SnapshotFile::verify_checksum() {
-  if (database_bytes_ == file_bytes_) {
+  if (database_bytes_ == file_.size_bytes()) {
     return fail(ErrorCode::corrupt,
                 "'" + path_ + "' has no trailing SHA-256: it is truncated, or not a snapshot; a copy of etcd's " +
                     "member/snap/db has none either, and needs --skip-hash-check");

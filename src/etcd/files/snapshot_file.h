@@ -9,7 +9,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "env/posix/files.h"
+#include "env/posix/input/input_file.h"
 #include "etcd/files/backup/importer.h"
 #include "etcd/files/bbolt/reader.h"
 
@@ -28,11 +28,10 @@ class SnapshotFile final : public bbolt::Source {
   [[nodiscard]] Result<std::string> read(std::uint64_t offset, std::size_t size) override;
 
  private:
-  SnapshotFile(std::string path, posix::Descriptor file, std::uint64_t file_bytes);
+  SnapshotFile(std::string path, posix::InputFile file);
 
   std::string path_;
-  posix::Descriptor file_;
-  std::uint64_t file_bytes_;
+  posix::InputFile file_;
   std::uint64_t database_bytes_;  ///< less than the file size if there is a checksum
 };
 

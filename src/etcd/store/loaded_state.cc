@@ -59,6 +59,9 @@ Status LoadedState::add_meta(ByteView key, ByteView value) {
   if (!key.empty()) {
     return fail(ErrorCode::corrupt, "the key of the first record is not readable");
   }
+  if (read->revision == INT64_MAX) {
+    return fail(ErrorCode::corrupt, "the store's revision has no successor");
+  }
   has_meta_ = true;
   meta = *read;
   named_index_ = decode_index_head(index_head);
@@ -150,6 +153,11 @@ Status LoadedState::add_revision(ByteView key, ByteView value) {
   const Result<RecordView> view = read_record(value);
   if (!view) {
     return fail(view.error().code, view.error().text + " (revision " + std::to_string(at.main) + ")");
+  }
+  // The index takes revision 0 and version 0 for "none", and the next put adds one to the version.
+  if (at.main < 1 || (!view->tombstone && (view->kv.version < 1 || view->kv.version > INT64_MAX / 2))) {
+    return fail(ErrorCode::corrupt,
+                "revision " + text(at) + " is not valid with the version " + std::to_string(view->kv.version));
   }
   if (at.main > complete_above_) {
     if (at != expected_) {

@@ -13,6 +13,9 @@
 
 namespace quorate::group {
 
+/// The highest revision, zxid or timestamp that a file may bring. The rest is for bumps and later writes.
+inline constexpr std::int64_t kMaxRestoredVersion = std::int64_t{5} << 60;
+
 /// The counter with which a znode numbers its sequential children.
 struct NameCounter {
   std::string key{};

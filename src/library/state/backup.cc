@@ -10,6 +10,7 @@
 #include "group/restored_log.h"
 #include "library/state/block_file.h"
 #include "library/state/manifest.h"
+#include "library/state/metadata.h"
 #include "library/state/real_files.h"
 #include "library/state/snapshot_records.h"
 
@@ -52,9 +53,21 @@ Status read_backup_records(BlockReader& in, const std::string& name, SnapshotWri
     if (!sizes.ok() || record.size() != key_size + value_size) {
       return refused();
     }
-    QUORATE_TRY(state.write(ByteView(record).substr(0, key_size), ByteView(record).substr(key_size)));
+    if (const Status written = state.write(ByteView(record).substr(0, key_size), ByteView(record).substr(key_size));
+        !written) {
+      return std::unexpected(written.error().with_context("'" + name + "'"));
+    }
   }
   return in.finish();
+}
+
+/// Also decodes the metadata, so that an error names the backup, and not a file of the new member.
+Status finish_restored_state(SnapshotWriter& state, GroupFiles& files, LogIndex index) {
+  QUORATE_TRY(state.finish(index));
+  const Result<std::unique_ptr<BlockReader>> file = files.open_state({group::kFirstGeneration, index});
+  QUORATE_TRY(file);
+  QUORATE_TRY(read_metadata(**file));
+  return {};
 }
 
 }  // namespace
@@ -107,7 +120,9 @@ Result<std::uint32_t> restore_group(GroupId group, const std::filesystem::path& 
   SnapshotWriter state(group_files, group::kFirstGeneration);
   QUORATE_TRY(read_backup_records(in, backup.string(), state));
   const LogIndex index = group::kRestoredEntry.index;
-  QUORATE_TRY(state.finish(index));
+  if (const Status finished = finish_restored_state(state, group_files, index); !finished) {
+    return std::unexpected(finished.error().with_context("'" + backup.string() + "'"));
+  }
   QUORATE_TRY(
       write_manifest(records, {group, group::kFirstGeneration}, {.index = index, .is_on_disk = state.is_on_disk()}));
   return in.sum();

@@ -73,7 +73,11 @@ TEST_F(StateFiles, NoDamagedByteIsGivenOutAndNoEndIsMissed) {
 }
 
 TEST_F(StateFiles, ASnapshotWritesNothingOutsideItsDirectory) {
-  for (const char* key : {"f../escaped", "f/tmp/escaped", "da/../../escaped", "x", ""}) {
+  std::string deep = "d";
+  while (deep.size() < 200) {
+    deep += "a/a";
+  }
+  for (const char* key : {"f../escaped", "f/tmp/escaped", "da/../../escaped", "x", "", "f", "d.", deep.c_str()}) {
     const Status written = SnapshotWriter(files, Generation(2)).write(key, "bytes");
     EXPECT_TRUE(!written && written.error().code == ErrorCode::invalid) << key;
   }

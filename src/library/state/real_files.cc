@@ -1,6 +1,7 @@
 #include "library/state/real_files.h"
 
 #include <cerrno>
+#include <climits>
 #include <string>
 #include <utility>
 
@@ -9,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "codec/quoted.h"
 
 namespace quorate::library {
 namespace {
@@ -82,13 +84,16 @@ class RealFile final : public env::File {
 }  // namespace
 
 std::unexpected<Error> file_error(std::string_view what, const std::filesystem::path& path, std::error_code reason) {
-  return fail(ErrorCode::io, "cannot " + std::string(what) + " '" + path.string() + "': " + reason.message());
+  return fail(ErrorCode::io,
+              "cannot " + std::string(what) + " " + codec::quoted(path.string(), PATH_MAX) + ": " + reason.message());
 }
 
 Result<std::unique_ptr<env::File>> open_real_file(const std::filesystem::path& path, env::OpenMode mode,
                                                   const FileConfig& config) {
   const bool is_new = mode == env::OpenMode::create_new;
-  const int descriptor = ::open(path.c_str(), O_CLOEXEC | (is_new ? O_WRONLY | O_CREAT | O_EXCL : O_RDONLY), 0600);
+  // With O_NONBLOCK, a FIFO fails at the first read instead of blocking here.
+  const int flags = is_new ? O_WRONLY | O_CREAT | O_EXCL : O_RDONLY | O_NONBLOCK | O_NOCTTY;
+  const int descriptor = ::open(path.c_str(), flags | O_CLOEXEC, 0600);
   if (descriptor < 0) {
     return file_error(is_new ? "create" : "open", path, last_system_error());
   }

@@ -4,6 +4,8 @@
 #include <functional>
 #include <utility>
 
+#include "base/text.h"
+#include "codec/quoted.h"
 #include "library/state/real_files.h"
 
 namespace quorate::library {
@@ -18,9 +20,17 @@ void add_to_page(env::RecordPage& page, ByteView key, ByteView value) {
   page.bytes.append(key).append(value);
 }
 
-bool stays_inside(const std::filesystem::path& path) {
-  return path.is_relative() && !path.native().contains('\0') &&
-         std::ranges::none_of(path, [](const std::filesystem::path& part) { return part == ".."; });
+/// True for the path of a file or directory below a state machine's directory. The limits bound the recursion that
+/// creates and removes it.
+bool stays_inside(std::string_view path) {
+  constexpr std::size_t kMaxPathBytes = 4096;
+  constexpr std::size_t kMaxDepth = 64;
+  if (path.empty() || path.size() > kMaxPathBytes || path.ends_with('/') || path.contains('\0')) {
+    return false;
+  }
+  const std::vector<std::string_view> names = split(path, '/');
+  const auto is_special = [](std::string_view name) { return name.empty() || name == "." || name == ".."; };
+  return names.size() <= kMaxDepth && std::ranges::none_of(names, is_special);
 }
 
 }  // namespace
@@ -126,11 +136,14 @@ Status SnapshotWriter::write_to_directory(ByteView key, ByteView value) {
     return file_->append(value);
   }
   QUORATE_TRY(close_file());
-  if ((!key.starts_with(kDirectoryKey) && !key.starts_with(kFileKey)) || !stays_inside(key.substr(1))) {
-    return fail(ErrorCode::invalid, "a saved state has a record with the unknown key '" + std::string(key) + "'");
+  const bool is_root = key == ByteView(&kDirectoryKey, 1);
+  const bool has_path = key.starts_with(kDirectoryKey) || key.starts_with(kFileKey);
+  if (!is_root && !(has_path && stays_inside(key.substr(1)))) {
+    return fail(ErrorCode::invalid, "a saved state has a record with the unknown key " + codec::quoted(key) +
+                                        ": a path must be relative, with at most 64 names and 4096 bytes");
   }
   const std::filesystem::path root = files_.state_machine_directory(generation_);
-  const std::filesystem::path path = key.size() == 1 ? root : root / key.substr(1);
+  const std::filesystem::path path = is_root ? root : root / key.substr(1);
   if (key.front() == kDirectoryKey) {
     directories_.push_back(path);
     return make_real_directory(path, files_.config());

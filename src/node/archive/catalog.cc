@@ -5,7 +5,6 @@
 #include <set>
 
 #include "base/text.h"
-#include "base/utc_text.h"
 #include "group/state_machine/command.h"
 
 namespace quorate::archive {
@@ -14,26 +13,21 @@ namespace {
 /// Consecutive logs overlap, and near a snapshot the older one is needed: see point_at_time().
 constexpr int kEarlierLogs = 2;
 
-constexpr auto kPartFields = [](auto& field, auto& one) {
-  field.in_order(one.backup, one.service, one.timeline, one.time_ms, one.position.index, one.position.term,
-                 one.position.leadership, one.version, one.chunks, one.bytes, one.digest, one.is_continuous,
-                 one.lacks_quorum, one.parent);
-  field(15, one.splits, [](auto& inner, auto& split) { inner.in_order(split.key, split.is_manual); });
-  field(16, one.promised_from_ms);
-};
-constexpr auto kManifestFields = [](auto& field, auto& parts) { field(1, parts, kPartFields); };
+/// Retention deletes a manifest now and then, but not during each of so many listings.
+constexpr int kMaxListings = 100;
 
-Result<std::vector<Part>> read_manifest(ObjectStore& store, const std::string& backup) {
-  const Result<std::string> bytes = store.get("manifests/" + backup);
-  QUORATE_TRY(bytes);
-  const auto parts = codec::decode_message<std::vector<Part>>(*bytes, kManifestFields);
-  const auto is_valid = [&](const Part& part) {
-    return part.backup == backup && (part.parent.empty() || is_backup_id(part.parent));
-  };
-  if (!parts || !std::ranges::all_of(*parts, is_valid)) {
-    return fail(ErrorCode::corrupt, "the manifest of backup " + backup + " is malformed");
+/// None unless `name` is exactly what Segment::name() gives. Another spelling of its numbers would name an object that
+/// is never read, and so never authenticated.
+std::optional<Segment> parse_segment(const std::string& name, const Part& part) {
+  const std::vector<std::string_view> words = split(name, '-');
+  if (words.size() != 4 || words[0] != part.service) {
+    return std::nullopt;
   }
-  return *parts;
+  const Segment segment{LogIndex(parse_number(words[1]).value_or(0)), LogIndex(parse_number(words[2]).value_or(0)),
+                        parse_number<std::int64_t>(words[3]).value_or(0)};
+  const bool is_in_range =
+      segment.after <= segment.last && segment.last <= kMaxLogIndex && segment.time_ms <= kMaxTimeMs;
+  return is_in_range && segment.name(part).ends_with("/" + name) ? std::optional(segment) : std::nullopt;
 }
 
 /// A replay never reads an empty segment, so its name alone would extend a window. The archiver may just have replaced
@@ -48,13 +42,8 @@ Status list_segments(ObjectStore& store, Window& window) {
   QUORATE_TRY(names);
   std::vector<Segment> segments;
   for (const std::string& name : *names) {
-    const std::vector<std::string_view> words = split(name, '-');
-    if (words.size() != 4 || words[0] != window.part.service) {
-      continue;
-    }
-    if (parse_number(words[1]) && parse_number(words[2]) && parse_number<std::int64_t>(words[3])) {
-      segments.push_back({LogIndex(*parse_number(words[1])), LogIndex(*parse_number(words[2])),
-                          *parse_number<std::int64_t>(words[3])});
+    if (const std::optional<Segment> segment = parse_segment(name, window.part)) {
+      segments.push_back(*segment);
     }
   }
   std::ranges::sort(segments);
@@ -83,9 +72,10 @@ Result<bool> add_manifests(ObjectStore& store, Catalog& catalog, std::set<std::s
     if (!is_backup_id(backup) || !seen.insert(backup).second) {
       continue;
     }
-    if (const Result<std::vector<Part>> parts = read_manifest(store, backup)) {
-      for (const Part& part : *parts) {
-        catalog.windows.push_back({part});
+    if (Result<std::vector<Part>> parts = read_manifest(store, backup)) {
+      for (Part& part : *parts) {
+        part.splits = std::vector<Part::Split>();
+        catalog.windows.push_back({std::move(part)});
       }
     } else if (parts.error().code == ErrorCode::not_found) {
       is_current = false;
@@ -114,7 +104,11 @@ Status Window::list_log(ObjectStore& store) {
 Result<Catalog> Catalog::read(ObjectStore& store) {
   Catalog catalog;
   std::set<std::string> seen;
+  int listings = 0;
   for (Result<bool> is_current = false; !*is_current;) {
+    if (++listings > kMaxListings) {
+      return fail(ErrorCode::io, "the folder manifests keeps listing objects that do not exist");
+    }
     is_current = add_manifests(store, catalog, seen);
     QUORATE_TRY(is_current);
   }
@@ -176,30 +170,6 @@ const Window* Catalog::last_before(const Part& next) const {
   return nullptr;
 }
 
-std::string backup_id(std::int64_t time_ms, std::uint32_t random) {
-  std::string time = utc_text(time_ms);
-  std::erase_if(time, [](char c) { return c == '-' || c == ':'; });
-  return time + "-" + hex(std::uint64_t{1} << 32 | random).substr(1);
-}
-
-bool is_backup_id(std::string_view name) {
-  return std::ranges::equal(name, std::string_view("00000000T000000Z-00000000"), [](char c, char wanted) {
-    return wanted == '0' ? std::string_view("0123456789abcdef").contains(c) : c == wanted;
-  });
-}
-
-Status write_manifest(ObjectStore& store, const std::vector<Part>& parts) {
-  return store.put("manifests/" + parts.front().backup, codec::encode_message(parts, kManifestFields));
-}
-
-Result<Part> read_part(ObjectStore& store, const std::string& backup, const std::string& service) {
-  const Result<std::vector<Part>> parts = read_manifest(store, backup);
-  QUORATE_TRY(parts);
-  const auto part = std::ranges::find(*parts, service, &Part::service);
-  return part != parts->end() ? Result<Part>(*part)
-                              : fail(ErrorCode::not_found, "backup " + backup + " lacks " + service);
-}
-
 Status remove_backup(ObjectStore& store, const std::string& backup) {
   QUORATE_TRY(store.remove("manifests/" + backup));
   for (const std::string& folder : {"log/" + backup, "data/" + backup}) {
@@ -228,8 +198,14 @@ Result<std::vector<Entry>> decode_segment(const Part& part, const Segment& segme
   codec::Reader in(bytes);
   for (LogIndex index = segment.after; index < segment.last;) {
     index = index.next();
-    if (entries.emplace_back(Entry::read(in)).position.index != index || !in.ok()) {
+    const Entry& entry = entries.emplace_back(Entry::read(in));
+    if (entry.position.index != index || !in.ok()) {
       return fail(ErrorCode::corrupt, segment.name(part) + " lacks the entry " + std::to_string(index.value()));
+    }
+    if (const std::int64_t time_ms = time_of(entry); time_ms < 0 || time_ms > kMaxTimeMs) {
+      return fail(ErrorCode::corrupt, segment.name(part) + ": the time of entry " + std::to_string(index.value()) +
+                                          " is " + std::to_string(time_ms) + "; the limit is " +
+                                          std::to_string(kMaxTimeMs));
     }
   }
   return entries;

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "node/archive/part.h"
+#include "node/archive/manifest.h"
 
 namespace quorate::archive {
 
@@ -32,7 +32,7 @@ struct Segment {
 
 /// A part with the log that continues it.
 struct Window {
-  Part part;
+  Part part;                        ///< without its splits, which may be large: see read_part()
   std::vector<Segment> segments{};  ///< without holes; they may overlap
   std::int64_t end_ms = part.time_ms;
   /// If a segment is missing, this is the time of the last segment after the gap.
@@ -70,12 +70,6 @@ struct Catalog {
   [[nodiscard]] const Window* last_before(const Part& next) const;
 };
 
-/// For example "20270104T120000Z-5f3a9c01".
-[[nodiscard]] std::string backup_id(std::int64_t time_ms, std::uint32_t random);
-[[nodiscard]] bool is_backup_id(std::string_view name);
-
-[[nodiscard]] Status write_manifest(ObjectStore& store, const std::vector<Part>& parts);
-[[nodiscard]] Result<Part> read_part(ObjectStore& store, const std::string& backup, const std::string& service);
 [[nodiscard]] Status remove_backup(ObjectStore& store, const std::string& backup);
 
 /// The entries point into `bytes`.

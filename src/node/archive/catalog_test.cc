@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/text.h"
 #include "group/state_machine/command.h"
 #include "node/archive/audit.h"
 #include "node/archive/memory_store_for_test.h"
@@ -77,6 +78,7 @@ TEST_F(Backups, ATimeThatOccurredTwiceIsRefused) {
   add_log(part, 12, {9000}, 9000);
   add_log(part, 13, {3000, 9500}, 4000);
   EXPECT_TRUE(at(5000).contains("ambiguous"));
+  EXPECT_TRUE(at(5000).contains("--to-time 1970-01-01T00:00:02.999Z\n") && at(5000).contains("00:00:09.000Z\n"));
   EXPECT_EQ(at(2999), "11");
   EXPECT_EQ(at(9000), "14");
 }
@@ -92,6 +94,54 @@ TEST_F(Backups, ARollbackMakesTheLatestPointAmbiguousAndDisplacesNothing) {
   add_continuous(9000, 10);
   EXPECT_TRUE(text(latest_point(catalog(), "s")).contains("ambiguous"));
   EXPECT_TRUE(expired({}).empty());
+}
+
+TEST_F(Backups, AnAmbiguousLatestPointListsEachHistoryOnce) {
+  const std::string longest = add_continuous(1000, 30).backup;
+  add_continuous(20'000, 15);
+  const std::string middle = add_continuous(30'000, 20).backup;
+  const std::string newest = add_continuous(90'000, 10).backup;
+  const std::string error = text(latest_point(catalog(), "s"));
+  const std::vector<std::string_view> lines = split(error, '\n');
+  ASSERT_EQ(lines.size(), 7U) << error;
+  EXPECT_EQ(lines[1], "  --backup " + longest + " --to-end");
+  EXPECT_TRUE(lines[2].ends_with("lacks nothing if a clock went back, but the later writes of backup " + newest +
+                                 " if disks went back"));
+  EXPECT_EQ(lines[3], "  --backup " + middle + " --to-end");
+  EXPECT_TRUE(lines[4].contains("lacks the log entries 21 to 30 of backup " + longest + ", and the later writes"));
+  EXPECT_TRUE(lines[6].ends_with("lacks the log entries 11 to 30 of backup " + longest));
+  EXPECT_EQ(text(find_point(store_, catalog(), "s", {.backup = middle, .is_end = true})), "20");
+}
+
+TEST_F(Backups, AStoreAddressesNothingOutsideItsRoot) {
+  for (const char* name : {"", "/a", "a/", "a//b", "..", "a/../../b", "a/./b", "a\nb", "a?b", "%2e%2e/a"}) {
+    EXPECT_FALSE(store_.put(name, "") || store_.list(name) || store_.remove(name)) << name;
+    store_.objects[name] = "";
+    EXPECT_FALSE(store_.get(name) || store_.read_in_order({name})()) << name;
+  }
+  store_.objects = {{"f/..", ""}, {"f/\x1b", ""}, {"f/own", ""}};
+  EXPECT_EQ(*store_.list("f"), std::vector<std::string>{"own"});
+}
+
+TEST_F(Backups, ASegmentWithAnotherSpellingOrBeyondTheLimitsExtendsNoLog) {
+  const Part part = add_continuous(1000, 10);
+  for (const char* name : {"/s-010-010-9000", "/s-10-10-9223372036854775807", "/s-10-18446744073709551615-9000"}) {
+    store_.objects["log/" + part.backup + name] = "";
+  }
+  EXPECT_EQ(catalog().windows.front().end_ms, 1000);
+}
+
+TEST_F(Backups, RecordsMustAscendAndFitTheSizeOfTheirPart) {
+  PartWriter out(store_, {.backup = backup_id(0, 0), .service = "s"});
+  EXPECT_TRUE(out.add("b", "") && out.flush() && out.add("a", "") && out.flush());
+  EXPECT_TRUE(read_back(store_, out.part).error().text.ends_with("/s-1 has the key 'a' out of order"));
+  out.part.bytes = 0;
+  EXPECT_TRUE(read_back(store_, out.part).error().text.contains("/s-0 exceeds the 0 bytes"));
+}
+
+TEST_F(Backups, NoManifestIsWrittenThatCouldNotBeRead) {
+  EXPECT_TRUE(write_manifest(store_, {{.backup = backup_id(0, 0), .service = "s", .chunks = 1U << 20}}));
+  EXPECT_FALSE(write_manifest(store_, {{.backup = backup_id(0, 0), .service = "s", .chunks = (1U << 20) + 1}}));
 }
 
 TEST_F(Backups, ASnapshotFromASlowClockAddsNoLaterWrite) {
@@ -262,7 +312,7 @@ TEST_F(Backups, AParentIsRecentAndALostOneIsAGap) {
 TEST_F(Backups, ATimeThatTwoBackupsClaimIsRefused) {
   add_log(add_continuous(5000, 10), 10, {}, 8000);
   add_log(add_continuous(1000, 20), 20, {}, 9000);
-  EXPECT_TRUE(at(7000).contains("ambiguous"));
+  EXPECT_TRUE(at(7000).contains("ambiguous") && at(7000).contains("lacks the log entries 11 to 20"));
   EXPECT_EQ(at(8500), "20");
   add_continuous(4000, 10);
   Catalog recent = *Catalog::read(store_);

@@ -11,17 +11,17 @@ namespace quorate::archive {
 
 class MemoryStore final : public ObjectStore {
  public:
-  Status put(const std::string& name, ByteView bytes) override {
+  Status put_object(const std::string& name, ByteView bytes) override {
     QUORATE_TRY(fault());
     objects[name] = bytes;
     return fault();
   }
-  Result<std::string> get(const std::string& name) override {
+  Result<std::string> get_object(const std::string& name) override {
     QUORATE_TRY(check_access(name));
     return objects.contains(name) ? Result<std::string>(objects[name])
                                   : fail(ErrorCode::not_found, name + " is missing");
   }
-  Result<std::vector<std::string>> list(const std::string& folder) override {
+  Result<std::vector<std::string>> list_folder(const std::string& folder) override {
     QUORATE_TRY(check_access(folder));
     std::set<std::string> names;
     for (const auto& [name, bytes] : objects) {
@@ -31,7 +31,7 @@ class MemoryStore final : public ObjectStore {
     }
     return std::vector(names.begin(), names.end());
   }
-  Status remove(const std::string& name) override {
+  Status remove_object(const std::string& name) override {
     if (undeletable.contains(name)) {
       return fail(ErrorCode::io, name + " cannot be deleted");
     }

@@ -72,7 +72,7 @@ class PartReader {
  public:
   PartReader(ObjectStore& store, const Part& part) : store_(store), part_(part) {}
   PartReader(const PartReader&) = delete;
-  /// Moves to the first or next record. After the last one, checks the digest.
+  /// Moves to the first or next record. Checks the order of the keys, the size, and at the end the digest.
   [[nodiscard]] Status next();
 
   bool has_record = false;
@@ -80,12 +80,17 @@ class PartReader {
   ByteView value;
 
  private:
+  [[nodiscard]] Status read_chunk();
+  [[nodiscard]] std::unexpected<Error> damaged(const std::string& what) const;
+
   ObjectStore& store_;
   const Part& part_;
   std::uint64_t next_chunk_ = 0;
   ObjectStore::NextObject read_chunk_;
   std::string chunk_;
   codec::Reader rest_{ByteView()};
+  std::string previous_key_;
+  std::uint64_t bytes_ = 0;
   std::uint32_t digest_ = 0;
 };
 

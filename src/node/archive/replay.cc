@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "codec/quoted.h"
 #include "consensus/contract/membership_codec.h"
 #include "group/replica/applier.h"
 
@@ -17,6 +18,10 @@ constexpr std::uint64_t kEntriesAtOnce = 1024;
 struct NoWaiter {
   void on_ready(std::uint64_t) {}
 };
+
+std::unexpected<Error> in_records_of(const Part& part, const Error& error) {
+  return std::unexpected(error.with_context("data/" + part.backup + "/" + part.service + "-*"));
+}
 
 }  // namespace
 
@@ -59,7 +64,9 @@ Status Replay::load(const Part& part) {
   PartReader in(store_, part);
   QUORATE_TRY(in.next());
   while (in.has_record) {
-    QUORATE_TRY(machine.restore(in.key, in.value));
+    if (const Status restored = machine.restore(in.key, in.value); !restored) {
+      return in_records_of(part, restored.error().with_context("the record " + codec::quoted(in.key)));
+    }
     batch.put(Buffer::concat(std::array{space.view(), in.key}), Buffer::copy_of(in.value));
     bytes += in.key.size() + in.value.size();
     QUORATE_TRY(in.next());
@@ -69,12 +76,19 @@ Status Replay::load(const Part& part) {
     }
   }
   const Result<LogIndex> index = machine.finish_restore();
-  QUORATE_TRY(index);
+  if (!index) {
+    return in_records_of(part, index.error());
+  }
   if (*index != part.position.index || index->is_none()) {
     return fail(ErrorCode::corrupt, "the records of " + part.service + " in backup " + part.backup +
                                         " are not from the index that its manifest names");
   }
   machine.adopt_restored();
+  if (state_.version() < 0 || state_.version() > group::kMaxRestoredVersion) {
+    return in_records_of(
+        part, {ErrorCode::corrupt, "the revision or zxid is " + std::to_string(state_.version()) + "; the limit is " +
+                                       std::to_string(group::kMaxRestoredVersion)});
+  }
   position_ = part.position;
   time_ms_ = part.time_ms;
   return {};
@@ -102,7 +116,10 @@ Status Replay::run(const Window& window, LogIndex last, std::optional<std::int64
     QUORATE_TRY(entries);
     for (auto entry = entries->begin(); entry != entries->end() && !is_done(); ++entry) {
       if (entry->position.index == position_.index.next()) {
-        QUORATE_TRY(apply(*entry, bytes, version));
+        if (const Status applied = apply(*entry, bytes, version); !applied) {
+          const std::string index = std::to_string(entry->position.index.value());
+          return std::unexpected(applied.error().with_context(segment.name(window.part) + ": entry " + index));
+        }
       } else if (entry->position.index >= position_.index && !entry->position.matches(position_)) {
         return fail(ErrorCode::foreign, segment.name(window.part) + " belongs to another history");
       }

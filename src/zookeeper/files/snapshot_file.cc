@@ -1,84 +1,111 @@
 #include "zookeeper/files/snapshot_file.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <fstream>
+#include <functional>
+#include <memory>
 
 #include <snappy.h>
+#include <unistd.h>
 #include <zlib.h>
 
+#include "env/posix/input/input_file.h"
+#include "env/posix/process_limits.h"
 #include "zookeeper/tree/jute.h"
 
 namespace quorate::zookeeper {
 namespace {
 
+using NextBytes = std::function<Result<std::string>()>;
+
 std::unexpected<Error> undecompressable() { return fail(ErrorCode::corrupt, "cannot be read or decompressed"); }
 
+/// The tree is built in memory, and a few megabytes can decompress to many gigabytes.
+Status read_within_memory(std::uint64_t file_bytes, const NextBytes& next, files::ServerState& state) {
+  const std::uint64_t machine_bytes = posix::machine_memory_bytes();
+  const std::uint64_t memory_bytes =
+      std::min(posix::cgroup_memory_bytes().value_or(UINT64_MAX), machine_bytes == 0 ? UINT64_MAX : machine_bytes);
+  const std::uint64_t max_bytes = file_bytes + memory_bytes / 2;
+  std::uint64_t read_bytes = 0;
+  const auto read = [&]() -> Result<std::string> {
+    Result<std::string> bytes = next();
+    read_bytes += bytes ? bytes->size() : 0;
+    if (read_bytes > max_bytes) {
+      return fail(ErrorCode::invalid,
+                  "it decompresses to more than " + std::to_string(max_bytes) + " bytes, half of the memory here",
+                  "if the tree is really that large, import it with more memory");
+    }
+    return bytes;
+  };
+  return files::read_snapshot_file(read, state);
+}
+
 /// Reads a gzip-compressed snapshot, or an uncompressed one, which zlib passes through unchanged.
-Status read_gzip_snapshot(const std::string& path, files::ServerState& state) {
-  gzFile_s* const opened = ::gzopen(path.c_str(), "rb");
+Status read_gzip_snapshot(posix::InputFile file, files::ServerState& state) {
+  const std::uint64_t file_bytes = file.size_bytes();
+  const posix::Descriptor descriptor = std::move(file).release();
+  const std::unique_ptr<gzFile_s, int (*)(gzFile)> opened(::gzdopen(::dup(descriptor.get()), "rb"), ::gzclose);
   if (opened == nullptr) {
     return fail(ErrorCode::io, "cannot be opened");
   }
-  constexpr std::size_t kReadBytes = 1U << 20;
+  constexpr std::size_t kReadBytes = 64U << 10;
   const auto read = [&]() -> Result<std::string> {
     std::string bytes(kReadBytes, '\0');
-    const int count = ::gzread(opened, bytes.data(), kReadBytes);
+    const int count = ::gzread(opened.get(), bytes.data(), kReadBytes);
     if (count < 0) {
       return undecompressable();
     }
     bytes.resize(static_cast<std::size_t>(count));
     return bytes;
   };
-  const Status outcome = files::read_snapshot_file(read, state);
-  ::gzclose(opened);
-  return outcome;
+  return read_within_memory(file_bytes, read, state);
 }
 
-/// Reads `size` bytes, or fewer at the end of the file.
-std::string next_bytes(std::ifstream& file, std::size_t size) {
-  std::string bytes(size, '\0');
-  file.read(bytes.data(), static_cast<std::streamsize>(size));
-  bytes.resize(static_cast<std::size_t>(file.gcount()));
-  return bytes;
-}
-
-/// Reads and decompresses the next block, which is stored as a 4-byte big-endian size followed by the compressed bytes.
-/// Returns an empty string at the end of the file.
-Result<std::string> next_snappy_block(std::ifstream& file) {
+/// Reads and decompresses the block at `offset`, and advances that. A block is stored as a 4-byte big-endian size
+/// followed by the compressed bytes. Returns an empty string at the end of the file.
+Result<std::string> next_snappy_block(const posix::InputFile& file, std::uint64_t& offset) {
   constexpr std::size_t kMaxBlockBytes = 16U << 20;  // ZooKeeper's blocks have 32 KiB
-  const std::string head = next_bytes(file, sizeof(std::int32_t));
-  if (head.empty()) {
+  Result<std::string> head = file.read(offset, sizeof(std::int32_t));
+  if (!head || head->empty()) {
     return head;
   }
-  const auto size = static_cast<std::uint32_t>(tree::JuteReader(head).int32());
-  const std::string block = size <= kMaxBlockBytes ? next_bytes(file, size) : "";
+  const auto size = static_cast<std::uint32_t>(tree::JuteReader(*head).int32());
+  const Result<std::string> block = file.read(offset + head->size(), size <= kMaxBlockBytes ? size : 0);
+  QUORATE_TRY(block);
+  offset += head->size() + block->size();
   std::size_t whole_size = 0;
   std::string bytes;
-  if (!snappy::GetUncompressedLength(block.data(), block.size(), &whole_size) || whole_size > kMaxBlockBytes ||
-      !snappy::Uncompress(block.data(), block.size(), &bytes)) {
+  if (!snappy::GetUncompressedLength(block->data(), block->size(), &whole_size) || whole_size > kMaxBlockBytes ||
+      !snappy::Uncompress(block->data(), block->size(), &bytes)) {
     return undecompressable();
   }
   return bytes;
 }
 
 /// Reads a snapshot in the format of snappy-java's SnappyOutputStream: a header followed by blocks.
-Status read_snappy_snapshot(const std::string& path, files::ServerState& state) {
+Status read_snappy_snapshot(const posix::InputFile& file, files::ServerState& state) {
   constexpr std::size_t kHeaderBytes = 16;  // the magic bytes and two versions
-  std::ifstream file(path, std::ios::binary);
-  if (!file) {
-    return fail(ErrorCode::io, "cannot be opened");
-  }
-  if (!next_bytes(file, kHeaderBytes).starts_with("\x82SNAPPY")) {
+  const Result<std::string> header = file.read(0, kHeaderBytes);
+  QUORATE_TRY(header);
+  if (!header->starts_with("\x82SNAPPY")) {
     return undecompressable();
   }
-  return files::read_snapshot_file([&file] { return next_snappy_block(file); }, state);
+  std::uint64_t offset = kHeaderBytes;
+  return read_within_memory(file.size_bytes(), [&] { return next_snappy_block(file, offset); }, state);
 }
 
 }  // namespace
 
 Status read_zookeeper_snapshot(const std::string& path, files::ServerState& state) {
-  return path.ends_with(".snappy") ? read_snappy_snapshot(path, state) : read_gzip_snapshot(path, state);
+  Result<posix::InputFile> file = posix::InputFile::open(path);
+  if (!file) {
+    return fail(ErrorCode::io, file.error().text);
+  }
+  if (file->size_bytes() == 0) {  // zlib would ignore the size, and a file in /proc has none
+    return fail(ErrorCode::corrupt, "the file is empty");
+  }
+  return path.ends_with(".snappy") ? read_snappy_snapshot(*file, state) : read_gzip_snapshot(std::move(*file), state);
 }
 
 }  // namespace quorate::zookeeper

@@ -11,8 +11,8 @@
 
 namespace quorate::zookeeper {
 
-/// Loads a snapshot file into `state`. Fails with `io` if it cannot be opened, and with `corrupt` if it is damaged or
-/// incomplete. The error texts omit the file name.
+/// Loads a snapshot file into `state`. Fails with `io` if it cannot be opened, with `corrupt` if it is damaged or
+/// incomplete, and with `invalid` if it decompresses to more than half of the memory. The caller adds the file name.
 [[nodiscard]] Status read_zookeeper_snapshot(const std::string& path, files::ServerState& state);
 
 }  // namespace quorate::zookeeper

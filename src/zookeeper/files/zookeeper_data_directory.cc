@@ -3,17 +3,20 @@
 #include <algorithm>
 #include <charconv>
 #include <filesystem>
-#include <fstream>
 #include <iterator>
 #include <set>
 #include <tuple>
 #include <utility>
 
 #include "base/text.h"
+#include "codec/quoted.h"
+#include "env/posix/input/input_file.h"
+#include "group/state_machine/offline_state.h"
 #include "zookeeper/config/zookeeper_fence.h"
 #include "zookeeper/files/format/log_file.h"
 #include "zookeeper/files/format/snapshot.h"
 #include "zookeeper/files/snapshot_file.h"
+#include "zookeeper/tree/path.h"
 
 namespace quorate::zookeeper {
 namespace {
@@ -114,13 +117,13 @@ class Reader {
                                           "' has nodes without ACLs, and the log does not "
                                           "have them either: import the data of another server");
     }
+    if (const Status ephemerals = result_.state->check_ephemerals(); !ephemerals) {
+      return name_file(log_folder_, ephemerals.error());
+    }
     if (!result_.has_log) {
       include_later_changes();
     }
-    if (std::ifstream epoch_file(folder_ + "/currentEpoch"); epoch_file) {
-      epoch_file >> result_.epoch;
-      result_.is_of_ensemble = true;
-    }
+    QUORATE_TRY(read_epoch());
     result_.epoch = std::max(result_.epoch, result_.state->zxid >> kEpochShift);
     // Clients may have seen the zxid with which this epoch began, although no log contains it. Do not go below it.
     result_.state->zxid = std::max(result_.state->zxid, result_.epoch << kEpochShift);
@@ -146,6 +149,24 @@ class Reader {
     return snapshots.size() != 1 || snapshots.front().zxid == 0;
   }
 
+  Status read_epoch() {
+    constexpr std::size_t kMaxBytes = 64;
+    constexpr std::int64_t kMaxEpoch = group::kMaxRestoredVersion >> kEpochShift;
+    const std::string path = folder_ + "/currentEpoch";
+    const Result<std::string> text = posix::InputFile::read_all(posix::InputFile::open(path), kMaxBytes);
+    if (!text && text.error().code == ErrorCode::not_found) {
+      return {};
+    }
+    QUORATE_TRY(text);
+    result_.is_of_ensemble = true;
+    result_.epoch = parse_number<std::int64_t>(quorate::trim(*text, " \r\n")).value_or(-1);
+    if (result_.epoch < 0 || result_.epoch > kMaxEpoch) {
+      return name_file(path, {ErrorCode::corrupt, "the epoch " + codec::quoted(*text) + " is not a number from 0 to " +
+                                                      std::to_string(kMaxEpoch)});
+    }
+    return {};
+  }
+
   /// Raises the state's zxid to the highest zxid of any node. ZooKeeper's snapshots are fuzzy, so nodes may have later
   /// zxids than the one in the file's name.
   void include_later_changes() {
@@ -158,6 +179,10 @@ class Reader {
   Status read_newest_snapshot(const std::vector<DataFile>& logs) {
     std::vector<DataFile> snapshots = files_of(folder_, "snapshot.");
     for (; !snapshots.empty(); snapshots.pop_back()) {
+      if (static_cast<std::uint64_t>(snapshots.back().zxid) > group::kMaxRestoredVersion) {
+        return name_file(snapshots.back().path, {ErrorCode::corrupt, "the zxid in its name exceeds " +
+                                                                         shown_zxid(group::kMaxRestoredVersion)});
+      }
       result_.state = std::make_unique<files::ServerState>();
       const Status read = read_zookeeper_snapshot(snapshots.back().path, *result_.state);
       if (read) {
@@ -181,12 +206,9 @@ class Reader {
   }
 
   Status read_log(const std::string& path) {
-    std::ifstream stream(path, std::ios::binary);
-    const std::string bytes{std::istreambuf_iterator<char>(stream), {}};
-    if (!stream) {
-      return fail(ErrorCode::io, "cannot read '" + path + "'");
-    }
-    files::LogFile log(bytes);
+    const Result<posix::InputFile> file = posix::InputFile::open(path);
+    QUORATE_TRY(file);
+    files::LogFile log([&file](std::uint64_t offset, std::size_t size) { return file->read(offset, size); });
     while (true) {
       const Result<std::optional<tree::Transaction>> next = log.next();
       if (!next) {
@@ -200,7 +222,7 @@ class Reader {
     }
   }
 
-  Status apply(const tree::Transaction& transaction, const std::string& path, std::size_t offset) {
+  Status apply(const tree::Transaction& transaction, const std::string& path, std::uint64_t offset) {
     const std::int64_t last = result_.state->zxid;
     for (Unusable& snapshot : unusable_) {
       snapshot.is_covered = snapshot.is_covered || snapshot.file.zxid == transaction.zxid;

@@ -77,6 +77,10 @@ bool is_valid_path(ByteView path) {
   return true;
 }
 
+bool is_well_formed_path(ByteView path) {
+  return path == "/" || (path.starts_with('/') && !path.ends_with('/') && !path.contains("//") && !path.contains('\0'));
+}
+
 bool has_parent(ByteView path) { return path.contains('/') && !path.contains('\0'); }
 
 bool is_permanent(ByteView path) {

@@ -17,6 +17,10 @@ namespace quorate::zookeeper::tree {
 /// True if a node may have this path. ZooKeeper validates UTF-16 code units, so characters above U+FFFF are invalid.
 [[nodiscard]] bool is_valid_path(ByteView path);
 
+/// True if the path consists of names, each after one '/'. The tree relies on this. It is weaker than is_valid_path(),
+/// because older versions of ZooKeeper allowed more characters.
+[[nodiscard]] bool is_well_formed_path(ByteView path);
+
 /// True if the path has a parent and no NUL bytes. ZooKeeper checks this before it looks up the parent.
 [[nodiscard]] bool has_parent(ByteView path);
 

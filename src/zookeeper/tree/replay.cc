@@ -56,6 +56,9 @@ class Replay {
       owner = Tree::kTimeToLive | in.int64();
     }
     const NodeIndex parent = tree_.nodes().find(parent_of(path));
+    if (!is_well_formed_path(path)) {
+      in.set_failed();
+    }
     if (!in.ok() || name_of(path).empty() || parent == kNoNode) {
       return;
     }
@@ -75,7 +78,7 @@ class Replay {
 
   void erase(ByteView path) {
     const NodeIndex parent = tree_.nodes().find(parent_of(path));
-    if (name_of(path).empty() || parent == kNoNode) {
+    if (name_of(path).empty() || parent == kNoNode || is_permanent(path)) {
       return;
     }
     const ChildrenImage before = tree_.children(parent);
@@ -128,7 +131,8 @@ class Replay {
     }
     return std::ranges::all_of(parts, [this](const auto& part) {
       JuteReader body(part.second);
-      return apply(part.first, body);
+      // ZooKeeper never nests them, and a forged log could do so until the stack overflows.
+      return part.first != std::to_underlying(Operation::multi) && apply(part.first, body);
     });
   }
 

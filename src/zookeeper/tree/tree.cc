@@ -455,7 +455,7 @@ bool Tree::has_had_children(NodeIndex node) const {
 bool Tree::restore(ByteView path, const NodeImage& image) {
   is_restoring_ = true;
   const NodeIndex parent = nodes_.find(parent_of(path));
-  if (parent == kNoNode) {
+  if (!is_well_formed_path(path) || parent == kNoNode || is_session(nodes_.extra(parent).owner)) {
     return false;
   }
   const NodeIndex node = nodes_.find(path);

@@ -136,7 +136,8 @@ class Tree {
   [[nodiscard]] ChildrenImage children(NodeIndex node) const;
   /// True if the node needs a children record. The counter alone does not tell, because it wraps around to 0.
   [[nodiscard]] bool has_had_children(NodeIndex node) const;
-  /// Restores a node from its record, replacing any existing node. Returns false if the parent is missing.
+  /// Restores a node from its record, replacing any existing node. Returns false if the path is malformed, or the
+  /// parent is missing or ephemeral.
   [[nodiscard]] bool restore(ByteView path, const NodeImage& image);
   [[nodiscard]] bool restore(ByteView path, const ChildrenImage& children);
   /// Rebuilds the quotas from the restored nodes. Call it after the last restore().

@@ -148,8 +148,8 @@ std::string revision_key(std::int64_t main, std::int64_t sub = 0) {
 }
 
 std::string put_of_k() {
-  std::string bytes(wire::key_value_size({.key = "k"}), '\0');
-  wire::write_key_value(bytes.data(), {.key = "k"});
+  std::string bytes(wire::key_value_size({.key = "k", .version = 1}), '\0');
+  wire::write_key_value(bytes.data(), {.key = "k", .version = 1});
   return bytes;
 }
 

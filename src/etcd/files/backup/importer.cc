@@ -5,16 +5,27 @@
 
 #include "codec/crc32c.h"
 #include "codec/proto_fields.h"
+#include "codec/quoted.h"
 #include "codec/writer.h"
 #include "etcd/files/backup/buckets.h"
 #include "etcd/store/records/version_record.h"
 #include "etcd/store/standby.h"
 #include "etcd/wire/reply.h"
+#include "group/state_machine/offline_state.h"
 
 namespace quorate::etcd::backup {
 namespace {
 
 std::unexpected<Error> damaged_backup(std::string what) { return fail(ErrorCode::corrupt, std::move(what)); }
+
+Status check_revision(const std::string& field, store::Revision at) {
+  const auto is_in_range = [](std::int64_t number) { return number >= 0 && number <= group::kMaxRestoredVersion; };
+  if (!is_in_range(at.main) || !is_in_range(at.sub)) {
+    return damaged_backup(field + " is " + std::to_string(at.main) + "." + std::to_string(at.sub) +
+                          "; it must be from 0 to " + std::to_string(group::kMaxRestoredVersion));
+  }
+  return {};
+}
 
 }  // namespace
 
@@ -74,13 +85,16 @@ Status Importer::on_auth(ByteView key, ByteView value) {
 Status Importer::on_user_or_role(ByteView name, ByteView value) {
   const auto kind = bucket_ == kUserBucket ? auth::ChangedRecord::Kind::user : auth::ChangedRecord::Kind::role;
   if (auth::AuthState ignored; !ignored.restore(kind, name, value)) {
-    return damaged_backup("a user or role is not readable");
+    return damaged_backup("the user or role " + codec::quoted(name) + " is not readable");
   }
   return put(keys_.auth(kind, name), Buffer::copy_of(value));
 }
 
 Status Importer::on_revision(ByteView key, ByteView value) {
   const std::optional<store::EtcdRevisionKey::Parts> parts = store::EtcdRevisionKey::parse(key);
+  if (parts.has_value()) {
+    QUORATE_TRY(check_revision("a revision", parts->at));
+  }
   if (parts.has_value() && value.empty()) {
     // `etcdutl snapshot restore --bump-revision` writes an empty value at the bumped revision, and marks it compacted.
     incomplete_ = parts->at.main;
@@ -90,6 +104,10 @@ Status Importer::on_revision(ByteView key, ByteView value) {
   wire::KeyValue kv;
   if (!parts.has_value() || !wire::read_key_value(value, kv) || kv.key.empty()) {
     return damaged_backup("the revision after " + std::to_string(stats_.revision) + " is not readable");
+  }
+  if (!parts->tombstone && (kv.version < 1 || kv.version > INT64_MAX / 2)) {
+    return damaged_backup("revision " + std::to_string(parts->at.main) + " has the version " +
+                          std::to_string(kv.version));
   }
   if (parts->at.main < 2 || (last_.has_value() && parts->at <= last_->at)) {
     return damaged_backup("revision " + std::to_string(parts->at.main) +
@@ -155,6 +173,7 @@ Status Importer::on_meta(ByteView key, ByteView value) {
   if (!parts.has_value()) {
     return damaged_backup("the compacted revision is not readable");
   }
+  QUORATE_TRY(check_revision("the compacted revision", parts->at));
   stats_.compact_revision = std::max(stats_.compact_revision, parts->at.main);
   return {};
 }
@@ -170,6 +189,11 @@ Result<ImportStats> Importer::finish() {
     return damaged_backup("revision " + std::to_string(incomplete_) +
                           " is missing or incomplete; the compacted revision is " +
                           std::to_string(stats_.compact_revision));
+  }
+  if (bump_ > group::kMaxRestoredVersion - stats_.revision) {
+    return fail(ErrorCode::invalid, "revision " + std::to_string(stats_.revision) + " cannot be bumped by " +
+                                        std::to_string(bump_) + "; the limit is " +
+                                        std::to_string(group::kMaxRestoredVersion));
   }
   if (bump_ > 0) {
     stats_.revision += bump_;

@@ -1,8 +1,10 @@
 #include "etcd/files/backup/offline_store.h"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
+#include "etcd/files/backup/command_check.h"
 #include "etcd/store/records/record.h"
 #include "etcd/store/records/version_record.h"
 #include "etcd/store/saved_index/recovery.h"
@@ -26,6 +28,10 @@ class OfflineStore final : public group::OfflineState, private store::StoreObser
     const Result<store::Command> command = store::decode_command(bytes);
     if (!command && command.error().code == ErrorCode::newer_format) {
       return std::unexpected(command.error());
+    }
+    QUORATE_TRY(check_command(bytes));
+    if (command) {
+      QUORATE_TRY(check_against_state(*command));
     }
     return std::string(command ? command->caller.user : "");
   }
@@ -90,6 +96,28 @@ class OfflineStore final : public group::OfflineState, private store::StoreObser
   }
 
  private:
+  /// A replica would stop at these commands. A restore must fail with an error instead.
+  Status check_against_state(const store::Command& command) const {
+    const auto kind = static_cast<store::CommandKind>(command.header.kind);
+    const auto standby =
+        kind == store::CommandKind::standby ? store::decode_standby_command(command.request) : std::nullopt;
+    if (standby && store_->standby().phase != store::StandbyState::Phase::none &&
+        standby->learner != store_->standby().learner) {
+      return fail(ErrorCode::corrupt, "it is for the standby of another learner");
+    }
+    const auto raise =
+        kind == store::CommandKind::raise_version ? store::read_version_raise(command.request) : std::nullopt;
+    const auto has_version = [&](NodeId member) {
+      const auto own = store_->members().find(member);
+      return own != store_->members().end() && store::published_version(own->second.view()) >= raise->version;
+    };
+    if (raise && raise->version > kNewestVersion && std::ranges::all_of(raise->members, has_version)) {
+      return fail(ErrorCode::newer_format, "it raises the cluster version to " + std::to_string(raise->version),
+                  "use a newer release");
+    }
+    return {};
+  }
+
   void on_events(std::int64_t, std::span<const store::Event> events) override {
     for (const store::Event& event : events) {
       on_change(event.key.view());

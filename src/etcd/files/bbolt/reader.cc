@@ -119,6 +119,7 @@ Status Reader::walk_elements(const Page& page, int depth, bool is_root_tree, Vis
   if (!is_leaf && page.count == 0) {
     return damaged("a branch page has no children");
   }
+  std::uint64_t item_bytes = 0;
   for (std::size_t i = 0; i < page.count; ++i) {
     const std::size_t begin = kPageHeaderBytes + i * kElementBytes;
     codec::Reader in(all.substr(std::min(begin, all.size())));
@@ -129,6 +130,12 @@ Status Reader::walk_elements(const Page& page, int depth, bool is_root_tree, Vis
     const PageId child = is_leaf ? 0 : in.u64();
     if (!in.ok() || begin + position + key_bytes + value_bytes > all.size()) {
       return damaged("an element lies outside of its page");
+    }
+    // Otherwise 65,535 elements could share one large value, and a small file would fill the disk.
+    item_bytes += key_bytes + value_bytes;
+    if (item_bytes > all.size()) {
+      return damaged("the elements of a page overlap: they have more than its " + std::to_string(all.size()) +
+                     " bytes");
     }
     const ByteView key = all.substr(begin + position, key_bytes);
     if (!is_leaf) {

@@ -3,7 +3,7 @@
 //
 // Invariants:
 //   1. The walk terminates for any input: it reads no more pages than the database claims to have, the tree has at most
-//      kMaxDepth levels, and keys must be ascending.
+//      kMaxDepth levels, and keys must be ascending. The items together are no larger than the file.
 //   2. Memory holds one page per level, each at most kMaxItemPageBytes.
 //   3. Unknown content is an error and is never skipped. Nested buckets are rejected, since etcd has none.
 // A value type, owned by one function; the source must outlive it.

@@ -21,7 +21,7 @@ inline constexpr std::size_t kSnapshotBytes = 1000;
 
 class Store final : public ObjectStore {
  public:
-  Status put(const std::string& name, ByteView bytes) override {
+  Status put_object(const std::string& name, ByteView bytes) override {
     QUORATE_TRY(check(name));
     if (used_ + bytes.size() >= capacity) {
       return fail(ErrorCode::no_space, "the store is full");
@@ -31,7 +31,7 @@ class Store final : public ObjectStore {
     used_ += bytes.size();
     return check(name);
   }
-  Result<std::string> get(const std::string& name) override {
+  Result<std::string> get_object(const std::string& name) override {
     QUORATE_TRY(check(name));
     if (!objects.contains(name)) {
       return fail(ErrorCode::not_found, name + " is missing");
@@ -41,7 +41,7 @@ class Store final : public ObjectStore {
     }
     return objects[name];
   }
-  Result<std::vector<std::string>> list(const std::string& folder) override {
+  Result<std::vector<std::string>> list_folder(const std::string& folder) override {
     QUORATE_TRY(check(folder));
     const std::string prefix = folder + "/";
     std::vector<std::string> names;
@@ -52,7 +52,7 @@ class Store final : public ObjectStore {
     }
     return names;
   }
-  Status remove(const std::string& name) override {
+  Status remove_object(const std::string& name) override {
     QUORATE_TRY(check(name));
     if (objects.contains(name)) {
       before_removal(name);

@@ -29,7 +29,7 @@ class ReservingStore final : public ObjectStore {
     }
   }
 
-  Status put(const std::string& name, ByteView bytes) override {
+  Status put_object(const std::string& name, ByteView bytes) override {
     const std::uint64_t reserve_bytes = configured_.value_or(for_members_.load());
     const env::DiskSpace space = measure_();
     const std::uint64_t left_bytes = space.free_bytes - std::min<std::uint64_t>(space.free_bytes, bytes.size());
@@ -40,9 +40,9 @@ class ReservingStore final : public ObjectStore {
     }
     return base_.put(name, bytes);
   }
-  Result<std::string> get(const std::string& name) override { return base_.get(name); }
-  Result<std::vector<std::string>> list(const std::string& folder) override { return base_.list(folder); }
-  Status remove(const std::string& name) override { return base_.remove(name); }
+  Result<std::string> get_object(const std::string& name) override { return base_.get(name); }
+  Result<std::vector<std::string>> list_folder(const std::string& folder) override { return base_.list(folder); }
+  Status remove_object(const std::string& name) override { return base_.remove(name); }
 
  private:
   ObjectStore& base_;

@@ -30,7 +30,7 @@ enum : std::int32_t {
 constexpr std::int32_t kProtocol = 0x10000;
 constexpr std::int32_t kNoEpoch = -1;                  // this server claims no earlier epoch
 constexpr std::string_view kSignature = "BenWasHere";  // follows a snapshot
-constexpr std::size_t kMaxRecordBytes = 256U << 20;
+constexpr std::size_t kMaxUnreadBytes = 256U << 20;
 
 }  // namespace
 
@@ -77,7 +77,7 @@ void Learner::on_bytes(Buffer bytes) {
   received_ += bytes.size();
   while (stream_ != nullptr && read_next()) {
   }
-  if (stream_ != nullptr && rest_.size() - used_ > kMaxRecordBytes) {
+  if (stream_ != nullptr && rest_.size() - used_ > kMaxUnreadBytes) {
     end("the leader sent data that is not valid ZooKeeper protocol");
   }
 }

@@ -67,7 +67,8 @@ struct LogEnd {
 };
 
 LogEnd read_log(const std::string& bytes) {
-  LogFile log(bytes);
+  LogFile log(
+      [&](std::uint64_t offset, std::size_t size) { return bytes.substr(std::min(offset, bytes.size()), size); });
   LogEnd end;
   while (true) {
     const Result<std::optional<tree::Transaction>> next = log.next();

@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "codec/quoted.h"
+#include "group/state_machine/offline_state.h"
 #include "zookeeper/files/format/checksums.h"
 #include "zookeeper/tree/jute.h"
 #include "zookeeper/tree/record.h"
@@ -11,6 +13,9 @@
 namespace quorate::zookeeper::files {
 
 bool ServerState::apply(const tree::Transaction& transaction, std::optional<tree::LoggedDigest>& digest) {
+  if (transaction.zxid < 0 || transaction.zxid > group::kMaxRestoredVersion) {
+    return false;
+  }
   if (transaction.type == tree::Transaction::kCreateSession) {
     sessions[transaction.session] = tree::opened_timeout_ms(transaction);
   } else if (transaction.type == std::to_underlying(tree::Operation::close_session)) {
@@ -32,6 +37,17 @@ bool ServerState::is_complete() const {
     const tree::NodeIndex node = tree.nodes().find(path);
     return node != tree::kNoNode && tree.acl_of(node) == missing_acl();
   });
+}
+
+Status ServerState::check_ephemerals() const {
+  Status has_no_children;
+  visit_nodes(tree, [&](const std::string& path, tree::NodeIndex node) {
+    const auto& extra = tree.nodes().extra(node);
+    if (tree::Tree::is_session(extra.owner) && extra.first_child != tree::kNoNode) {
+      has_no_children = fail(ErrorCode::corrupt, "the ephemeral node " + codec::quoted(path) + " has children");
+    }
+  });
+  return has_no_children;
 }
 
 Status ServerState::check_sessions() const {

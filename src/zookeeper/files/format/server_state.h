@@ -21,6 +21,9 @@
 
 namespace quorate::zookeeper::files {
 
+/// The limit for one record of a snapshot, and for one transaction. ZooKeeper's default limit is 1 MiB.
+inline constexpr std::size_t kMaxRecordBytes = 64U << 20;
+
 struct ServerState {
   tree::Tree tree;
   std::map<std::int64_t, std::int32_t> sessions;  ///< session id to timeout in ms
@@ -33,6 +36,8 @@ struct ServerState {
   [[nodiscard]] bool apply(const tree::Transaction& transaction, std::optional<tree::LoggedDigest>& digest);
   /// False if a node has no ACL, which means that transactions are missing.
   [[nodiscard]] bool is_complete() const;
+  /// Fails with `corrupt` if an ephemeral node has children. That is normal only before a fuzzy snapshot has its log.
+  [[nodiscard]] Status check_ephemerals() const;
   /// Fails with `invalid` if a session was created on server 255. The id of such a session starts with 0xff, which in a
   /// node's ephemeralOwner marks a TTL node. ZooKeeper with extendedTypesEnabled confuses the two as well.
   [[nodiscard]] Status check_sessions() const;

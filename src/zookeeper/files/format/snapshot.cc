@@ -1,8 +1,11 @@
 #include "zookeeper/files/format/snapshot.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/text.h"
+#include "codec/quoted.h"
+#include "group/state_machine/offline_state.h"
 #include "zookeeper/files/format/checksums.h"
 #include "zookeeper/tree/jute.h"
 
@@ -25,21 +28,16 @@ class FileBytes {
  public:
   explicit FileBytes(const std::function<Result<std::string>()>& read) : read_(read) {}
 
-  /// Appends the file's next bytes to the buffer. Returns false at the end of the file.
-  [[nodiscard]] Result<bool> read_more() {
-    Result<std::string> more = read_();
-    QUORATE_TRY(more);
-    rest_.erase(0, std::exchange(used_, 0));
-    rest_ += *more;
-    return !more->empty();
-  }
   /// Reads until at least `bytes` bytes are buffered. Returns false if the file ends first.
   [[nodiscard]] Result<bool> has(std::size_t bytes) {
     while (view().size() < bytes) {
-      const Result<bool> more = read_more();
-      if (!more || !*more) {
-        return more;
+      const Result<std::string> more = read_();
+      QUORATE_TRY(more);
+      if (more->empty()) {
+        return false;
       }
+      rest_.erase(0, std::exchange(used_, 0));
+      rest_ += *more;
     }
     return true;
   }
@@ -87,7 +85,17 @@ Result<std::size_t> SnapshotReader::take(ByteView bytes) {
     }
     taken = bytes.size() - in.remaining();
   }
-  return outcome_ ? Result<std::size_t>(taken) : std::unexpected(outcome_.error());
+  QUORATE_TRY(outcome_);
+  if (part_ != Part::end && bytes.size() - taken > kMaxRecordBytes) {
+    return fail(ErrorCode::corrupt,
+                "a record is unreadable, or has more than " + std::to_string(kMaxRecordBytes) + " bytes");
+  }
+  return taken;
+}
+
+bool SnapshotReader::refuse(const std::string& reason) {
+  outcome_ = fail(ErrorCode::corrupt, reason);
+  return false;
 }
 
 bool SnapshotReader::take_one(tree::JuteReader& in) {
@@ -104,11 +112,12 @@ bool SnapshotReader::take_one(tree::JuteReader& in) {
       }
       const std::int64_t id = in.int64();
       const std::int32_t timeout_ms = in.int32();
-      if (in.ok()) {
-        state_.sessions[id] = timeout_ms;
-        --left_;
+      if (!in.ok()) {
+        return false;
       }
-      return in.ok();
+      --left_;
+      return state_.sessions.emplace(id, timeout_ms).second ||
+             refuse("the session 0x" + hex(static_cast<std::uint64_t>(id)) + " occurs twice");
     }
     case Part::lists: {
       if (left_ <= 0) {
@@ -117,11 +126,12 @@ bool SnapshotReader::take_one(tree::JuteReader& in) {
       }
       const std::int64_t id = in.int64();
       const tree::Acl list = tree::take_acl(in);
-      if (in.ok()) {
-        lists_[id] = state_.tree.acls().use(list);
-        --left_;
+      if (!in.ok()) {
+        return false;
       }
-      return in.ok();
+      --left_;
+      return lists_.emplace(id, state_.tree.acls().use(list)).second ||
+             refuse("the ACL " + std::to_string(id) + " occurs twice");
     }
     case Part::nodes: return take_node(in);
     case Part::end: return false;
@@ -158,6 +168,9 @@ bool SnapshotReader::take_node(tree::JuteReader& in) {
     image.data = std::string(*data);
   }
   const std::string name(path.empty() ? kLastPath : path);
+  if (std::max({image.czxid, image.mzxid, pzxid}) > group::kMaxRestoredVersion) {
+    return refuse("a zxid of the node " + codec::quoted(name) + " exceeds 0x" + hex(group::kMaxRestoredVersion));
+  }
   if (const auto known = lists_.find(list); list == kOpenList || known != lists_.end()) {
     image.acl = list == kOpenList ? tree::kOpenAcl : known->second;
     state_.tree.acls().use_again(image.acl);
@@ -166,10 +179,10 @@ bool SnapshotReader::take_node(tree::JuteReader& in) {
     state_.without_acl.push_back(name);
   }
   if (!state_.tree.restore(name, image) || !state_.tree.restore(name, tree::ChildrenImage{pzxid, created_children})) {
-    outcome_ = fail(ErrorCode::corrupt, "the parent of '" + name + "' is missing");
-    return false;
+    return refuse("the path " + codec::quoted(name) + " is malformed, or its parent is missing or ephemeral");
   }
-  return true;
+  // Only the few built-in nodes exist before their records. So this notices a repetition at most that much later.
+  return ++node_records_ <= state_.tree.nodes().size() || refuse("the node " + codec::quoted(name) + " occurs twice");
 }
 
 Status read_snapshot_file(const std::function<Result<std::string>()>& read, ServerState& state) {
@@ -192,9 +205,10 @@ Status read_snapshot_file(const std::function<Result<std::string>()>& read, Serv
     if (records.is_complete()) {
       break;
     }
-    const Result<bool> more = file.read_more();
-    QUORATE_TRY(more);
-    if (!*more) {
+    // An incomplete record is parsed again. Doubling its bytes keeps the total time linear.
+    const std::size_t incomplete = file.view().size();
+    QUORATE_TRY(file.has(2 * incomplete + 1));
+    if (file.view().size() == incomplete) {
       return damaged(file.offset(), "the file ends here, or the record cannot be read");
     }
   }

@@ -23,7 +23,7 @@ class SnapshotReader {
   explicit SnapshotReader(ServerState& state) : state_(state) {}
 
   /// Consumes complete records from the front of `bytes`, and returns their size. Pass the rest again, followed by more
-  /// bytes. Fails with `corrupt` if the records do not form a tree.
+  /// bytes. Fails with `corrupt` if the records do not form a tree, or one is repeated or exceeds kMaxRecordBytes.
   [[nodiscard]] Result<std::size_t> take(ByteView bytes);
   [[nodiscard]] bool is_complete() const { return part_ == Part::end; }
 
@@ -33,10 +33,13 @@ class SnapshotReader {
   /// Parses one record. Returns false if the record is incomplete.
   [[nodiscard]] bool take_one(tree::JuteReader& in);
   [[nodiscard]] bool take_node(tree::JuteReader& in);
+  /// Sets the outcome, and returns false.
+  [[nodiscard]] bool refuse(const std::string& reason);
 
   ServerState& state_;
   Part part_ = Part::session_count;
   std::int32_t left_ = 0;  ///< records left in this part
+  std::size_t node_records_ = 0;
   std::map<std::int64_t, tree::AclId> lists_;
   Status outcome_;
 };
