@@ -99,6 +99,13 @@ std::string write_file(std::string_view name, ByteView content) {
   return path;
 }
 
+std::string empty_directory() {
+  static const TemporaryDirectory directory;
+  std::filesystem::remove_all(directory.path + "/empty");
+  std::filesystem::create_directory(directory.path + "/empty");
+  return directory.path + "/empty";
+}
+
 std::string read_file(const std::string& path) {
   std::ifstream file(path);
   QUORATE_ASSERT(file.is_open(), "the file exists; start the program at the top of the tree");

@@ -4,6 +4,7 @@
 // The current encoders generate the seeds, so they track format changes. A target fails on an assertion, a failed
 // GoogleTest check, or a sanitizer report.
 
+#include <algorithm>
 #include <initializer_list>
 #include <optional>
 #include <string>
@@ -12,6 +13,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/result.h"
 
 namespace quorate::fuzz {
 
@@ -33,6 +35,8 @@ struct Target {
 
 /// Writes a file in a directory that is removed when the program ends, and returns its path.
 std::string write_file(std::string_view name, ByteView content);
+/// The path of a directory that each call empties.
+[[nodiscard]] std::string empty_directory();
 [[nodiscard]] std::string read_file(const std::string& path);
 
 [[nodiscard]] inline std::string text(ByteView bytes) { return std::string(bytes); }
@@ -42,6 +46,13 @@ std::string write_file(std::string_view name, ByteView content);
 /// Prefixes `bytes` with a one-byte selector.
 [[nodiscard]] std::string tagged(unsigned tag, ByteView bytes);
 [[nodiscard]] inline unsigned tag_of(ByteView input) { return static_cast<unsigned char>(input.front()); }
+
+/// An error must not pass control characters from a file on to the terminal.
+template <class Value>
+void check_printable(const Result<Value>& result) {
+  const auto is_printable = [](char c) { return c == '\n' || (c >= ' ' && c <= '~'); };
+  QUORATE_ASSERT(result || std::ranges::all_of(result.error().text, is_printable), "an error is printable");
+}
 
 /// If `decode` accepts the input, it must also accept the re-encoded result, and a second round trip must give the same
 /// bytes.
