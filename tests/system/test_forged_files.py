@@ -204,6 +204,7 @@ TREES = {
     "children": ({"log.2": log(creation("/a", True), creation("/a/b"))}, "zookeeper", "the ephemeral node '/a' has children"),
     "lookalikes": ({"log.2": log() + b"\xff" * 13 + (bytes(8) + struct.pack(">i", 13 << 17) + b"B") * (1 << 18)}, "log.2", "cannot be read"),
     "sparse": ({"log.2": sparse}, "log.2", "more than 67108864 bytes"),
+    "zeros": ({"log.2": lambda path: (path.write_bytes(log()), os.truncate(path, 1 << 40))}, "log.2", "bytes of zeros follow"),
     "fifo log": ({"log.2": os.mkfifo}, "log.2", "is not a regular file"),
     "fifo snapshot": ({"snapshot.1": os.mkfifo}, "snapshot.1", "is not a regular file"),
     "device": ({"log.2": lambda path: path.symlink_to("/dev/zero")}, "log.2", "is not a regular file"),
@@ -222,12 +223,25 @@ def test_a_log_cannot_delete_the_built_in_znodes(tmp_path):
     assert "5 nodes" in import_tree(tmp_path, {"log.2": log((2, text("/zookeeper")), creation("/a"))}, code=0)
 
 
+def test_an_import_in_place_follows_no_planted_link(tmp_path):
+    (victim := tmp_path / "victim").mkdir()
+    (victim / "precious").touch()
+    (folder := tmp_path / "data" / "version-2").mkdir(parents=True)
+    (folder / "snapshot.1").write_bytes(snapshot(znode("")))
+    os.mkfifo(folder / "log.7fffffffffffffff.new")
+    (leftover := tmp_path / "data" / "quorate.restoring").mkdir()
+    (leftover / "log").symlink_to(victim)
+    (config := tmp_path / "zoo.cfg").write_text(f"dataDir={folder.parent}\nclientPort=2181\n")
+    run("import", "zookeeper", "--zookeeper-config", config, code=0)
+    assert (victim / "precious").exists() and (folder / "log.7fffffffffffffff").is_file()
+
+
 @needs_root
 def test_a_snapshot_cannot_decompress_beyond_the_memory(tmp_path):
     limit = "mount -t tmpfs none /sys/fs/cgroup && cd /sys/fs/cgroup && mkdir memory && echo 33554432 | tee memory.max >memory/memory.limit_in_bytes"
-    large = gzip.compress(snapshot(*(znode(f"/{number}", bytes(1 << 20)) for number in range(20))))
+    large = gzip.compress(snapshot(*(znode(f"/{number}", bytes(1 << 20)) for number in range(40))))
     output = import_tree(tmp_path, {"snapshot.2.gz": large, "log.1": log()}, before=["unshare", "--mount", "sh", "-c", limit + ' && exec "$@"', "-"])
-    assert "snapshot.2.gz': it decompresses to more than" in output
+    assert "snapshot.2.gz': its znodes need more than" in output
 
 
 def test_forged_files_of_etcd_are_refused(tmp_path):

@@ -206,7 +206,8 @@ Status sync_directory(const std::string& directory) {
 
 Status write_file_durably(const std::string& path, std::string_view text) {
   const std::string unfinished = path + ".new";
-  const posix::Descriptor file(::open(unfinished.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600));
+  ::unlink(unfinished.c_str());  // in a directory that is imported, it may be a FIFO or a link
+  const posix::Descriptor file(::open(unfinished.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (!file.is_open()) {
     return refused("create '" + path + "'");
   }

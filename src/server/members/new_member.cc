@@ -151,12 +151,14 @@ class NewDirectory final : wal::LogEvents {
   Status outcome_;
 };
 
-/// Removes the directory, and the WAL if it is in a separate directory.
-void remove_unfinished(const std::string& directory) {
+/// Removes the directory, and its WAL if that is in `wal_dir`. The directory may be inside one that is imported, where
+/// somebody else could have forged it. So its link decides nothing, and only files of a WAL are removed.
+void remove_unfinished(const std::string& directory, const std::string& wal_dir) {
   std::error_code error;
-  if (fs::is_symlink(directory + "/log", error)) {
-    for (const fs::directory_entry& entry : fs::directory_iterator(directory + "/log", error)) {
-      if (entry.path().filename() != "lost+found") {
+  if (fs::is_symlink(directory + "/log", error) && fs::equivalent(directory + "/log", wal_dir, error)) {
+    for (const fs::directory_entry& entry : fs::directory_iterator(wal_dir, error)) {
+      const std::string name = entry.path().filename();
+      if (name.starts_with("segment-") || name == "owner" || name == "owner.new" || is_etcd_fence_name(name)) {
         fs::remove(entry.path(), error);
       }
     }
@@ -196,9 +198,9 @@ Result<MemberPlan> plan_member(const MemberOptions& options, std::optional<Clust
 
 Status try_directories(const MemberPlan& plan) {
   const std::string unfinished = unfinished_of(*plan.options);
-  remove_unfinished(unfinished);
+  remove_unfinished(unfinished, plan.options->wal_dir);
   const Result<ClusterId> filled = NewDirectory(unfinished).fill(plan, {});
-  remove_unfinished(unfinished);
+  remove_unfinished(unfinished, plan.options->wal_dir);
   QUORATE_TRY(filled);
   return {};
 }
@@ -206,13 +208,13 @@ Status try_directories(const MemberPlan& plan) {
 Result<ClusterId> create_member(const MemberPlan& plan, std::span<const NewGroup> groups) {
   const fs::path target = target_of(*plan.options);
   const std::string unfinished = unfinished_of(*plan.options);
-  remove_unfinished(unfinished);  // left by an interrupted restore
+  remove_unfinished(unfinished, plan.options->wal_dir);  // left by an interrupted restore
   Result<ClusterId> cluster = NewDirectory(unfinished).fill(plan, groups);
   if (cluster && ::rename(unfinished.c_str(), target.c_str()) != 0) {
     cluster = std::unexpected(posix::system_error("rename '" + unfinished + "' to '" + target.string() + "'", errno));
   }
   if (!cluster) {
-    remove_unfinished(unfinished);
+    remove_unfinished(unfinished, plan.options->wal_dir);
     return cluster;
   }
   QUORATE_TRY(sync_directory(target / ".."));

@@ -21,29 +21,16 @@ using NextBytes = std::function<Result<std::string>()>;
 
 std::unexpected<Error> undecompressable() { return fail(ErrorCode::corrupt, "cannot be read or decompressed"); }
 
-/// The tree is built in memory, and a few megabytes can decompress to many gigabytes.
-Status read_within_memory(std::uint64_t file_bytes, const NextBytes& next, files::ServerState& state) {
-  const std::uint64_t machine_bytes = posix::machine_memory_bytes();
-  const std::uint64_t memory_bytes =
-      std::min(posix::cgroup_memory_bytes().value_or(UINT64_MAX), machine_bytes == 0 ? UINT64_MAX : machine_bytes);
-  const std::uint64_t max_bytes = file_bytes + memory_bytes / 2;
-  std::uint64_t read_bytes = 0;
-  const auto read = [&]() -> Result<std::string> {
-    Result<std::string> bytes = next();
-    read_bytes += bytes ? bytes->size() : 0;
-    if (read_bytes > max_bytes) {
-      return fail(ErrorCode::invalid,
-                  "it decompresses to more than " + std::to_string(max_bytes) + " bytes, half of the memory here",
-                  "if the tree is really that large, import it with more memory");
-    }
-    return bytes;
+Status read_within_memory(const NextBytes& next, files::ServerState& state) {
+  const auto read = [&next]() -> Result<std::string> {
+    QUORATE_TRY(check_memory_for_tree());
+    return next();
   };
   return files::read_snapshot_file(read, state);
 }
 
 /// Reads a gzip-compressed snapshot, or an uncompressed one, which zlib passes through unchanged.
 Status read_gzip_snapshot(posix::InputFile file, files::ServerState& state) {
-  const std::uint64_t file_bytes = file.size_bytes();
   const posix::Descriptor descriptor = std::move(file).release();
   const std::unique_ptr<gzFile_s, int (*)(gzFile)> opened(::gzdopen(::dup(descriptor.get()), "rb"), ::gzclose);
   if (opened == nullptr) {
@@ -59,7 +46,7 @@ Status read_gzip_snapshot(posix::InputFile file, files::ServerState& state) {
     bytes.resize(static_cast<std::size_t>(count));
     return bytes;
   };
-  return read_within_memory(file_bytes, read, state);
+  return read_within_memory(read, state);
 }
 
 /// Reads and decompresses the block at `offset`, and advances that. A block is stored as a 4-byte big-endian size
@@ -92,10 +79,25 @@ Status read_snappy_snapshot(const posix::InputFile& file, files::ServerState& st
     return undecompressable();
   }
   std::uint64_t offset = kHeaderBytes;
-  return read_within_memory(file.size_bytes(), [&] { return next_snappy_block(file, offset); }, state);
+  return read_within_memory([&] { return next_snappy_block(file, offset); }, state);
 }
 
 }  // namespace
+
+Status check_memory_for_tree() {
+  static const std::uint64_t max_bytes = [] {
+    const std::uint64_t machine_bytes = posix::machine_memory_bytes();
+    return std::min(posix::cgroup_memory_bytes().value_or(UINT64_MAX),
+                    machine_bytes == 0 ? UINT64_MAX : machine_bytes) /
+           4 * 3;
+  }();
+  if (posix::anonymous_memory_bytes() > max_bytes) {
+    return fail(ErrorCode::invalid,
+                "its znodes need more than " + std::to_string(max_bytes) + " bytes, three quarters of the memory",
+                "if the tree is really that large, import it with more memory");
+  }
+  return {};
+}
 
 Status read_zookeeper_snapshot(const std::string& path, files::ServerState& state) {
   Result<posix::InputFile> file = posix::InputFile::open(path);

@@ -11,8 +11,11 @@
 
 namespace quorate::zookeeper {
 
+/// Fails with `invalid` if the process has little memory left. A small compressed or sparse file can hold a huge tree.
+[[nodiscard]] Status check_memory_for_tree();
+
 /// Loads a snapshot file into `state`. Fails with `io` if it cannot be opened, with `corrupt` if it is damaged or
-/// incomplete, and with `invalid` if it decompresses to more than half of the memory. The caller adds the file name.
+/// incomplete, and as check_memory_for_tree() does. The caller adds the file name.
 [[nodiscard]] Status read_zookeeper_snapshot(const std::string& path, files::ServerState& state);
 
 }  // namespace quorate::zookeeper

@@ -209,7 +209,8 @@ class Reader {
     const Result<posix::InputFile> file = posix::InputFile::open(path);
     QUORATE_TRY(file);
     files::LogFile log([&file](std::uint64_t offset, std::size_t size) { return file->read(offset, size); });
-    while (true) {
+    constexpr std::uint64_t kBytesBetweenChecks = 64U << 10;
+    for (std::uint64_t checked_offset = 0;;) {
       const Result<std::optional<tree::Transaction>> next = log.next();
       if (!next) {
         return fail(next.error().code, "'" + path + "': " + next.error().text +
@@ -219,6 +220,12 @@ class Reader {
         return {};
       }
       QUORATE_TRY(apply(**next, path, log.offset()));
+      if (log.offset() - checked_offset >= kBytesBetweenChecks) {
+        checked_offset = log.offset();
+        if (const Status fits = check_memory_for_tree(); !fits) {
+          return name_file(path, fits.error());
+        }
+      }
     }
   }
 

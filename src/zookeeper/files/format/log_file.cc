@@ -58,13 +58,17 @@ std::unexpected<Error> LogFile::damaged(const std::string& what) const {
 
 Result<bool> LogFile::has_only_zeros_from(std::uint64_t offset) const {
   constexpr std::size_t kReadBytes = 1U << 20;
-  for (;; offset += kReadBytes) {
+  static const std::string zeros(kReadBytes, '\0');
+  // ZooKeeper preallocates 64 MiB by default. A sparse file can have terabytes.
+  constexpr std::uint64_t kMaxZeroBytes = std::uint64_t{2} << 30;
+  for (const std::uint64_t end = offset + kMaxZeroBytes; offset <= end; offset += kReadBytes) {
     const Result<std::string> bytes = read_(offset, kReadBytes);
     QUORATE_TRY(bytes);
-    if (bytes->empty() || bytes->find_first_not_of('\0') != std::string::npos) {
+    if (bytes->empty() || !zeros.starts_with(*bytes)) {
       return bytes->empty();
     }
   }
+  return damaged("more than " + std::to_string(kMaxZeroBytes) + " bytes of zeros follow");
 }
 
 Status LogFile::check_end() const {
