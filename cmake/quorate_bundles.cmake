@@ -28,7 +28,7 @@ if(QUORATE_UNITY)
   quorate_bundle(server/ui server server/command_line)
   # The products. No bundle has both platform and product, so a program links only the products that it lists.
   quorate_bundle(etcd/wire etcd/auth etcd/store etcd/files/bbolt etcd/files/backup etcd/service/cost etcd/service)
-  quorate_bundle(zookeeper/tree zookeeper/files/format zookeeper/service register/store register/service)
+  quorate_bundle(zookeeper/tree zookeeper/files/format zookeeper/service/audit zookeeper/service register/store register/service)
   quorate_bundle(ranges/mvcc ranges/store ranges/range_table ranges/placement ranges/service ranges/transactions ranges/admin)
   quorate_bundle(etcd/api etcd/gateway etcd/http zookeeper/api register/api ranges/tikv)
   quorate_bundle(etcd/files etcd/hosting zookeeper/migration zookeeper/config zookeeper/files zookeeper/hosting

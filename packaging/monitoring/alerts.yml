@@ -113,7 +113,7 @@ groups:
           runbook: docs/operating/monitoring.md#full-resources
 
       - alert: QuorateAuditRecordsDropped
-        expr: increase(quorate_audit_dropped_records_total[10m]) > 0
+        expr: increase(quorate_audit_dropped_records_total{reason!="rate_limited"}[10m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has dropped audit records ({{ $labels.reason }})."

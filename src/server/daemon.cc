@@ -202,7 +202,7 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
 }
 
 Status Daemon::open_audit_log() {
-  Result<LogSinks> outputs = log_.outputs();
+  Result<AuditOutputs> outputs = AuditOutputs{log_.outputs()};
   if (!options_.log.audit.output.empty()) {
     outputs = open_audit_output(options_.log.audit, options_.log.outputs);
   }

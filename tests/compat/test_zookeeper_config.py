@@ -165,6 +165,7 @@ def test_an_audit_log_has_every_write(tmp_path, start):
         {**who, "operation": "create", "znode": made, "znode_type": "ephemeral_sequential", "result": "success"},
         *3 * [{**who, "operation": "setData", "znode": "/kept", "result": "success"}],
         {**who, "operation": "delete", "znode": "/kept", "result": "failure"},
+        {**who, "operation": "closeSession", "result": "success"},
         {"session": session, "operation": "ephemeralZNodeDeletionOnSessionCloseOrExpire", "znode": made, "result": "success"},
     ]
 

@@ -48,7 +48,7 @@ void run(ByteView input) {
                  .self = NodeId(1),
                  .passwords = &passwords,
                  .entropy = &entropy,
-                 .on_audit = [](const json::Object&, bool) {}},
+                 .on_audit = [](service::AuditKind, const json::Object&) {}},
                 service, time, time);
   const auto rows = api.method_stats();
   const etcd::MethodStats& row = rows[tag_of(input) % rows.size()];

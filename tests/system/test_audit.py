@@ -12,6 +12,7 @@ from test_auth import PASSWORD, add_user, enable, login, permit
 from test_backup_rights import quorate
 from test_websockets import ask, connect, encoded, post
 from zookeeper_tree import Tree
+from zookeeper_wire import Link, acl, text
 
 FOR_EVERY_PROTOCOL = False
 VALUE = b"a-private-value"
@@ -64,12 +65,12 @@ def test_who_did_what(tmp_path):
         assert 'quorate_audit_dropped_records_total{reason="queue_full"} 0' in node.get("/metrics", 60)[1]
         assert node.stop() == 0
 
-    text = path.read_text(encoding="ascii")
-    records = [json.loads(line) for line in text.splitlines()]
+    log = path.read_text(encoding="ascii")
+    records = [json.loads(line) for line in log.splitlines()]
 
     def expect(user, operation, result="success", **fields):
         wanted = {"user": user, "operation": operation, "result": result, **fields}
-        assert wanted in [{name: record.get(name) for name in wanted} for record in records], text
+        assert wanted in [{name: record.get(name) for name in wanted} for record in records], log
 
     expect("127.0.0.1,bob", "create", znode="/znode")
     expect(None, "KV/Put", changes=[{"op": "put", "key": "gateway"}])
@@ -98,6 +99,21 @@ def test_who_did_what(tmp_path):
 
     assert all(record["remote"].startswith("127.0.0.1:") for record in records if "zxid" not in record)
     for absent in (VALUE.decode(), PASSWORD, dict(alice.metadata)["token"], "forged-token", "only-read", "not-taken"):
-        assert absent not in text
+        assert absent not in log
     assert sum(record["operation"] == "KV/Txn" and record.get("user") == "alice" for record in records) == 1
     assert path.stat().st_mode & 0o777 == 0o600
+
+
+def test_a_stranger_cannot_rotate_a_change_away(tmp_path):
+    path = tmp_path / "audit.log"
+    with Cluster(tmp_path / "c", 1, [f"--audit-log-output={path}", "--audit-log-max-megabytes=1", "--audit-log-max-backups=1"]) as cluster:
+        tree = Tree(cluster)
+        node = cluster.start().nodes[0]
+        Client(node.endpoint).put(b"kept", b"", 60)
+        link = Link(tree.ports[0])
+        for _ in range(1000):
+            assert link.ask(7, text("/" + "é" * 500) + acl([(31, "digest", "é" * 500 + ":x")]) + bytes(4), "")[2] != 0
+        assert node.stop() == 0
+    records = [json.loads(line) for file in tmp_path.glob("audit*.log") for line in file.read_text().splitlines()]
+    assert '"key":"kept"' in path.read_text()
+    assert sum(record.get("dropped", record.get("result") == "failure") for record in records) == 1000, "each is recorded or counted"

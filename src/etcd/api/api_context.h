@@ -9,7 +9,6 @@
 #include <string>
 #include <vector>
 
-#include "codec/json.h"
 #include "env/clock.h"
 #include "env/entropy.h"
 #include "env/loop.h"
@@ -19,6 +18,7 @@
 #include "etcd/api/response_header.h"
 #include "etcd/service/authorizer.h"
 #include "etcd/store/standby.h"
+#include "service/clients/audit.h"
 #include "service/clients/client_scheduler.h"
 #include "service/operator_call.h"
 
@@ -79,8 +79,7 @@ struct ApiConfig {
   Duration slow_call = Duration::max();           ///< unary calls that take longer are reported to `on_slow_call`
   std::function<void(const SlowCall&)> on_slow_call;
   std::function<void(const rpc::Call&, rpc::Code)> on_call_end;  ///< optional; called whenever a call ends
-  /// Empty if the audit log is disabled. Records that a client can cause without any permission are rate-limited.
-  std::function<void(const json::Object& record, bool is_rate_limited)> on_audit;
+  service::AuditSink on_audit;
 };
 
 /// The key-value group that the API serves.

@@ -14,9 +14,7 @@
 namespace quorate::etcd {
 namespace {
 
-// Enough for two branches of 128 operations with the longest escaped keys.
-constexpr std::size_t kMaxChangeListBytes = 3U << 20;
-constexpr std::size_t kMaxAuditListBytes = 4U << 10;
+using service::AuditKind;
 
 /// A malformed message yields what precedes the error. The service refuses it, and the record says so.
 template <std::uint32_t kNumber, class Value = ByteView>
@@ -46,10 +44,10 @@ std::string enum_name(std::uint32_t value, std::initializer_list<const char*> na
   return value < names.size() ? std::string(names.begin()[value]) : std::to_string(value);
 }
 
-/// A JSON list that only counts its items once it is full.
+/// A JSON list that only counts its items once it is full. The list of an effect is never full.
 class BoundedList {
  public:
-  explicit BoundedList(std::size_t max_bytes) : max_bytes_(max_bytes) {}
+  explicit BoundedList(AuditKind kind) : max_bytes_(kind == AuditKind::effect ? SIZE_MAX : 4U << 10) {}
 
   void add(const auto& make_item) {
     if (bytes_ >= max_bytes_) {
@@ -73,76 +71,46 @@ class BoundedList {
   std::size_t omitted_ = 0;
 };
 
-json::Object change_of(const wire::PutRequest& put) {
-  json::Object change;
-  change.text("op", "put").untrusted("key", put.key);
-  if (put.lease != 0) {
-    change.text("lease", hex(static_cast<std::uint64_t>(put.lease)));
-  }
-  return change;
+KeyChange change_of(const wire::PutRequest& put, bool is_conditional) {
+  return {.is_put = true, .key = put.key, .lease = put.lease, .is_conditional = is_conditional};
 }
 
-json::Object change_of(const wire::DeleteRangeRequest& deletion, std::optional<ByteView> response) {
-  json::Object change;
-  add_audited_keys(deletion.key, deletion.range_end, change.text("op", "delete"));
-  if (response) {
-    change.number("deleted", field_of<2, std::int64_t>(*response));
-  }
-  return change;
+KeyChange change_of(const wire::DeleteRangeRequest& deletion, bool is_conditional) {
+  return {.key = deletion.key, .range_end = deletion.range_end, .is_conditional = is_conditional};
 }
 
-void list_txn(const wire::TxnRequest& txn, std::optional<ByteView> response, bool is_conditional, BoundedList& to);
-
-/// `response` is the TxnResponse, which has one ResponseOp for each operation.
-void list_branch(wire::TxnFields ops, std::optional<ByteView> response, bool is_conditional, BoundedList& to) {
+void visit_txn(const wire::TxnRequest& txn, bool is_conditional, const std::function<void(const KeyChange&)>& visit) {
   using Kind = wire::RequestOp::Kind;
-  const auto text_of_change = [is_conditional](json::Object change) {
-    return is_conditional ? change.flag("conditional", true).done() : change.done();
-  };
-  codec::FieldReader results(response.value_or(ByteView()));
-  for (wire::RequestOp op; ops.next(op);) {
-    const std::optional<ByteView> result = next_element(results, 3);
-    if (op.kind == Kind::put) {
-      to.add([&] { return text_of_change(change_of(op.put)); });
-    } else if (op.kind == Kind::delete_range) {
-      to.add([&] { return text_of_change(change_of(op.delete_range, result.transform(&field_of<3>))); });
-    } else if (op.kind == Kind::txn) {
-      list_txn(op.txn, result.transform(&field_of<4>), is_conditional, to);
+  const bool compares = txn.compare_count() > 0;
+  is_conditional |= compares;
+  const auto visit_branch = [&](wire::TxnFields ops) {
+    for (wire::RequestOp op; ops.next(op);) {
+      if (op.kind == Kind::put) {
+        visit(change_of(op.put, is_conditional));
+      } else if (op.kind == Kind::delete_range) {
+        visit(change_of(op.delete_range, is_conditional));
+      } else if (op.kind == Kind::txn) {
+        visit_txn(op.txn, is_conditional, visit);
+      }
     }
+  };
+  visit_branch(txn.success());
+  if (compares) {
+    visit_branch(txn.failure());
   }
 }
 
-/// Lists the branch that was taken. If that is not known, it lists both, so that no write is missing.
-void list_txn(const wire::TxnRequest& txn, std::optional<ByteView> response, bool is_conditional, BoundedList& to) {
-  if (response) {
-    list_branch(txn.branch(field_of<2, bool>(*response)), response, false, to);
-  } else if (txn.compare_count() == 0) {
-    list_branch(txn.success(), std::nullopt, is_conditional, to);
-  } else {
-    list_branch(txn.success(), std::nullopt, true, to);
-    list_branch(txn.failure(), std::nullopt, true, to);
-  }
-}
-
-AuditSubject subject_of_write(const AuditedRequest& audited) {
-  BoundedList changes(audited.had_no_effect ? kMaxAuditListBytes : kMaxChangeListBytes);
-  wire::PutRequest put;
-  wire::DeleteRangeRequest deletion;
-  wire::TxnRequest txn;
-  if (audited.audit == Audit::put && wire::read_request(audited.request, put)) {
-    changes.add([&] { return change_of(put).done(); });
-  } else if (audited.audit == Audit::delete_range && wire::read_request(audited.request, deletion)) {
-    changes.add([&] { return change_of(deletion, audited.response).done(); });
-  } else if (audited.audit == Audit::txn && wire::read_request(audited.request, txn)) {
-    list_txn(txn, audited.response, false, changes);
-  }
+AuditSubject subject_of_refused_write(const AuditedRequest& audited) {
+  BoundedList changes(audited.kind);
+  visit_requested_changes(audited.audit, audited.request,
+                          [&](const KeyChange& change) { changes.add([&] { return change.json(audited.kind); }); });
   AuditSubject subject{.only_reads = changes.empty()};
   changes.write("changes", subject.fields);
   return subject;
 }
 
-void add_audited_urls(ByteView request, std::uint32_t number, json::Object& to) {
-  BoundedList urls(kMaxAuditListBytes);
+void add_audited_urls(ByteView request, std::uint32_t number, AuditKind kind, json::Object& to) {
+  BoundedList urls(kind);
   codec::FieldReader fields(request);
   while (std::optional<ByteView> url = next_element(fields, number)) {
     if (const std::size_t at = url->rfind('@'); at != ByteView::npos) {
@@ -153,8 +121,8 @@ void add_audited_urls(ByteView request, std::uint32_t number, json::Object& to) 
   urls.write("peer_urls", to);
 }
 
-void add_audited_voters(ByteView request, json::Object& to) {
-  BoundedList voters(kMaxAuditListBytes);
+void add_audited_voters(ByteView request, AuditKind kind, json::Object& to) {
+  BoundedList voters(kind);
   google::protobuf::Arena arena;
   if (auto& message = make<quorate::v1::SetRequest>(arena); parse(message, request)) {
     for (const std::uint64_t id : message.voters()) {
@@ -165,7 +133,7 @@ void add_audited_voters(ByteView request, json::Object& to) {
 }
 
 /// Merges the occurrences of the permission as protobuf does. Otherwise a client could grant one and log another.
-void add_audited_permission(ByteView request, json::Object& to) {
+void add_audited_permission(ByteView request, AuditKind kind, json::Object& to) {
   std::uint32_t type = 0;
   ByteView key;
   ByteView range_end;
@@ -173,35 +141,60 @@ void add_audited_permission(ByteView request, json::Object& to) {
   while (const std::optional<ByteView> permission = next_element(fields, 2)) {
     static_cast<void>(codec::read_fields<1, 2, 3>(*permission, type, key, range_end));
   }
-  add_audited_keys(key, range_end, to.text("permission", enum_name(type, {"read", "write", "readwrite"})));
+  add_audited_keys(key, range_end, kind, to.text("permission", enum_name(type, {"read", "write", "readwrite"})));
 }
 
 }  // namespace
 
-void add_audited_keys(ByteView key, ByteView range_end, json::Object& to) {
-  to.untrusted("key", key);
+std::string KeyChange::json(AuditKind kind) const {
+  json::Object change;
+  add_audited_keys(key, range_end, kind, change.text("op", is_put ? "put" : "delete"));
+  if (lease != 0) {
+    change.text("lease", hex(static_cast<std::uint64_t>(lease)));
+  }
+  if (deleted != 0) {
+    change.number("deleted", deleted);
+  }
+  return is_conditional ? change.flag("conditional", true).done() : change.done();
+}
+
+void visit_requested_changes(Audit audit, ByteView request, const std::function<void(const KeyChange&)>& visit) {
+  wire::PutRequest put;
+  wire::DeleteRangeRequest deletion;
+  wire::TxnRequest txn;
+  if (audit == Audit::put && wire::read_request(request, put)) {
+    visit(change_of(put, false));
+  } else if (audit == Audit::delete_range && wire::read_request(request, deletion)) {
+    visit(change_of(deletion, false));
+  } else if (audit == Audit::txn && wire::read_request(request, txn)) {
+    visit_txn(txn, false, visit);
+  }
+}
+
+void add_audited_keys(ByteView key, ByteView range_end, AuditKind kind, json::Object& to) {
+  service::add_audited_name("key", key, kind, to);
   if (!range_end.empty()) {
-    to.untrusted("range_end", range_end);
+    service::add_audited_name("range_end", range_end, kind, to);
   }
 }
 
 // The field numbers are those of proto/etcd/rpc.proto and proto/quorate/membership.proto.
 AuditSubject audit_subject(const AuditedRequest& audited) {
   const ByteView request = audited.request;
+  const AuditKind kind = audited.kind;
   AuditSubject subject;
   json::Object& to = subject.fields;
   switch (audited.audit) {
     case Audit::always:
     case Audit::snapshot:
     case Audit::denials: break;
-    case Audit::range: add_audited_keys(field_of<1>(request), field_of<2>(request), to); break;
+    case Audit::range: add_audited_keys(field_of<1>(request), field_of<2>(request), kind, to); break;
     case Audit::put:
     case Audit::delete_range:
-    case Audit::txn: return subject_of_write(audited);
+    case Audit::txn: return kind == AuditKind::effect ? subject : subject_of_refused_write(audited);
     case Audit::compaction: to.number("compact_revision", field_of<1, std::int64_t>(request)); break;
     case Audit::lease_grant:
-      // Both messages have the id in field 2, but the request may leave the choice to the server.
-      to.text("lease", hex_field_of<2>(audited.response.value_or(request)));
+      to.text("lease", hex_field_of<2>(request));
       to.number("ttl", field_of<1, std::int64_t>(request));
       break;
     case Audit::lease_revoke: to.text("lease", hex_field_of<1>(request)); break;
@@ -209,14 +202,14 @@ AuditSubject audit_subject(const AuditedRequest& audited) {
       if (audited.response) {
         to.text("member", hex(service::read_member_response(*audited.response).value()));
       }
-      add_audited_urls(request, 1, to);
+      add_audited_urls(request, 1, kind, to);
       if (field_of<2, bool>(request)) {
         to.flag("learner", true);
       }
       break;
-    case Audit::member_update: add_audited_urls(request, 2, to.text("member", hex_field_of<1>(request))); break;
+    case Audit::member_update: add_audited_urls(request, 2, kind, to.text("member", hex_field_of<1>(request))); break;
     case Audit::member: to.text("member", hex_field_of<1>(request)); break;
-    case Audit::voters: add_audited_voters(request, to); break;
+    case Audit::voters: add_audited_voters(request, kind, to); break;
     case Audit::alarm:
       subject.only_reads = field_of<1, std::int32_t>(request) == wire::AlarmRequest::get;
       to.text("action", enum_name(field_of<1, std::uint32_t>(request), {"get", "activate", "deactivate"}));
@@ -233,9 +226,9 @@ AuditSubject audit_subject(const AuditedRequest& audited) {
       to.untrusted("target_user", field_of<1>(request)).untrusted("role", field_of<2>(request));
       break;
     case Audit::role: to.untrusted("role", field_of<1>(request)); break;
-    case Audit::role_grant: add_audited_permission(request, to.untrusted("role", field_of<1>(request))); break;
+    case Audit::role_grant: add_audited_permission(request, kind, to.untrusted("role", field_of<1>(request))); break;
     case Audit::role_revoke:
-      add_audited_keys(field_of<2>(request), field_of<3>(request), to.untrusted("role", field_of<1>(request)));
+      add_audited_keys(field_of<2>(request), field_of<3>(request), kind, to.untrusted("role", field_of<1>(request)));
       break;
     case Audit::inspection:
     case Audit::command: to.untrusted("call", field_of<1>(request)); break;

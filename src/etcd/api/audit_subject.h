@@ -3,14 +3,16 @@
 //
 // Invariants:
 //   1. Only the fields that are named here reach the log, and none of them is a value, a password or a token.
-//   2. Any bytes are accepted as a request, and the size of the description is bounded.
+//   2. Any bytes are accepted as a request, and the description of a refusal is short.
 // Pure.
 
 #include <cstdint>
+#include <functional>
 #include <optional>
+#include <string>
 
 #include "base/bytes.h"
-#include "codec/json.h"
+#include "service/clients/audit.h"
 
 namespace quorate::etcd {
 
@@ -45,8 +47,8 @@ enum class Audit : std::uint8_t {
 struct AuditedRequest {
   Audit audit = Audit::always;
   ByteView request{};
-  std::optional<ByteView> response{};  ///< the service's body, if the request succeeded and the body is in one piece
-  bool had_no_effect = false;          ///< such a transaction gets a shorter list of changes
+  std::optional<ByteView> response{};  ///< the service's body, if the request succeeded
+  service::AuditKind kind = service::AuditKind::effect;
 };
 
 struct AuditSubject {
@@ -54,7 +56,22 @@ struct AuditSubject {
   bool only_reads = false;  ///< the method can write, but this request does not
 };
 
+/// A put or a deletion that a command has made, or that a request asks for.
+struct KeyChange {
+  bool is_put = false;
+  ByteView key{};
+  ByteView range_end{};
+  std::int64_t lease = 0;
+  std::int64_t deleted = 0;     ///< 0 if it is not known
+  bool is_conditional = false;  ///< it depends on a comparison
+
+  [[nodiscard]] std::string json(service::AuditKind kind) const;
+};
+
+/// The subject of an effect has no list of key changes, which can be too long for one record.
 [[nodiscard]] AuditSubject audit_subject(const AuditedRequest& audited);
-void add_audited_keys(ByteView key, ByteView range_end, json::Object& to);
+/// Visits the changes in all branches of a request. Only the kinds `put`, `delete_range` and `txn` have any.
+void visit_requested_changes(Audit audit, ByteView request, const std::function<void(const KeyChange&)>& visit);
+void add_audited_keys(ByteView key, ByteView range_end, service::AuditKind kind, json::Object& to);
 
 }  // namespace quorate::etcd

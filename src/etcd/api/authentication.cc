@@ -126,6 +126,7 @@ void authenticate_and_dispatch(Request& request, Authentication::Wait waited) {
   }
   if (request.api.auditor != nullptr) {
     request.api.auditor->on_request(request.call, authentication.client, request.message);
+    authentication.client.audited_call = Auditor::id_of(request.call);
   }
   if (authentication.refusal.code != rpc::Code::ok) {
     request.finish(authentication.refusal);

@@ -187,13 +187,7 @@ Result<ApiConfig> EtcdService::api_config() {
   config.slow_call = SlowRequests::min_threshold(slow);
   config.on_slow_call = [report = front_end_->slow_requests.get()](const SlowCall& call) { report->on_slow(call); };
   if (context_.is_audited) {
-    config.on_audit = [&log = context_.audit_log](const json::Object& record, bool is_rate_limited) {
-      if (is_rate_limited) {
-        log.write_rate_limited(record);
-      } else {
-        log.write(record);
-      }
-    };
+    config.on_audit = context_.audit_log.sink();
   }
   if (options_.tracing.is_on) {
     front_end_->traces = std::make_unique<OtlpTraces>(options_.tracing, loop, context_.log);

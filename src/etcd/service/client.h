@@ -31,6 +31,7 @@ struct Client {
   auth::Caller::Kind kind = auth::Caller::Kind::anonymous;
   Buffer user;
   std::uint64_t auth_revision = 0;
+  std::uintptr_t audited_call = 0;  ///< the frontend's name for the call, for its WriteObserver; 0 if it has none
 };
 
 }  // namespace quorate::etcd

@@ -25,6 +25,7 @@ class FakeStore final : public store::Store {
   std::map<NodeId, Buffer> members_now;
   std::map<NodeId, Buffer> member_urls_now;
   store::StoreStats stats_now;
+  store::Failure permission_now = store::Failure::none;
   bool has_large_leases = false;
   bool has_restriction_in_log = false;
 
@@ -66,7 +67,7 @@ class FakeStore final : public store::Store {
   [[nodiscard]] Version cluster_version() const override { return 1; }
   [[nodiscard]] const auth::AuthState& auth() const override { return auth_now; }
   [[nodiscard]] store::Failure check_permission(const auth::Caller&, store::CommandKind, ByteView) const override {
-    return store::Failure::none;
+    return permission_now;
   }
   [[nodiscard]] store::Failure may_use_lease(const auth::Caller&, std::int64_t, auth::Access) const override {
     return store::Failure::none;
@@ -137,6 +138,7 @@ class FakeService final : public KvService {
   service::Outcome catch_up = service::Outcome::ok;
   service::ServingState serving_state{Instant(), std::chrono::seconds(1), std::chrono::seconds(3)};
   Callback<> serving_listener;
+  WriteObserver* write_observer = nullptr;
 
   void attach(group::Replica&, store::Store&) override {}
   group::GroupEvents& events() override { QUORATE_UNREACHABLE("a fake has no replica"); }
@@ -150,6 +152,9 @@ class FakeService final : public KvService {
     return record_call("delete_range", r, c.deadline, to);
   }
   Ticket txn(Buffer r, const Client& c, service::ResponseCallback to) override {
+    if (write_observer != nullptr) {
+      write_observer->on_submitted(c.audited_call, submitted.size() + 1);
+    }
     return record_call("txn", r, c.deadline, to);
   }
   Ticket compact(Buffer r, const Client& c, service::ResponseCallback to) override {
@@ -191,6 +196,7 @@ class FakeService final : public KvService {
   }
   const service::ServingState& serving() const override { return serving_state; }
   void set_serving_listener(Callback<> listener) override { serving_listener = listener; }
+  void set_write_observer(WriteObserver* observer) override { write_observer = observer; }
   service::Outcome catch_up_state() const override { return catch_up; }
   Ticket await_catch_up(Instant d, service::ResponseCallback to) override {
     return record_call("await_catch_up", {}, d, to);

@@ -32,6 +32,15 @@ namespace quorate::etcd {
 
 class WatchHub;  // etcd/service/watch_interface.h
 
+/// Follows the commands that this member submits, whether or not their clients still wait.
+class WriteObserver : public store::EffectObserver {
+ public:
+  /// The command's RequestOrigin has `ticket` as its number.
+  virtual void on_submitted(std::uintptr_t audited_call, Ticket ticket) = 0;
+  /// The request was abandoned before it could reach a log. Also called for reads.
+  virtual void on_withdrawn(Ticket ticket) = 0;
+};
+
 class KvService : public store::StoreObserver {
  public:
   [[nodiscard]] static std::unique_ptr<KvService> make(const KvConfig& config, GroupId group, NodeId self,
@@ -77,6 +86,8 @@ class KvService : public store::StoreObserver {
   [[nodiscard]] virtual const service::ServingState& serving() const = 0;
   /// Sets the frontend's callback for ServiceState::on_serving_tick(). It may be empty.
   virtual void set_serving_listener(Callback<> listener) = 0;
+  /// `observer` may be null, and must stay valid until it is replaced.
+  virtual void set_write_observer(WriteObserver* observer) = 0;
   /// The gates must stay valid until they are replaced.
   virtual void set_memory_gates(MemoryGates /*gates*/) {}
   /// Returns `ok` if this member may serve its local state (service/serving/serving_state.h). Once `ok`, it

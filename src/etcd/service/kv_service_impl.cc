@@ -84,13 +84,22 @@ Ticket KvServiceImpl::write(CommandKind kind, Buffer request, Failure invalid, c
   if (invalid != Failure::none) {
     return engine_.refuse(service::Outcome::failed, invalid, to);
   }
-  const std::uint8_t plain = std::to_underlying(kind);
-  if (client.kind == auth::Caller::Kind::anonymous || !context_.store->auth().is_enabled()) {
-    return engine_.write(plain, std::move(request), client.deadline, to);
+  if (client.kind != auth::Caller::Kind::anonymous && context_.store->auth().is_enabled()) {
+    request = auth::encode({.caller = client.caller(), .kind = std::to_underlying(kind), .request = request.view()});
+    kind = CommandKind::as_caller;
   }
-  return engine_.write(std::to_underlying(CommandKind::as_caller),
-                       auth::encode({.caller = client.caller(), .kind = plain, .request = request.view()}),
-                       client.deadline, to);
+  const Ticket ticket = engine_.write(std::to_underlying(kind), std::move(request), client.deadline, to);
+  if (write_observer_ != nullptr) {
+    write_observer_->on_submitted(client.audited_call, ticket);
+  }
+  return ticket;
+}
+
+void KvServiceImpl::abandon(Ticket ticket) {
+  const bool was_pending = write_observer_ != nullptr && engine_.is_pending(ticket);
+  if (const bool may_be_appended = engine_.abandon(ticket); was_pending && !may_be_appended) {
+    write_observer_->on_withdrawn(ticket);
+  }
 }
 
 Ticket KvServiceImpl::read(ReadKind kind, Buffer request, ReadConsistency from, const Client& client,
@@ -389,6 +398,11 @@ void KvServiceImpl::on_reply(const store::RequestOrigin& origin, store::Reply re
                                  wire::read_request(bytes, compaction) && compaction.physical;
   service::Response response = KvContext::response_of(std::move(reply));
   waits_for_removal ? compaction_.wait(*request, std::move(response)) : engine_.complete(*request, std::move(response));
+}
+
+/// Entries that are applied again after a restart have an earlier incarnation.
+store::EffectObserver* KvServiceImpl::effect_observer(const store::RequestOrigin& request) const {
+  return request.origin == context_.self && request.incarnation == context_.incarnation ? write_observer_ : nullptr;
 }
 
 void KvServiceImpl::on_events(std::int64_t revision, std::span<const store::Event> events) {

@@ -62,12 +62,13 @@ class KvServiceImpl final : public KvService, private service::ServiceState {
   Ticket change_members(service::MemberChange change, Instant deadline, service::ResponseCallback to) override {
     return engine_.change_members(std::move(change), deadline, to);
   }
-  void abandon(Ticket ticket) override { engine_.abandon(ticket); }
+  void abandon(Ticket ticket) override;
   void shut_down() override;
 
   void pin_records(Callback<group::PinnedRecords> to) override { context_.replica->pin_records(to); }
   [[nodiscard]] const service::ServingState& serving() const override { return context_.serving(); }
   void set_serving_listener(Callback<> listener) override { serving_listener_ = listener; }
+  void set_write_observer(WriteObserver* observer) override { write_observer_ = observer; }
   void set_memory_gates(MemoryGates gates) override { context_.memory = gates; }
   [[nodiscard]] service::Outcome catch_up_state() const override { return context_.serving().catch_up_state(); }
   [[nodiscard]] Version cluster_version() const override { return context_.replica->cluster_version(); }
@@ -96,6 +97,7 @@ class KvServiceImpl final : public KvService, private service::ServiceState {
   }
   [[nodiscard]] std::uint64_t max_reply_bytes() const override { return context_.memory.reads->max_item_bytes(); }
   void on_reply(const store::RequestOrigin& request, store::Reply reply) override;
+  [[nodiscard]] store::EffectObserver* effect_observer(const store::RequestOrigin& request) const override;
   void on_events(std::int64_t revision, std::span<const store::Event> events) override;
   void on_first_events(std::int64_t revision, std::span<const store::Event> events) override;
   void on_lease_granted(const store::LeaseInfo& lease) override;
@@ -151,6 +153,7 @@ class KvServiceImpl final : public KvService, private service::ServiceState {
   [[nodiscard]] Buffer alarm_list(ByteView request) const;
 
   Callback<> serving_listener_;
+  WriteObserver* write_observer_ = nullptr;
   KvContext context_;
   service::RequestEngine engine_;
   KvReads reads_;

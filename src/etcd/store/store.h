@@ -98,6 +98,19 @@ struct LeaseInfo {
   std::uint64_t idle_ms = 0;
 };
 
+/// Follows one command while it is applied, for the audit log. The views are valid only during a call.
+class EffectObserver {
+ public:
+  virtual ~EffectObserver() = default;
+  /// `revision`: the one that the command's changes get. `is_from_etcd`: a standby has received the command.
+  virtual void on_begin(const Command& command, std::int64_t revision, bool is_from_etcd) = 0;
+  virtual void on_put(ByteView key, std::int64_t lease) = 0;
+  /// `count` keys were deleted, at least one.
+  virtual void on_deleted(ByteView key, ByteView range_end, std::int64_t count) = 0;
+  /// Not called if a snapshot replaces the state in the middle of the command.
+  virtual void on_applied(const Command& command, Failure failure, std::int64_t revision) = 0;
+};
+
 /// Receives the effects of applied commands, in order, on every replica. Called inside apply().
 class StoreObserver {
  public:
@@ -107,6 +120,8 @@ class StoreObserver {
   /// The memory that one reply may take now. It lowers StoreOptions::reply_budget.
   [[nodiscard]] virtual std::uint64_t max_reply_bytes() const { return UINT64_MAX; }
   virtual void on_reply(const RequestOrigin& request, Reply reply) = 0;
+  /// Null if nobody follows this command. Asked again for each slice of it.
+  [[nodiscard]] virtual EffectObserver* effect_observer(const RequestOrigin& /*request*/) const { return nullptr; }
   /// All changes of one main revision, in sub-revision order. The span is valid only during the call.
   virtual void on_events(std::int64_t revision, std::span<const Event> events) = 0;
   /// A revision with several MiB, or more than StoreOptions::max_events changes, is reported in parts. This delivers

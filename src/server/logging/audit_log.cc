@@ -1,5 +1,6 @@
 #include "server/logging/audit_log.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -10,6 +11,9 @@
 namespace quorate::server {
 namespace {
 
+/// Lines other than effects get at most 1/kMinorShare of the queue and of the main file.
+constexpr std::size_t kMinorShare = 10;
+
 /// Begins like a line of the server log, with which it may share an output.
 std::string audit_line(std::string_view level, std::string_view message, const json::Object& record) {
   const std::string time = log_timestamp(std::chrono::system_clock::now());
@@ -18,9 +22,12 @@ std::string audit_line(std::string_view level, std::string_view message, const j
 
 }  // namespace
 
-AuditLog::AuditLog(LogSinks outputs, AuditLimits limits) : outputs_(std::move(outputs)), limits_(limits) {
-  for (const auto& output : outputs_) {
-    output->set_pattern("%v");
+AuditLog::AuditLog(AuditOutputs outputs, AuditLimits limits)
+    : outputs_(std::move(outputs)), limits_(limits), allowance_bytes_(outputs_.file_bytes / kMinorShare) {
+  for (const LogSinks& sinks : {outputs_.main, outputs_.overflow}) {
+    for (const auto& output : sinks) {
+      output->set_pattern("%v");
+    }
   }
 }
 
@@ -30,20 +37,32 @@ AuditLog::~AuditLog() {
   drain();
 }
 
-void AuditLog::write(const json::Object& record) { enqueue(audit_line("info", "audit", record)); }
-
-void AuditLog::write_rate_limited(const json::Object& record) {
-  if (rate_limited_bytes_ >= limits_.rate_limited_bytes_per_second) {
+void AuditLog::write(service::AuditKind kind, const json::Object& record) {
+  const bool is_effect = kind == service::AuditKind::effect;
+  if (!is_effect && rate_limited_bytes_[kind] >= limits_.rate_limited_bytes_per_second) {
     ++dropped_[rate_limited];
     return;
   }
   std::string line = audit_line("info", "audit", record);
-  rate_limited_bytes_ += line.size();
-  enqueue(std::move(line));
+  if (!has_room(line.size(), is_effect)) {
+    ++dropped_[is_effect ? queue_full : rate_limited];
+    return;
+  }
+  rate_limited_bytes_[kind] += line.size();
+  line.shrink_to_fit();
+  ++queued_lines_;
+  queued_bytes_ += line.size();
+  worker().add([this, text = std::move(line), is_effect] {
+    if (!write_to_outputs(text, is_effect)) {
+      ++dropped_[write_failed];
+    }
+    --queued_lines_;
+    queued_bytes_ -= text.size();
+  });
 }
 
 void AuditLog::tick() {
-  rate_limited_bytes_ = 0;
+  rate_limited_bytes_.clear();
   // At most one report waits for an output that hangs.
   if (dropped_ != reported_ && !is_report_queued_.exchange(true)) {
     worker().add([this] { report_drops(); });
@@ -56,21 +75,9 @@ void AuditLog::drain() {
   }
 }
 
-void AuditLog::enqueue(std::string line) {
-  if (queued_lines_ >= limits_.queued_lines || queued_bytes_ + line.size() > limits_.queued_bytes) {
-    ++dropped_[queue_full];
-    return;
-  }
-  line.shrink_to_fit();
-  ++queued_lines_;
-  queued_bytes_ += line.size();
-  worker().add([this, text = std::move(line)] {
-    if (!write_to_outputs(text)) {
-      ++dropped_[write_failed];
-    }
-    --queued_lines_;
-    queued_bytes_ -= text.size();
-  });
+bool AuditLog::has_room(std::size_t line_bytes, bool is_effect) const {
+  const std::size_t divisor = is_effect ? 1 : kMinorShare;
+  return queued_lines_ < limits_.queued_lines / divisor && queued_bytes_ + line_bytes <= limits_.queued_bytes / divisor;
 }
 
 posix::WorkerThread& AuditLog::worker() {
@@ -80,10 +87,21 @@ posix::WorkerThread& AuditLog::worker() {
   return *worker_;
 }
 
-bool AuditLog::write_to_outputs(std::string_view line) {
+const LogSinks& AuditLog::choose_outputs(std::size_t line_bytes, bool is_effect) {
+  if (is_effect) {
+    allowance_bytes_ = std::min(allowance_bytes_ + line_bytes / kMinorShare, outputs_.file_bytes / kMinorShare);
+  } else if (line_bytes <= allowance_bytes_) {
+    allowance_bytes_ -= line_bytes;
+  } else if (!outputs_.overflow.empty()) {
+    return outputs_.overflow;
+  }
+  return outputs_.main;
+}
+
+bool AuditLog::write_to_outputs(std::string_view line, bool is_effect) {
   const spdlog::details::log_msg message("audit", spdlog::level::info, {line.data(), line.size()});
   bool is_written = true;
-  for (const auto& output : outputs_) {
+  for (const auto& output : choose_outputs(line.size(), is_effect)) {
     try {
       output->log(message);
       output->flush();
@@ -98,7 +116,8 @@ void AuditLog::report_drops() {
   for (std::size_t reason = 0; reason < kDropReasons.size(); ++reason) {
     const std::uint64_t count = dropped_[reason] - reported_[reason];
     const json::Object record = json::Object().text("reason", kDropReasons[reason]).number("dropped", count);
-    if (count > 0 && write_to_outputs(audit_line("warn", "audit records were dropped", record))) {
+    const bool may_miss_effects = reason != rate_limited;
+    if (count > 0 && write_to_outputs(audit_line("warn", "audit records were dropped", record), may_miss_effects)) {
       reported_[reason] += count;
     }
   }

@@ -4,11 +4,14 @@
 // Invariants:
 //   1. The caller never waits for the output. Lines are written in order, by a thread that starts with the first one.
 //   2. Every record is either written or counted as dropped. The log level has no effect, and repeats are kept.
+//   3. Only effects displace effects. Other records are rate-limited, and get a small share of the queue and the file.
 // Owned by the daemon; called on the loop.
 
 #include <array>
 #include <atomic>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,13 +19,14 @@
 #include "codec/json.h"
 #include "env/posix/worker_thread.h"
 #include "server/logging/log_outputs.h"
+#include "service/clients/audit.h"
 
 namespace quorate::server {
 
 struct AuditLimits {
   std::size_t queued_lines = 65'536;
   std::size_t queued_bytes = 16U << 20;
-  std::size_t rate_limited_bytes_per_second = 64U << 10;
+  std::size_t rate_limited_bytes_per_second = 64U << 10;  ///< for each service::AuditKind but `effect`
 };
 
 class AuditLog {
@@ -30,17 +34,16 @@ class AuditLog {
   enum DropReason : std::uint8_t { queue_full, write_failed, rate_limited };
   static constexpr std::array<std::string_view, 3> kDropReasons = {"queue_full", "write_failed", "rate_limited"};
 
-  explicit AuditLog(LogSinks outputs, AuditLimits limits = {});
+  explicit AuditLog(AuditOutputs outputs, AuditLimits limits = {});
   /// Waits until the queued lines are written.
   ~AuditLog();
   AuditLog(const AuditLog&) = delete;
   AuditLog& operator=(const AuditLog&) = delete;
 
-  void write(const json::Object& record);
-  /// For a call without effect. The rate limit ensures that a client without permissions can
-  /// neither fill the queue nor rotate the other records away quickly.
-  void write_rate_limited(const json::Object& record);
-  /// Call it once a second. Renews the rate limit, and reports new drops in a line.
+  void write(service::AuditKind kind, const json::Object& record);
+  /// For the products. It must not outlive this object.
+  [[nodiscard]] service::AuditSink sink() { return std::bind_front(&AuditLog::write, this); }
+  /// Call it once a second. Renews the rate limits, and reports new drops in a line.
   void tick();
   /// Waits until the queue is empty.
   void drain();
@@ -49,17 +52,20 @@ class AuditLog {
   [[nodiscard]] std::uint64_t dropped(std::size_t reason) const { return dropped_[reason]; }
 
  private:
-  void enqueue(std::string line);
+  [[nodiscard]] bool has_room(std::size_t line_bytes, bool is_effect) const;
   [[nodiscard]] posix::WorkerThread& worker();
-  // These two run on the worker.
-  [[nodiscard]] bool write_to_outputs(std::string_view line);
+  // These three run on the worker.
+  [[nodiscard]] const LogSinks& choose_outputs(std::size_t line_bytes, bool is_effect);
+  [[nodiscard]] bool write_to_outputs(std::string_view line, bool is_effect);
   void report_drops();
 
   using Counts = std::array<std::atomic<std::uint64_t>, kDropReasons.size()>;
 
-  const LogSinks outputs_;
+  const AuditOutputs outputs_;
   const AuditLimits limits_;
-  std::size_t rate_limited_bytes_ = 0;  ///< since the last tick()
+  std::map<service::AuditKind, std::size_t> rate_limited_bytes_;  ///< since the last tick()
+  /// The bytes that lines other than effects may still add to the main file. Effects replenish it; time does not.
+  std::uint64_t allowance_bytes_;
   std::atomic<std::size_t> queued_lines_{0};
   std::atomic<std::size_t> queued_bytes_{0};
   Counts dropped_{};

@@ -55,16 +55,16 @@ Result<LogSinks> open_log_outputs(const std::vector<std::string>& outputs, const
   return sinks;
 }
 
-Result<LogSinks> open_audit_output(const AuditLogOptions& options, const std::vector<std::string>& log_outputs) {
+Result<AuditOutputs> open_audit_output(const AuditLogOptions& options, const std::vector<std::string>& log_outputs) {
   constexpr std::string_view kAuditFlag = "audit-log-output";
   const std::string& output = options.output;
   const bool is_shared = std::ranges::find(log_outputs, output) != log_outputs.end();
   if (output == "stdout" && !is_shared) {
     // spdlog has one lock for both streams, with which a blocked stdout would block the server log, and so the loop.
-    return LogSinks{std::make_shared<spdlog::sinks::stdout_sink_st>()};
+    return AuditOutputs{{std::make_shared<spdlog::sinks::stdout_sink_st>()}};
   }
   if (is_stream(output)) {
-    return open_log_outputs({output}, std::nullopt);
+    return AuditOutputs{open_log_outputs({output}, std::nullopt).value()};
   }
   if (is_shared) {
     return bad_value(kAuditFlag, output, "must not be a file of --log-outputs");
@@ -81,7 +81,14 @@ Result<LogSinks> open_audit_output(const AuditLogOptions& options, const std::ve
   if (::access(std::filesystem::absolute(output, ignored).parent_path().c_str(), W_OK) != 0) {
     return bad_value(kAuditFlag, output, "must be in a writable directory, for rotation");
   }
-  return LogSinks{std::move(*opened)};
+  std::filesystem::path overflow_path(output);
+  overflow_path.replace_extension(".overflow" + overflow_path.extension().string());
+  Result<std::shared_ptr<RotatingLog>> overflow =
+      RotatingLog::open(overflow_path.string(), {.max_megabytes = options.rotation.max_megabytes, .max_backups = 1});
+  if (!overflow) {
+    return bad_value(kAuditFlag, output, overflow.error().text);
+  }
+  return AuditOutputs{{std::move(*opened)}, {std::move(*overflow)}, options.rotation.max_megabytes << 20};
 }
 
 }  // namespace quorate::server

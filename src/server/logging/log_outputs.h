@@ -1,6 +1,7 @@
 #pragma once
 // Log destinations: --log-outputs, following etcd's rules.
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,8 +23,15 @@ using LogSinks = std::vector<std::shared_ptr<spdlog::sinks::sink>>;
 [[nodiscard]] Result<LogSinks> open_log_outputs(const std::vector<std::string>& outputs,
                                                 const std::optional<LogRotation>& rotation);
 
+struct AuditOutputs {
+  LogSinks main;
+  /// For a flood of records that are not effects, which would rotate the main file. Empty if `main` is not a file.
+  LogSinks overflow{};
+  std::uint64_t file_bytes = 0;  ///< the size at which the main file is rotated
+};
+
 /// Opens --audit-log-output. `log_outputs` are those of the server log.
-[[nodiscard]] Result<LogSinks> open_audit_output(const AuditLogOptions& options,
-                                                 const std::vector<std::string>& log_outputs);
+[[nodiscard]] Result<AuditOutputs> open_audit_output(const AuditLogOptions& options,
+                                                     const std::vector<std::string>& log_outputs);
 
 }  // namespace quorate::server

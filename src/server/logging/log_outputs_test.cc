@@ -106,11 +106,26 @@ TEST_F(LogOutputsTest, the_audit_log_is_rotated_even_after_its_file_was_deleted)
   AuditLog log(open_audit_output({path("audit.log"), {.max_megabytes = 1, .max_backups = 1}}, {}).value());
   fs::remove(path("audit.log"));
   for (const char letter : {'a', 'b', 'c'}) {
-    log.write(json::Object().text("text", std::string(600'000, letter)));
+    log.write(service::AuditKind::effect, json::Object().text("text", std::string(600'000, letter)));
   }
   log.drain();
-  EXPECT_EQ(names().size(), 2U);
+  EXPECT_EQ(names().size(), 3U) << "an old file, and the overflow file";
   EXPECT_LT(fs::file_size(path("audit.log")), 1U << 20);
+}
+
+TEST_F(LogOutputsTest, refusals_never_rotate_the_audit_log) {
+  AuditLog log(open_audit_output({path("audit.log"), {.max_megabytes = 1, .max_backups = 1}}, {}).value());
+  log.write(service::AuditKind::effect, json::Object().text("key", "kept"));
+  for (int second = 0; second < 100; ++second) {
+    log.write(service::AuditKind::refusal, json::Object().text("text", std::string(50'000, 'r')));
+    log.tick();
+    log.drain();
+  }
+  std::string first_line;
+  std::getline(std::ifstream(path("audit.log")), first_line);
+  EXPECT_TRUE(first_line.contains("kept"));
+  EXPECT_GT(fs::file_size(path("audit.log")), 100'000U) << "the first refusals are in the main file";
+  EXPECT_GT(fs::file_size(path("audit.overflow.log")), 0U);
 }
 
 TEST_F(LogOutputsTest, the_audit_log_refuses_a_file_that_it_cannot_rotate) {

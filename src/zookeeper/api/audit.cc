@@ -1,129 +1,137 @@
 #include "zookeeper/api/audit.h"
 
+#include <algorithm>
 #include <array>
+#include <string>
 #include <utility>
 
 #include "zookeeper/api/auth/credentials.h"
-#include "zookeeper/tree/acl.h"
-#include "zookeeper/tree/jute.h"
-#include "zookeeper/tree/stat.h"
-#include "zookeeper/tree/write_request.h"
+#include "zookeeper/api/number_format.h"
 
 namespace quorate::zookeeper {
 namespace {
 
-using tree::MultiHeader;
-using tree::Operation;
 using tree::Permission;
-using tree::WriteRequest;
 
-std::string_view name_of(const WriteRequest& request) {
-  if (request.is_create()) {
-    return "create";
+/// The size at which a list is cut in a refusal, and usually a list of identities too. Otherwise a client with long
+/// names could turn each small write into a large record, and overflow the log.
+constexpr std::size_t kShortListBytes = 128;
+
+/// Builds a JSON string from parts. Each is cut by itself, so that padding in one part cannot hide another.
+class AuditedList {
+ public:
+  explicit AuditedList(std::size_t max_bytes) : left_(max_bytes) {}
+
+  AuditedList& add(std::string_view part) {
+    const std::string quoted = json::untrusted(part.substr(0, left_));
+    text_.append(quoted, 1, quoted.size() - 2);
+    is_cut_ |= part.size() > left_;
+    left_ -= std::min(left_, part.size());
+    return *this;
   }
-  switch (request.operation) {
-    case Operation::erase:
-    case Operation::try_erase:
-    case Operation::erase_recursive:
-    case Operation::delete_container: return "delete";
-    case Operation::set_data: return "setData";
-    case Operation::set_acl: return "setAcl";
-    default: return {};
+  [[nodiscard]] std::string done() const { return '"' + text_ + (is_cut_ ? R"(\\...")" : "\""); }
+
+ private:
+  std::size_t left_;
+  std::string text_;
+  bool is_cut_ = false;
+};
+
+std::string audited_users(const std::vector<tree::Identity>& identities, std::size_t max_bytes) {
+  AuditedList names(max_bytes);
+  for (const tree::Identity& one : identities) {
+    names.add(&one == &identities.front() ? "" : ",").add(shown_name_of(one));
   }
+  return names.done();
 }
 
-std::string_view type_of(const WriteRequest& request) {
-  constexpr std::array<std::string_view, 7> kTypes{
-      "persistent", "ephemeral",           "persistent_sequential",         "ephemeral_sequential",
-      "container",  "persistent_with_ttl", "persistent_sequential_with_ttl"};
-  const auto flags = static_cast<std::size_t>(request.flags);
-  return request.is_create() && flags < kTypes.size() ? kTypes[flags] : std::string_view();
-}
-
-/// The scheme `auth` ignores its id, in which clients often pass a password.
-std::string_view shown_grantee_of(const tree::Identity& grantee) {
-  return grantee.scheme == "auth" ? std::string_view() : shown_name_of(grantee);
-}
-
-std::string text_of(ByteView acl) {
-  constexpr std::array kLetters{std::pair(Permission::create, 'c'), std::pair(Permission::erase, 'd'),
-                                std::pair(Permission::read, 'r'), std::pair(Permission::write, 'w'),
-                                std::pair(Permission::admin, 'a')};
-  std::string text;
-  for (const tree::AclEntry& entry : tree::decode_acl(acl).value_or(tree::Acl())) {
-    text += entry.grantee.scheme + ":" + std::string(shown_grantee_of(entry.grantee)) + ":";
+std::string audited_acl(const tree::Acl& acl, std::size_t max_bytes) {
+  constexpr std::array kLetters{std::pair(Permission::create, "c"), std::pair(Permission::erase, "d"),
+                                std::pair(Permission::read, "r"), std::pair(Permission::write, "w"),
+                                std::pair(Permission::admin, "a")};
+  AuditedList text(max_bytes);
+  for (const tree::AclEntry& entry : acl) {
+    // The scheme `auth` ignores its id, in which clients often pass a password.
+    const std::string_view name = entry.grantee.scheme == "auth" ? std::string_view() : shown_name_of(entry.grantee);
+    text.add(entry.grantee.scheme).add(":").add(name).add(":");
     for (const auto& [permission, letter] : kLetters) {
-      if ((entry.permissions & std::to_underlying(permission)) != 0) {
-        text += letter;
-      }
+      text.add((entry.permissions & std::to_underlying(permission)) != 0 ? letter : "");
     }
   }
-  return text;
+  return text.done();
 }
 
-/// Builds the audit event for one write, and advances `response` past that write's result. The path of a created node
-/// comes from the response, because only the response has the final name of a sequential node.
-AuditEvent event_of(const WriteRequest& request, std::int32_t result_type, tree::JuteReader& response) {
-  AuditEvent event{.operation = name_of(request),
-                   .path = std::string(request.is_create() ? response.string() : request.path),
-                   .type = type_of(request),
-                   .acl = request.operation == Operation::set_acl ? text_of(request.acl) : ""};
-  if (result_type == std::to_underlying(Operation::create2) || result_type == std::to_underlying(Operation::set_data)) {
-    static_cast<void>(tree::Stat::read(response));
+std::string audited_servers(std::string_view servers, std::size_t max_bytes) {
+  constexpr std::size_t kUncutBytes = 512;
+  AuditedList text(max_bytes);
+  for (std::size_t at = 0; at < servers.size(); at += kUncutBytes) {
+    text.add(servers.substr(at, kUncutBytes));
   }
-  return event;
+  return text.done();
 }
 
-std::vector<AuditEvent> events_of_multi(ByteView body, ByteView response) {
-  tree::JuteReader request(body);
-  tree::JuteReader results(response);
-  std::vector<AuditEvent> events;
-  for (MultiHeader header = MultiHeader::read(request); request.ok() && !header.is_last;
-       header = MultiHeader::read(request)) {
-    const WriteRequest one = tree::read_write_request(static_cast<Operation>(header.type), request);
-    const MultiHeader result = MultiHeader::read(results);
-    if (!results.ok() || result.type == std::to_underlying(Operation::error)) {
-      return {AuditEvent{.operation = "multiOperation", .has_failed = true}};
-    }
-    if (AuditEvent event = event_of(one, result.type, results); !event.operation.empty()) {
-      events.push_back(std::move(event));
+void add_event(const AuditEvent& event, service::AuditKind kind, json::Object& to) {
+  to.text("operation", event.operation);
+  if (!event.path.empty()) {
+    service::add_audited_name("znode", event.path, kind, to);
+  }
+  if (!event.type.empty()) {
+    to.text("znode_type", event.type);
+  }
+  const std::size_t max_bytes = kind == service::AuditKind::effect ? SIZE_MAX : kShortListBytes;
+  if (!event.acl.empty()) {
+    to.add("acl", audited_acl(event.acl, max_bytes));
+  }
+  for (const auto& [name, servers] : {std::pair("joining", event.joining), std::pair("leaving", event.leaving),
+                                      std::pair("new_members", event.new_members)}) {
+    if (!servers.empty()) {
+      to.add(name, audited_servers(servers, max_bytes));
     }
   }
-  return events;
+  if (event.is_recursive) {
+    to.flag("recursive", true);
+  }
+  if (event.descendants > 0) {
+    to.number("descendants", event.descendants);
+  }
 }
 
 }  // namespace
 
-std::vector<AuditEvent> audit_events(std::int32_t operation, ByteView request, tree::ErrorCode error,
-                                     ByteView response) {
-  const bool has_failed = error != tree::ErrorCode::ok;
-  if (operation == std::to_underlying(Operation::reconfigure)) {
-    return {AuditEvent{.operation = "reconfig", .has_failed = has_failed}};
+bool AuditFormatter::is_full_list_due(const AuditedWrite& write) {
+  constexpr std::size_t kMaxSessions = 256;
+  constexpr std::uint64_t kWritesPerFullList = 1000;  // it is repeated, because old records are rotated away
+  if (write.kind != service::AuditKind::effect || write.identities.size() <= kShortListBytes) {
+    return false;
   }
-  if (operation == std::to_underlying(Operation::multi)) {
-    return has_failed ? std::vector{AuditEvent{.operation = "multiOperation", .has_failed = true}}
-                      : events_of_multi(request, response);
+  if (writes_.size() > kMaxSessions) {
+    writes_.clear();
   }
-  if (!tree::is_write(operation)) {
-    return {};
-  }
-  tree::JuteReader in(request);
-  const WriteRequest one = tree::read_write_request(static_cast<Operation>(operation), in);
-  tree::JuteReader result(response);
-  AuditEvent event = event_of(one, operation, result);
-  if (has_failed) {
-    event.path = one.path;
-    event.has_failed = true;
-  }
-  return {std::move(event)};
+  return writes_[{write.session, std::string(write.identities)}]++ % kWritesPerFullList == 0;
 }
 
-std::string user_names(const std::vector<tree::Identity>& identities) {
-  std::string names;
-  for (const tree::Identity& one : identities) {
-    names.append(names.empty() ? "" : ",").append(shown_name_of(one));
+void AuditFormatter::operator()(const AuditedWrite& write) {
+  constexpr std::array kResults = {"success", "failure", "unknown"};
+  const tree::Caller caller(write.identities);
+  const std::vector<tree::Identity>& identities = caller.identities();
+  const std::string short_users = audited_users(identities, kShortListBytes);
+  for (const AuditEvent& event : write.events) {
+    json::Object record;
+    if (write.session != 0) {
+      record.text("session", in_hex(write.session));
+    }
+    if (!identities.empty()) {
+      const bool names_all = &event == &write.events.front() && is_full_list_due(write);
+      record.add("user", names_all ? audited_users(identities, SIZE_MAX) : short_users);
+      record.untrusted("ip", identities.front().id);
+    }
+    add_event(event, write.kind, record);
+    record.text("result", kResults[std::to_underlying(write.result)]);
+    if (write.zxid != 0) {
+      record.text("zxid", in_hex(write.zxid));
+    }
+    sink_(write.kind, record);
   }
-  return names;
 }
 
 }  // namespace quorate::zookeeper

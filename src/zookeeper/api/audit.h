@@ -1,33 +1,32 @@
 #pragma once
-// ZooKeeper's audit log (`audit.enable`): one line for each znode that a client changes, written by the server that the
-// client is connected to. The field and operation names follow
+// ZooKeeper's audit records: one for each znode of a write. The field names follow
 // https://zookeeper.apache.org/doc/current/zookeeperAuditLogs.html
 //
-// Pure functions.
+// Owned by the service's configuration, on the loop.
 
 #include <cstdint>
+#include <map>
 #include <string>
-#include <string_view>
-#include <vector>
+#include <utility>
 
-#include "base/bytes.h"
-#include "zookeeper/tree/protocol.h"
+#include "service/clients/audit.h"
+#include "zookeeper/service/audit/audited_write.h"
 
 namespace quorate::zookeeper {
 
-struct AuditEvent {
-  std::string_view operation;
-  std::string path{};       ///< empty for a failed multi or a reconfig
-  std::string_view type{};  ///< the type of a created node
-  std::string acl{};        ///< the ACL that `setAcl` sets
-  bool has_failed = false;
-};
+class AuditFormatter {
+ public:
+  explicit AuditFormatter(service::AuditSink sink) : sink_(std::move(sink)) {}
 
-/// Returns one audit event for each change that a request made; none for a read. `request` and `response` are the wire
-/// bodies, without their headers.
-[[nodiscard]] std::vector<AuditEvent> audit_events(std::int32_t operation, ByteView request, tree::ErrorCode error,
-                                                   ByteView response);
-/// The names of a client's identities, separated by commas.
-[[nodiscard]] std::string user_names(const std::vector<tree::Identity>& identities);
+  /// Omits the empty fields, and adds the zxid. No record has a password, or a hash of one.
+  void operator()(const AuditedWrite& write);
+
+ private:
+  /// True if this write's first record must name all of a long list of identities.
+  [[nodiscard]] bool is_full_list_due(const AuditedWrite& write);
+
+  service::AuditSink sink_;
+  std::map<std::pair<std::int64_t, std::string>, std::uint64_t> writes_;  ///< by session and long list of identities
+};
 
 }  // namespace quorate::zookeeper

@@ -578,12 +578,6 @@ void Connection::on_response(const ZnodeResponse& response) {
            .zxid = response.zxid,
            .at = now,
            .latency = latency};
-  if (front_end_.config_.on_change) {
-    for (const AuditEvent& event :
-         audit_events(request.operation, request.body.view(), response.error, response.body.view())) {
-      front_end_.config_.on_change(session_, identities_, response.zxid, event);
-    }
-  }
   if (response.long_body != nullptr) {
     begin_long_response(response);
   } else {

@@ -20,7 +20,6 @@
 #include "env/clock.h"
 #include "net/rpc/server.h"
 #include "service/clients/client_scheduler.h"
-#include "zookeeper/api/audit.h"
 #include "zookeeper/api/auth/digest_md5.h"
 #include "zookeeper/api/auth/kerberos.h"
 #include "zookeeper/api/connection_throttle.h"
@@ -73,10 +72,6 @@ struct FrontEndConfig {
   std::function<void(std::string_view client)> on_refused_watch;
   /// Called when a client is refused because it has seen a later zxid than the cluster has.
   std::function<void(std::string_view client)> on_client_ahead;
-  /// Called for each change when a client's write completes. Null if the audit log is disabled.
-  std::function<void(std::int64_t session, const std::vector<tree::Identity>& identities, std::int64_t zxid,
-                     const AuditEvent& event)>
-      on_change;
   /// Called when a client address first exceeds its connection limit. Not called again for that address until its
   /// connection count has dropped below the limit.
   std::function<void(std::string_view address, std::size_t limit)> on_too_many_connections;

@@ -18,13 +18,13 @@
 #include "server/logging/log_rate_limiter.h"
 #include "server/members/server_file_bootstrap.h"
 #include "zookeeper/api/admin/server.h"
+#include "zookeeper/api/audit.h"
 #include "zookeeper/api/front_end.h"
 #include "zookeeper/api/mntr_metrics.h"
 #include "zookeeper/config/consensus_protocol.h"
 #include "zookeeper/config/jaas_config.h"
 #include "zookeeper/config/server_lines.h"
 #include "zookeeper/config/setting_parsers.h"
-#include "zookeeper/hosting/audit.h"
 #include "zookeeper/hosting/dynamic_file.h"
 #include "zookeeper/hosting/kerberos_thread.h"
 #include "zookeeper/hosting/metrics.h"
@@ -36,6 +36,10 @@ namespace {
 
 /// The version that `srvr` and `envi` report. Clients parse it, including the date.
 constexpr std::string_view kZookeeperVersion = "3.9.5-quorate, built on 2026-02-11 20:18 UTC";
+
+service::AuditSink audit_sink_of(const server::ServiceContext& context, const ZookeeperSettings& settings) {
+  return settings.writes_audit_log || context.is_audited ? context.audit_log.sink() : service::AuditSink();
+}
 
 ZnodeConfig znode_config_of(const server::ServiceContext& context, const ZookeeperSettings& settings,
                             const service::GroupContext& place) {
@@ -62,11 +66,8 @@ ZnodeConfig znode_config_of(const server::ServiceContext& context, const Zookeep
   config.lists_single_server = !settings.allows_standalone;
   // `data_dir` is set only by a zoo.cfg, whose server lines already provide the client addresses.
   config.announces_client_address = settings.data_dir.empty();
-  if (settings.writes_audit_log || context.is_audited) {
-    config.on_ephemeral_deleted = [&log = context.audit_log](std::int64_t session, std::int64_t zxid, ByteView path) {
-      write_audit_line(log, session, {}, zxid,
-                       {.operation = "ephemeralZNodeDeletionOnSessionCloseOrExpire", .path = std::string(path)});
-    };
+  if (service::AuditSink sink = audit_sink_of(context, settings)) {
+    config.on_audit = AuditFormatter(std::move(sink));
   }
   config.on_quota_exceeded = [&context, lines = server::LogRateLimiter(1)](const tree::ExceededQuota& quota) mutable {
     if (const std::optional<std::uint64_t> suppressed = lines.admit(context.resources.loop->now())) {
@@ -216,12 +217,6 @@ Status ZookeeperService::listen() {
     context_.log.warn("a ZooKeeper client could not log in",
                       {{"client", std::string(client)}, {"error", std::string(reason)}});
   };
-  if (settings_.writes_audit_log || context_.is_audited) {
-    config.on_change = [this](std::int64_t session, const std::vector<tree::Identity>& who, std::int64_t zxid,
-                              const AuditEvent& event) {
-      write_audit_line(context_.audit_log, session, who, zxid, event);
-    };
-  }
   config.on_client_ahead = [this, lines = server::LogRateLimiter(1)](std::string_view client) mutable {
     if (const std::optional<std::uint64_t> suppressed = lines.admit(context_.resources.loop->now())) {
       context_.log.warn("refusing a ZooKeeper client that has seen a later zxid than this cluster has",
@@ -317,8 +312,9 @@ Status ZookeeperService::read_sasl_config(FrontEndConfig& config) {
 Status ZookeeperService::open_admin_server(const server::Url& place) {
   FrontEnd& front_end = *front_end_;
   posix::EventLoop& loop = *context_.resources.loop;
-  front_end.admin = std::make_unique<AdminServer>(front_end.protocol, *tree_, backup_rights_, loop, loop,
-                                                  settings_.admin_url, settings_.sends_snapshots);
+  front_end.admin =
+      std::make_unique<AdminServer>(front_end.protocol, *tree_, backup_rights_, loop, loop, settings_.admin_url,
+                                    settings_.sends_snapshots, audit_sink_of(context_, settings_));
   front_end.admin_port = std::make_unique<server::ClientPort>(context_, front_end.no_grpc, *front_end.admin);
   return front_end.admin_port->listen_for_monitoring({place}, *front_end.admin);
 }

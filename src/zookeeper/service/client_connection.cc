@@ -139,6 +139,9 @@ void ClientConnection::submit(std::int32_t xid, std::int32_t operation, Buffer b
     request.kind = Kind::local;
     request.error = ErrorCode::quota_exceeded;  // ZooKeeper has no code for a full disk: its server exits
   }
+  if (node_.auditor != nullptr && request.error != ErrorCode::ok) {
+    node_.auditor->on_ended({session_, identities_, operation, request.body}, AuditedWrite::Result::failure);
+  }
   if (request.kind == Kind::write) {
     if (operation == std::to_underlying(Operation::reconfigure)) {
       request.error = ErrorCode::reconfiguration_disabled;
@@ -159,7 +162,7 @@ void ClientConnection::submit(std::int32_t xid, std::int32_t operation, Buffer b
         node_.table.callback<&ClientConnection::on_synced, const service::Response&>(number_));
     ++syncs_;
   } else if (request.kind == Kind::reconfiguration) {
-    node_.reconfiguration.submit(number_, *identities_, request.body);
+    node_.reconfiguration.submit(number_, {session_, identities_, operation, request.body});
     ++syncs_;
   }
   if (const std::size_t bytes = operations_.size() > 1 ? expected_bytes(request) : 0; bytes > kLargeResponseBytes) {
@@ -501,6 +504,13 @@ void ClientConnection::leave() {
   for (const Ticket ticket : {connecting_, renewal_}) {
     if (ticket != 0) {
       node_.tree.engine().abandon(ticket);
+    }
+  }
+  // A batch has one ticket, so the auditor must see all its writes before the first is abandoned.
+  for (const ClientRequest& request : operations_) {
+    const bool is_sent = request.kind == Kind::write && request.ticket != 0 && request.ticket != kCollected;
+    if (node_.auditor != nullptr && is_sent) {
+      node_.auditor->on_abandoned(request.ticket, {session_, request.identities, request.operation, request.body});
     }
   }
   for (const ClientRequest& request : operations_) {

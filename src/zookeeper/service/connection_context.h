@@ -1,6 +1,7 @@
 #pragma once
 // The objects shared by all connections of a node. The service owns them, and they outlive its connections.
 
+#include "zookeeper/service/audit/write_auditor.h"
 #include "zookeeper/service/client_writes.h"
 #include "zookeeper/service/config_node.h"
 #include "zookeeper/service/connection_table.h"
@@ -25,6 +26,7 @@ struct ConnectionContext {
   ConfigNode& config_node;
   Reconfiguration& reconfiguration;
   RefusedRestores& refused_restores;
+  WriteAuditor* auditor;  ///< null if the audit log is disabled
 };
 
 }  // namespace quorate::zookeeper

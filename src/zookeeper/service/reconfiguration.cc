@@ -40,8 +40,8 @@ std::optional<ErrorCode> error_of(service::Outcome outcome) {
 
 }  // namespace
 
-void Reconfiguration::submit(std::uint64_t connection, std::string identities, Buffer body) {
-  waiting_.push_back({connection, std::move(identities), std::move(body)});
+void Reconfiguration::submit(std::uint64_t connection, WriteAuditor::Write request) {
+  waiting_.push_back({connection, std::move(request)});
   if (waiting_.size() == 1) {
     begin();
   }
@@ -51,6 +51,9 @@ void Reconfiguration::shut_down() {
   timer_.cancel();
   if (changing_ != 0) {
     members_->abandon(std::exchange(changing_, 0));
+  }
+  if (!waiting_.empty()) {
+    audit(std::nullopt);
   }
   waiting_.clear();
 }
@@ -133,7 +136,7 @@ ErrorCode Reconfiguration::check(const PendingRequest& requested) {
   const tree::Tree& tree = store_.tree();
   const tree::NodeIndex node = tree.nodes().find(tree::kConfigPath);
   const Ensemble present = Ensemble::parse(tree.nodes().data(node).value_or(ByteView()));
-  const std::optional<ReconfigRequest> request = ReconfigRequest::decode(requested.body.view());
+  const std::optional<ReconfigRequest> request = ReconfigRequest::decode(requested.write.body.view());
   if (!request) {
     return ErrorCode::marshalling_error;
   }
@@ -153,7 +156,7 @@ ErrorCode Reconfiguration::check(const PendingRequest& requested) {
   if (!changes) {
     return changes.error();
   }
-  if (!tree::Caller(requested.identities, skips_acl_)
+  if (!tree::Caller(*requested.write.identities, skips_acl_)
            .may(tree::Permission::write, tree.acls().list(tree.nodes().at(node).acl))) {
     return ErrorCode::no_auth;
   }
@@ -249,7 +252,19 @@ void Reconfiguration::retry_later(Step step) {
   timer_.arm(context_.clock.now() + kRetryInterval);
 }
 
+/// An error after the first change does not undo that change.
+void Reconfiguration::audit(const Result& result) const {
+  using enum AuditedWrite::Result;
+  if (auditor_ == nullptr) {
+    return;
+  }
+  const bool has_succeeded = result && result->error == ErrorCode::ok;
+  const AuditedWrite::Result otherwise = result && !has_changed_ ? failure : unknown;
+  auditor_->on_ended(waiting_.front().write, has_succeeded ? success : otherwise);
+}
+
 void Reconfiguration::finish(Result result) {
+  audit(result);
   const std::uint64_t connection = waiting_.front().connection;
   waiting_.pop_front();
   if (!waiting_.empty()) {

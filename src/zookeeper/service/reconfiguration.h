@@ -16,6 +16,7 @@
 #include "env/timer.h"
 #include "service/cluster_members.h"
 #include "service/engine/request_engine.h"
+#include "zookeeper/service/audit/write_auditor.h"
 #include "zookeeper/service/reconfig_request.h"
 #include "zookeeper/service/znode_config.h"
 #include "zookeeper/tree/read.h"
@@ -30,27 +31,27 @@ class Reconfiguration {
   using End = std::function<void(std::uint64_t connection, const Result& result)>;
 
   /// `end` receives the result of each request. If `config.members` is null, submit() must not be called.
+  /// `auditor` may be null.
   Reconfiguration(service::EngineContext& context, service::RequestEngine& engine, const tree::Store& store,
-                  const ZnodeConfig& config, End end)
+                  const ZnodeConfig& config, const WriteAuditor* auditor, End end)
       : context_(context),
         engine_(engine),
         store_(store),
         members_(config.members),
         fewest_voters_(config.lists_single_server ? 1 : 2),
         skips_acl_(config.skips_acl),
+        auditor_(auditor),
         end_(std::move(end)) {}
 
   /// Queues a reconfig request. The `end` callback is called exactly once, later, unless the service shuts down.
-  /// `identities`: the client's identities, see tree::Caller.
-  void submit(std::uint64_t connection, std::string identities, Buffer body);
+  void submit(std::uint64_t connection, WriteAuditor::Write request);
   void shut_down();
 
  private:
   using Step = void (Reconfiguration::*)();
   struct PendingRequest {
     std::uint64_t connection = 0;
-    std::string identities;
-    Buffer body;
+    WriteAuditor::Write write;
   };
 
   void begin();
@@ -70,6 +71,7 @@ class Reconfiguration {
   void retry_later(Step step);
   void on_retry(std::uint64_t) { (this->*retried_step_)(); }
   void finish(Result result);
+  void audit(const Result& result) const;
 
   service::EngineContext& context_;
   service::RequestEngine& engine_;
@@ -77,6 +79,7 @@ class Reconfiguration {
   service::ClusterMembers* const members_;
   const std::size_t fewest_voters_;  ///< a reconfig must leave at least this many voters, as in ZooKeeper
   const bool skips_acl_;
+  const WriteAuditor* const auditor_;
   const End end_;
   std::deque<PendingRequest> waiting_;  ///< queued requests; the first is in progress
   Instant deadline_;

@@ -18,6 +18,8 @@
 
 namespace quorate::zookeeper {
 
+struct AuditedWrite;  // audit/audited_write.h
+
 struct ZnodeConfig : service::ServiceConfig {
   env::Entropy* entropy = nullptr;  ///< required; generates the session passwords, which must be unguessable
   /// The key for hashing names and paths. A server uses a random key, so that clients cannot provoke hash collisions.
@@ -63,8 +65,8 @@ struct ZnodeConfig : service::ServiceConfig {
   bool enforces_quota = false;
   bool skips_acl = false;
   Cost command_budget = kDefaultCommandBudget;
-  /// Called when a node was deleted because its session ended. May be null.
-  std::function<void(std::int64_t session, std::int64_t zxid, ByteView path)> on_ephemeral_deleted{};
+  /// Null if the audit log is disabled. A write may have no events.
+  std::function<void(const AuditedWrite&)> on_audit{};
   /// Called on the leader when a subtree exceeds its soft quota.
   std::function<void(const tree::ExceededQuota&)> on_quota_exceeded{};
 };

@@ -72,6 +72,12 @@ class ZnodeServiceImpl final : public ZnodeService, private tree::StoreObserver 
   [[nodiscard]] bool wants_reply(const group::RequestOrigin& origin) const override {
     return tree_.engine().wants_reply(origin);
   }
+  void on_write(const group::RequestOrigin& origin, const tree::WriteCommand& write,
+                const tree::Reply& reply) override {
+    if (auditor_ != nullptr) {
+      auditor_->on_write(origin, write, reply);
+    }
+  }
   void on_changes(std::int64_t zxid, std::span<const tree::Change> changes) override;
   [[nodiscard]] bool must_send_events() override;
   void on_quota_exceeded(const tree::ExceededQuota& quota) override;
@@ -94,6 +100,10 @@ class ZnodeServiceImpl final : public ZnodeService, private tree::StoreObserver 
   ReplicatedTree tree_;
   const ZnodeConfig& config_ = tree_.config();
   tree::Store& store_ = tree_.store();
+  const std::unique_ptr<WriteAuditor> auditor_ =
+      config_.on_audit
+          ? std::make_unique<WriteAuditor>(tree_.context(), tree_.engine(), store_, config_.skips_acl, config_.on_audit)
+          : nullptr;
   ConnectionTable table_{tree_.context()};
   ClientWrites writes_{tree_, table_};
   ReadScheduler reads_{tree_, table_};
@@ -107,8 +117,9 @@ class ZnodeServiceImpl final : public ZnodeService, private tree::StoreObserver 
                                  std::to_underlying(tree::CommandKind::next_version_mark)};
   WatchRemoval watch_removal_{watches_, tree_.context().clock, tree_.context().loop};
   RefusedRestores refused_restores_;
-  const ConnectionContext shared_{tree_,    table_,         writes_,      reads_,           renewals_,
-                                  watches_, watch_removal_, config_node_, reconfiguration_, refused_restores_};
+  const ConnectionContext shared_{tree_,         table_,         writes_,      reads_,           renewals_,
+                                  watches_,      watch_removal_, config_node_, reconfiguration_, refused_restores_,
+                                  auditor_.get()};
   /// The watch events that the current change fires; kept here to avoid reallocating.
   std::vector<WatchTable::Event> fired_;
   std::size_t event_bytes_ = 0;  ///< since must_send_events() was last true
@@ -118,7 +129,7 @@ class ZnodeServiceImpl final : public ZnodeService, private tree::StoreObserver 
 ZnodeServiceImpl::ZnodeServiceImpl(const ZnodeConfig& config, const service::GroupContext& context)
     : tree_(config, context, *this, Callback<>::to<&ZnodeServiceImpl::on_group_changed>(this),
             Callback<>::to<&ZnodeServiceImpl::send_clients_away>(this)),
-      reconfiguration_(tree_.context(), tree_.engine(), store_, config_,
+      reconfiguration_(tree_.context(), tree_.engine(), store_, config_, auditor_.get(),
                        [this](std::uint64_t number, const Reconfiguration::Result& result) {
                          if (ClientConnection* const connection = table_.find(number)) {
                            connection->on_reconfigured(result);
@@ -241,8 +252,8 @@ std::vector<ZnodeSessionReport> ZnodeServiceImpl::report_sessions() const {
 void ZnodeServiceImpl::on_changes(std::int64_t zxid, std::span<const tree::Change> changes) {
   constexpr std::size_t kEventBytes = 32;
   for (const tree::Change& change : changes) {
-    if (config_.on_ephemeral_deleted && store_.closing_session() != 0 && change.kind == tree::Change::Kind::erased) {
-      config_.on_ephemeral_deleted(store_.closing_session(), zxid, change.path);
+    if (auditor_ != nullptr && store_.closing_session() != 0 && change.kind == tree::Change::Kind::erased) {
+      auditor_->on_ephemeral_deleted(store_.closing_session(), zxid, change.path);
     }
     fired_.clear();
     watches_.fire(change, fired_);
@@ -302,8 +313,12 @@ void ZnodeServiceImpl::on_session_ended(std::int64_t id) {
 
 void ZnodeServiceImpl::on_reply(const group::RequestOrigin& origin, tree::Reply reply) {
   tree_.count_reply(reply);
+  const bool is_last = reply.is_last;
   if (!writes_.take_reply(origin, reply)) {
     tree_.respond_to_tool(origin, reply);
+  }
+  if (auditor_ != nullptr && is_last) {
+    auditor_->on_command_applied(origin);  // last, because the reply may have ended its connection
   }
 }
 

@@ -639,25 +639,6 @@ TEST(znode_service, deletes_used_containers_and_nodes_whose_time_has_ended) {
   EXPECT_TRUE(exists(cluster, 1, "/unused"));
 }
 
-TEST(znode_service, reports_nodes_that_end_with_their_session) {
-  Strings deleted;
-  ZnodeConfig config;
-  config.on_ephemeral_deleted = [&deleted](std::int64_t session, std::int64_t, ByteView path) {
-    deleted.push_back(std::to_string(session) + std::string(path));
-  };
-  Cluster cluster(config);
-  TestClient client(cluster, 2);
-  client.create({.path = "/e", .mode = CreateMode::ephemeral});
-  client.create({.path = "/erased", .mode = CreateMode::ephemeral});
-  client.erase("/erased");
-  client.hear();
-  const std::string expected = std::to_string(client.session.id) + "/e";
-  client.submit(Operation::close_session, {});
-  client.hear();
-  cluster.pass(seconds(1));
-  EXPECT_EQ(deleted, Strings(3, expected)) << "on each node";
-}
-
 TEST(znode_service, reports_a_quota_once_when_its_soft_limit_is_passed) {
   Strings exceeded;
   ZnodeConfig config;

@@ -188,6 +188,7 @@ void Store::write(const WriteCommand& request, const group::CommandHeader& heade
   }
   const auto operation = static_cast<Operation>(request.operation);
   if (operation == Operation::close_session) {
+    observer_.on_write(origin, request, {.zxid = next_zxid(id.term)});
     // The sequence stays, so that a replay on partial records accepts this write again.
     begin_closing_session(request.session, header, id);
     return;
@@ -195,6 +196,7 @@ void Store::write(const WriteCommand& request, const group::CommandHeader& heade
   session.sequence = request.sequence;
   const Caller caller(request.identities, has_decided(header, LeaderFlags::skips_acl));
   Reply reply = change(operation, request.body, caller, request.session, header, id);
+  observer_.on_write(origin, request, reply);
   unsaved_.note_session(request.session);
   report_changes(live_->zxid);
   report_reply(origin, std::move(reply));
@@ -224,6 +226,8 @@ void Store::apply_tool_command(const group::Command& command, const EntryId& id)
   Reply reply{.error = ErrorCode::marshalling_error, .zxid = live_->zxid};
   if (const std::optional<ToolCommand> request = decode_tool(command.request)) {
     reply = change(static_cast<Operation>(request->operation), request->body, Caller({}, true), 0, command.header, id);
+    observer_.on_write(command.header.request,
+                       {.identities = {}, .operation = request->operation, .body = request->body}, reply);
   }
   report_changes(live_->zxid);
   report_reply(command.header.request, std::move(reply));

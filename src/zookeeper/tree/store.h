@@ -54,6 +54,10 @@ class StoreObserver {
   /// True if on_reply() needs the body of the reply to this request.
   [[nodiscard]] virtual bool wants_reply(const group::RequestOrigin& origin) const = 0;
 
+  /// Called when a write has succeeded or failed; Tree::changes() has its effects. For a `close_session`, it is called
+  /// before the session's ephemeral nodes are deleted. A ToolCommand has the session 0.
+  virtual void on_write(const group::RequestOrigin& /*origin*/, const WriteCommand& /*write*/, const Reply& /*reply*/) {
+  }
   /// Called with the changes of one zxid. Their ACL ids are valid only during the call.
   virtual void on_changes(std::int64_t zxid, std::span<const Change> changes) = 0;
   /// True if apply() should pause, so that the events of the changes can be sent.

@@ -53,7 +53,7 @@ Api::Api(ApiConfig config, KvService& service, const env::Clock& clock, env::Loo
              .authorizer = std::make_unique<Authorizer>(service),
              .headers = Headers(config_.cluster, config_.self)},
       methods_(method_table()),
-      auditor_(config_.on_audit ? std::make_unique<Auditor>(config_, clock, methods_, service) : nullptr),
+      auditor_(config_.on_audit ? std::make_unique<Auditor>(config_, clock, loop, methods_, service) : nullptr),
       responder_(config_, clock, methods_, service.serving(), auditor_.get()),
       requests_(config_, loop, clock),
       context_{config_, clock, loop, methods_, responder_, requests_, auditor_.get()},

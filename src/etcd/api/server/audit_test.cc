@@ -6,7 +6,6 @@
 
 #include "codec/field_writer.h"
 #include "etcd/api/server/api_fixture_for_test.h"
-#include "etcd/store/chunked_reply.h"
 
 namespace quorate::etcd {
 namespace {
@@ -18,8 +17,8 @@ class AuditTest : public ApiTest {
 
   ApiConfig config() {
     ApiConfig made{.cluster = ClusterId(0xC1), .self = NodeId(7)};
-    made.on_audit = [this](const json::Object& record, bool is_rate_limited) {
-      limited += is_rate_limited ? 1 : 0;
+    made.on_audit = [this](service::AuditKind kind, const json::Object& record) {
+      limited += kind == service::AuditKind::effect ? 0 : 1;
       const std::string line = record.done();
       log += line.substr(line.find("\"operation\""));
     };
@@ -45,6 +44,21 @@ class AuditTest : public ApiTest {
     run();
     return stream;
   }
+  /// Applies the latest transaction as the store would, with `puts` times the change of `key`.
+  void apply(const std::string& key, int puts = 1, store::Failure failure = store::Failure::none) {
+    store::Command command;
+    command.header.kind = std::to_underlying(store::CommandKind::put);  // a record without the call would say so
+    command.header.request.number = service.submitted.back().ticket;
+    service.write_observer->on_begin(command, 9, false);
+    for (int i = 0; i < puts; ++i) {
+      service.write_observer->on_put(key, 0);
+    }
+    service.write_observer->on_applied(command, failure, 9);
+  }
+  void begin_txn_and_leave() {
+    wire->client.reset(begin_txn());
+    run();
+  }
   std::string inspect(std::string_view name, ByteView request = {}) {
     wire->client.unary(service::kInspectMethod, service::encode_operator_request(name, request), {});
     run();
@@ -54,51 +68,68 @@ class AuditTest : public ApiTest {
   const std::string all_branches =
       R"("operation":"KV/Txn","changes":[{"op":"put","key":"a","conditional":true},)"
       R"({"op":"put","key":"b","conditional":true},{"op":"delete","key":"c","conditional":true}],)";
+  const std::string put_of_a =
+      R"("operation":"KV/Txn","changes":[{"op":"put","key":"a"}],"result":"success","revision":9})";
   std::string log;
   int limited = 0;
   Api audited;
 };
 
-TEST_F(AuditTest, lists_the_taken_branches) {
+TEST_F(AuditTest, records_the_changes_of_the_store_whatever_the_response) {
   begin_txn();
-  pb::TxnResponse done;
-  done.add_responses()->mutable_response_range();
-  done.add_responses()->mutable_response_txn()->add_responses()->mutable_response_delete_range()->set_deleted(1);
-  respond(0, ok(9, done));
-  EXPECT_EQ(take(), R"("operation":"KV/Txn","changes":[{"op":"delete","key":"c","deleted":1}],)"
-                    R"("result":"success","revision":9})");
+  apply("a");
+  EXPECT_EQ(take(), put_of_a);
+  respond(0, {.outcome = service::Outcome::failed, .failure = store::Failure::reply_dropped, .revision = 9});
+  begin_txn();
+  apply("a", 0);
+  respond(1, ok(9, pb::TxnResponse()));
+  time.pass(std::chrono::seconds(2));
+  EXPECT_EQ(take(), "");
 }
 
-TEST_F(AuditTest, a_client_cannot_hide_a_write_by_leaving) {
-  wire->client.reset(begin_txn());
-  run();
+TEST_F(AuditTest, a_client_cannot_blur_its_record_by_leaving) {
+  begin_txn_and_leave();
+  apply("a");
+  EXPECT_EQ(take(), put_of_a);
+  begin_txn_and_leave();
+  apply("a", 0, store::failure_of(auth::AuthError::permission_denied));
+  EXPECT_TRUE(take().starts_with(all_branches + R"("result":"denied")"));
+  begin_txn_and_leave();
+  service.write_observer->on_withdrawn(service.submitted.back().ticket);
+  EXPECT_TRUE(take().starts_with(all_branches + R"("result":"failure")"));
+  time.pass(std::chrono::seconds(2));
+  EXPECT_EQ(take(), "");
+  EXPECT_EQ(limited, 2);
+}
+
+TEST_F(AuditTest, records_an_unknown_outcome_and_a_late_change) {
+  begin_txn();
+  respond(0, {.outcome = service::Outcome::timed_out, .may_be_appended = true});
+  time.pass(std::chrono::seconds(2));
   EXPECT_TRUE(take().starts_with(all_branches + R"("result":"unknown")"));
-  begin_txn();
-  wire.reset();
-  EXPECT_TRUE(take().starts_with(all_branches + R"("result":"unknown")"));
+  apply("a");
+  EXPECT_EQ(take(), put_of_a);
+  EXPECT_EQ(limited, 0);
 }
 
-TEST_F(AuditTest, a_client_cannot_hide_a_write_behind_a_large_response) {
+TEST_F(AuditTest, limits_the_writes_that_cannot_take_effect) {
   begin_txn();
-  const std::vector<Buffer> chunks = {Buffer::copy_of("\x10\x01")};
-  respond(0, {.revision = 9, .streamed_reply = std::make_shared<store::ChunkedReply>(chunks)});
-  EXPECT_EQ(take(), all_branches + R"("result":"success","revision":9})");
-  begin_txn();
-  respond(1, {.outcome = service::Outcome::failed, .failure = store::Failure::reply_dropped, .revision = 10});
-  EXPECT_EQ(take(), all_branches + R"("result":"success","revision":10})");
-}
-
-TEST_F(AuditTest, only_a_write_without_effect_is_a_failure) {
-  begin_txn();
-  respond(0, {.outcome = service::Outcome::no_space});
+  respond(0, {.outcome = service::Outcome::timed_out, .may_be_appended = false});
   EXPECT_TRUE(take().contains(R"("result":"failure")"));
-  begin_txn();
-  respond(1, {.outcome = service::Outcome::no_space, .may_be_appended = true});
+  service.fake_store.permission_now = store::failure_of(auth::AuthError::permission_denied);
+  begin_txn_and_leave();
+  time.pass(std::chrono::seconds(2));
   EXPECT_TRUE(take().contains(R"("result":"unknown")"));
+  EXPECT_EQ(limited, 2);
+}
+
+TEST_F(AuditTest, continues_a_long_list_of_changes_in_further_records) {
   begin_txn();
-  respond(2, {.outcome = service::Outcome::timed_out});
-  EXPECT_TRUE(take().contains(R"("result":"unknown")"));
-  EXPECT_EQ(limited, 1);
+  apply(std::string(1000, 'k'), 100);
+  EXPECT_EQ(std::ranges::count(log, '['), 2);
+  EXPECT_EQ(std::ranges::count(log, '{'), 100);
+  EXPECT_TRUE(log.contains(R"("part":1,"more":true,"result":"success","revision":9})"));
+  EXPECT_TRUE(log.ends_with(R"("part":2,"more":false,"result":"success","revision":9})"));
 }
 
 TEST_F(AuditTest, records_a_polled_call_once_a_minute_and_each_denial) {
@@ -112,19 +143,19 @@ TEST_F(AuditTest, records_a_polled_call_once_a_minute_and_each_denial) {
   EXPECT_NE(inspect("backup"), "");
 }
 
-TEST(AuditSubjectTest, is_bounded_for_any_method) {
+TEST(AuditSubjectTest, is_short_for_any_refusal) {
   const std::string put = codec::FieldWriter().bytes(1, std::string(2000, '\xff')).take();
   const std::string op = codec::FieldWriter().bytes(2, put).take();
   std::string request;
   for (int i = 0; i < 700; ++i) {
     request += codec::FieldWriter().bytes(2, op).take();
   }
-  const std::string listed = audit_subject({Audit::txn, request}).fields.done();
-  EXPECT_LT(listed.size(), 3'200'000U);
-  EXPECT_TRUE(listed.contains(R"("omitted":)"));
   for (int audit = 0; audit <= std::to_underlying(Audit::command); ++audit) {
     for (const std::string& bytes : {request, put + request + "\xff"}) {
-      EXPECT_LT(audit_subject({static_cast<Audit>(audit), bytes, std::nullopt, true}).fields.done().size(), 16'000U);
+      EXPECT_LT(audit_subject({static_cast<Audit>(audit), bytes, std::nullopt, service::AuditKind::refusal})
+                    .fields.done()
+                    .size(),
+                16'000U);
     }
   }
 }

@@ -98,6 +98,9 @@ Version Mvcc::make_version(const NewRecord& record, bool tombstone) const {
 void Mvcc::put(ByteView key, ByteView value, std::int64_t lease) {
   ++stats_.puts;
   stats_.put_bytes += key.size() + value.size();
+  if (effects_ != nullptr) {
+    effects_->on_put(key, lease);
+  }
   KeyEntry& entry = index_.insert_live(key);
   const std::int64_t main = revision_ + 1;
   const wire::KeyValue kv{.key = key,

@@ -67,8 +67,16 @@ class Mvcc {
   [[nodiscard]] std::uint64_t added_bytes() const { return added_bytes_; }
   void hash_into(Hasher& hasher) const;
 
+  /// `effects` may be null.
+  void report_effects_to(EffectObserver* effects) { effects_ = effects; }
   void put(ByteView key, ByteView value, std::int64_t lease);
+  /// The caller must also call report_deleted(), because only it knows the range.
   void erase(KeyEntry& entry);
+  void report_deleted(ByteView key, ByteView range_end, std::int64_t count) const {
+    if (effects_ != nullptr && count > 0) {
+      effects_->on_deleted(key, range_end, count);
+    }
+  }
   /// Finishes the command at `index`. If it changed keys, their revision becomes visible.
   void commit(LogIndex index);
 
@@ -102,6 +110,7 @@ class Mvcc {
 
   // ---- the changes in progress
   std::int64_t changes_ = 0;  ///< the number of changes so far, which is also the next sub-revision
+  EffectObserver* effects_ = nullptr;
   NewRecord last_record_;
   std::vector<Event> events_;
   std::size_t event_bytes_ = 0;  ///< of the records that `events_` holds

@@ -58,6 +58,7 @@ group::WorkStatus Deletion::run(Mvcc& mvcc, View& view, const wire::DeleteRangeR
       return group::WorkStatus::paused;
     }
   }
+  mvcc.report_deleted(request.key, request.range_end, deleted_);
   return group::WorkStatus::done;
 }
 

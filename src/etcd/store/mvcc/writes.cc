@@ -118,6 +118,7 @@ group::WorkStatus Writes::revoke_lease(ApplyTask& task, group::Work& work) {
   }
   while (KeyEntry* entry = mvcc_.leases().first_key(request.id)) {
     mvcc_.erase(*entry);
+    mvcc_.report_deleted(entry->key(), {}, 1);
     ++stats_.deletes;
     work.spend(1 + entry->key().size() / kCopiedBytesPerUnit);
     if (work.is_used_up()) {

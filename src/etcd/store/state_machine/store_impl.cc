@@ -200,7 +200,8 @@ void StoreImpl::skip(LogIndex index) {
 }
 
 group::WorkStatus StoreImpl::apply(const EntryId& id, const Buffer& command, group::Work& work, Callback<> ready) {
-  if (!task_) {
+  const bool begins = !task_;
+  if (begins) {
     QUORATE_ASSERT(id.index > applied_, "an entry is applied once", id.index, applied_);
     Result<Command> decoded = decode_command(command.view(), limits_.version);
     if (!decoded) {
@@ -219,6 +220,11 @@ group::WorkStatus StoreImpl::apply(const EntryId& id, const Buffer& command, gro
   ApplyTask& task = *task_;
   QUORATE_ASSERT(task.id == id, "an entry is finished before the next one begins", id.index, task.id.index);
   task.ready = ready;
+  EffectObserver* const effects = observer_.effect_observer(task.command.header.request);
+  mvcc_.report_effects_to(effects);
+  if (effects != nullptr && begins) {
+    effects->on_begin(task.command, mvcc_.revision() + 1, standby().is_active());
+  }
   const std::uint64_t allowed_work = work.left;
   writes_.reader().begin(/*keep_all=*/task.kind() != CommandKind::put);
   const group::WorkStatus progress = task.reply.failure == Failure::none ? run(task, work) : group::WorkStatus::done;
@@ -236,6 +242,9 @@ group::WorkStatus StoreImpl::apply(const EntryId& id, const Buffer& command, gro
     observer_.on_standby_ended();
   }
   apply_counts_.add(task.kind(), task.reply.failure == Failure::none);
+  if (effects != nullptr) {
+    effects->on_applied(task.command, task.reply.failure, mvcc_.revision());
+  }
   if (task.wants_reply) {
     if (!task.builds_reply()) {
       task.reply = {.failure = Failure::reply_dropped};

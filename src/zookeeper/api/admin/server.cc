@@ -64,12 +64,30 @@ void AdminServer::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::Http
       responder->respond(std::move(*response));
     }
   } else if (std::optional<rpc::HttpResponse> refusal = is_snapshot ? refuse_snapshot(request) : refuse_digest()) {
+    if (is_snapshot) {
+      audit("snapshot", request, /*is_served=*/false);
+    }
     responder->respond(std::move(*refusal));
   } else if (is_snapshot) {
+    audit("snapshot", request, /*is_served=*/true);
     snapshot_.begin(std::move(responder));
   } else {
     digest_.begin(std::move(responder));
   }
+}
+
+void AdminServer::audit(std::string_view command, const rpc::HttpRequest& request, bool is_served) const {
+  constexpr std::string_view kScheme = "digest ";
+  if (!audit_) {
+    return;
+  }
+  json::Object record;
+  if (const std::string_view proof = request.header("authorization"); proof.starts_with(kScheme)) {
+    record.untrusted("user", shown_name_of(*identity_of("digest", proof.substr(kScheme.size()), {})));
+  }
+  record.untrusted("remote", request.remote).text("operation", "AdminServer/" + std::string(command));
+  audit_(is_served ? service::AuditKind::effect : service::AuditKind::refusal,
+         record.text("result", is_served ? "success" : "failure"));
 }
 
 std::optional<rpc::HttpResponse> AdminServer::refuse_digest() const {
@@ -181,7 +199,9 @@ std::optional<rpc::HttpResponse> AdminServer::make_response(const rpc::HttpReque
         503);
   }
   if (name == "shed_connections" || name == "shed") {
-    return shed_connections(request);
+    rpc::HttpResponse response = shed_connections(request);
+    audit("shed_connections", request, /*is_served=*/response.status == 200);
+    return response;
   }
   if (name == "set_trace_mask" || name == "stmk") {
     constexpr std::string_view kMask = "?traceMask=";

@@ -17,6 +17,7 @@
 #include "env/loop.h"
 #include "env/timer.h"
 #include "net/rpc/server.h"
+#include "service/clients/audit.h"
 #include "zookeeper/api/admin/snapshot_download.h"
 #include "zookeeper/api/auth/backup_rights.h"
 #include "zookeeper/api/front_end.h"
@@ -27,13 +28,14 @@ class AdminServer final : public rpc::HttpHandler {
  public:
   /// `url`: the path prefix of the commands, such as "/commands".
   AdminServer(FrontEnd& front_end, ZnodeService& service, BackupRights& backup_rights, const env::Clock& clock,
-              env::Loop& loop, std::string url, bool sends_snapshots)
+              env::Loop& loop, std::string url, bool sends_snapshots, service::AuditSink audit = {})
       : front_end_(front_end),
         service_(service),
         backup_rights_(backup_rights),
         clock_(clock),
         url_(std::move(url)),
         sends_snapshots_(sends_snapshots),
+        audit_(std::move(audit)),
         snapshot_(service, SnapshotDownload::Content::file),
         digest_(service, SnapshotDownload::Content::digest),
         timer_(loop, Callback<>::to<&AdminServer::collect_slice>(this)) {}
@@ -64,6 +66,8 @@ class AdminServer final : public rpc::HttpHandler {
   /// Returns an error response if this client may not download a snapshot.
   [[nodiscard]] std::optional<rpc::HttpResponse> refuse_snapshot(const rpc::HttpRequest& request) const;
   [[nodiscard]] std::optional<rpc::HttpResponse> refuse_digest() const;
+  /// Records a command that needs a login.
+  void audit(std::string_view command, const rpc::HttpRequest& request, bool is_served) const;
 
   FrontEnd& front_end_;
   ZnodeService& service_;
@@ -71,6 +75,7 @@ class AdminServer final : public rpc::HttpHandler {
   const env::Clock& clock_;
   const std::string url_;
   const bool sends_snapshots_;
+  const service::AuditSink audit_;
   SnapshotDownload snapshot_;
   SnapshotDownload digest_;
   std::deque<Listed> listed_;  ///< collected one at a time, because a Listing can be large
