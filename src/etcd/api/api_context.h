@@ -87,14 +87,12 @@ struct Group {
   KvService* service = nullptr;
   std::unique_ptr<Authorizer> authorizer;
   Headers headers;
-  std::int64_t events_revision = -1;  ///< the revision of events_header
-  Buffer events_header;               ///< the header for watch responses
   LocalTokens local_tokens{};
 
-  /// Headers::header(), with the term that clients see.
-  [[nodiscard]] const Buffer& header(std::int64_t revision, Term term) {
-    return headers.header(revision, Term(term.value() + service->store().standby().term_offset));
-  }
+  /// The term that clients see.
+  [[nodiscard]] Term term() const { return Term(service->term().value() + service->store().standby().term_offset); }
+  /// Send the result at once. Patroni takes a member for stale if a header has a lower term than an earlier one.
+  [[nodiscard]] const Buffer& header(std::int64_t revision) { return headers.header(revision, term()); }
 };
 
 struct ApiContext {

@@ -24,8 +24,8 @@ bool needs_memory(const Request& request) {
 
 }  // namespace
 
-void Request::reply(std::int64_t revision, Term term, Buffer body) {
-  const std::array<Buffer, 2> parts = {group.header(revision, term), std::move(body)};
+void Request::reply(std::int64_t revision, Buffer body) {
+  const std::array<Buffer, 2> parts = {group.header(revision), std::move(body)};
   api.responder.send(call, parts);
   finish({});
 }

@@ -42,7 +42,7 @@ struct Request {
   void call_service(Continuation then, Begin begin);
 
   /// Each of the following four functions ends the call.
-  void reply(std::int64_t revision, Term term, Buffer body);
+  void reply(std::int64_t revision, Buffer body);
   void reply_without_header(const Buffer& body);
   void finish(RpcStatus status) { api.responder.finish(call, status, took); }
   void fail(const service::Response& response) { api.responder.fail(call, response, took); }
@@ -54,7 +54,7 @@ struct Request {
 }
 
 inline void reply_with_body(Request& request, const service::Response& response) {
-  request.reply(response.revision, response.term, response.body);
+  request.reply(response.revision, response.body);
 }
 
 class Requests {

@@ -134,7 +134,6 @@ class FakeService final : public KvService {
   FakeStore fake_store;
   FakeHub hub;
   SimpleTokens known_tokens{std::chrono::minutes(5)};
-  int status_calls = 0;
   service::Outcome catch_up = service::Outcome::ok;
   service::ServingState serving_state{Instant(), std::chrono::seconds(1), std::chrono::seconds(3)};
   Callback<> serving_listener;
@@ -220,10 +219,8 @@ class FakeService final : public KvService {
   quorum::PhaseSizes quorum_sizes() const override { return {}; }
   Duration time_without_leader() const override { return without_leader; }
   bool is_learner() const override { return learns; }
-  consensus::CoreStatus status() const override {
-    ++const_cast<FakeService*>(this)->status_calls;
-    return core;
-  }
+  consensus::CoreStatus status() const override { return core; }
+  Term term() const override { return core.term; }
   const store::Store& store() const override { return fake_store; }
   KvStats stats() const override { return {}; }
   void shut_down() override {}

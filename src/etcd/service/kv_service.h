@@ -131,6 +131,8 @@ class KvService : public store::StoreObserver {
 
   [[nodiscard]] virtual WatchHub& watches() = 0;
   [[nodiscard]] virtual consensus::CoreStatus status() const = 0;
+  /// This member's current term. It is cheaper than status().
+  [[nodiscard]] virtual Term term() const = 0;
   [[nodiscard]] virtual const store::Store& store() const = 0;
   [[nodiscard]] virtual KvStats stats() const = 0;
   /// Fails all pending requests with `stopped`, and rejects new ones.

@@ -88,6 +88,10 @@ class KvServiceImpl final : public KvService, private service::ServiceState {
   }
   [[nodiscard]] bool is_learner() const override { return engine_.is_learner(); }
   [[nodiscard]] consensus::CoreStatus status() const override { return context_.replica->status(); }
+  /// Without a leader, a vote can raise the term without any event.
+  [[nodiscard]] Term term() const override {
+    return context_.leadership.has_leader() ? context_.leadership.term() : status().term;
+  }
   [[nodiscard]] const store::Store& store() const override { return *context_.store; }
   [[nodiscard]] KvStats stats() const override;
 

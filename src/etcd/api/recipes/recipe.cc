@@ -86,16 +86,11 @@ void Recipe::on_inner(std::uint64_t) {
   }
 }
 
-void Recipe::send(const google::protobuf::Message& response) {
-  service_.api().responder.send(*call_, encode(response));
-}
+Term Recipe::term() const { return service_.term(); }
 
-void Recipe::finish(const google::protobuf::Message& response) {
-  if (call_ != nullptr) {
-    send(response);
-  }
-  service_.end(*this, {});
-}
+void Recipe::send_encoded(const Buffer& response) { service_.api().responder.send(*call_, response); }
+
+void Recipe::end() { service_.end(*this, {}); }
 
 void Recipe::fail(rpc::Code code, std::string_view text) { service_.end(*this, {code, text}); }
 

@@ -45,9 +45,20 @@ class Recipe : public rpc::CallOwner {
   virtual void on_response(ByteView message) = 0;
   virtual void on_failure(rpc::Code code, const std::string& text) = 0;
 
-  void send(const google::protobuf::Message& response);
+  /// The header comes from an inner call, so these two give it the current term.
+  template <class Response>
+  void send(Response& response) {
+    response.mutable_header()->set_raft_term(term().value());
+    send_encoded(encode(response));
+  }
   /// Both finish() and fail() end the recipe and destroy it. Nothing is sent if the client has disconnected.
-  void finish(const google::protobuf::Message& response);
+  template <class Response>
+  void finish(Response& response) {
+    if (call_ != nullptr) {
+      send(response);
+    }
+    end();
+  }
   void fail(rpc::Code code, std::string_view text);
 
   RecipeService& service_;
@@ -56,6 +67,9 @@ class Recipe : public rpc::CallOwner {
 
  private:
   void on_inner(std::uint64_t);
+  [[nodiscard]] Term term() const;
+  void send_encoded(const Buffer& response);
+  void end();
 
   rpc::Call* call_;
   const Caller caller_;

@@ -11,7 +11,8 @@
 
 namespace quorate::etcd {
 
-RecipeService::RecipeService(ApiContext& api, rpc::Handler& server) : api_(api), server_(server) {}
+RecipeService::RecipeService(ApiContext& api, const Group& group, rpc::Handler& server)
+    : api_(api), group_(group), server_(server) {}
 RecipeService::~RecipeService() = default;
 
 template <class Kind, class Message>

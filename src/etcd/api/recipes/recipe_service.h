@@ -17,7 +17,7 @@ class Recipe;
 class RecipeService {
  public:
   /// `server` handles the calls that a recipe makes to etcd's other services, such as Txn and Watch.
-  RecipeService(ApiContext& api, rpc::Handler& server);
+  RecipeService(ApiContext& api, const Group& group, rpc::Handler& server);
   ~RecipeService();
   RecipeService(const RecipeService&) = delete;
   RecipeService& operator=(const RecipeService&) = delete;
@@ -40,6 +40,7 @@ class RecipeService {
   // ---- for recipes
   [[nodiscard]] ApiContext& api() { return api_; }
   [[nodiscard]] rpc::Handler& server() { return server_; }
+  [[nodiscard]] Term term() const { return group_.term(); }
   /// Destroys the recipe, and ends its call if the client is still connected.
   void end(Recipe& recipe, RpcStatus status);
 
@@ -48,6 +49,7 @@ class RecipeService {
   void begin(Request& request);
 
   ApiContext& api_;
+  const Group& group_;
   rpc::Handler& server_;
   CallList<Recipe> recipes_;
 };

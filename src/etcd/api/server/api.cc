@@ -57,7 +57,7 @@ Api::Api(ApiConfig config, KvService& service, const env::Clock& clock, env::Loo
       responder_(config_, clock, methods_, service.serving(), auditor_.get()),
       requests_(config_, loop, clock),
       context_{config_, clock, loop, methods_, responder_, requests_, auditor_.get()},
-      services_(std::make_unique<Services>(context_, *this)) {
+      services_(std::make_unique<Services>(context_, group_, *this)) {
   context_.services = services_.get();
   if (config_.client_memory != nullptr) {
     service.set_memory_gates({.reads = &read_gate_, .scans = &scan_gate_, .watchers = &watch_gate_});

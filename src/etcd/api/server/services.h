@@ -13,14 +13,14 @@
 namespace quorate::etcd {
 
 struct Services {
-  Services(ApiContext& api, rpc::Handler& server)
+  Services(ApiContext& api, const Group& group, rpc::Handler& server)
       : watches(api),
         keep_alives(api),
         auth(api),
         health(api.responder),
         snapshots(api),
         large_responses(api),
-        recipes(api, server) {}
+        recipes(api, group, server) {}
 
   BidiStreams watches;
   BidiStreams keep_alives;

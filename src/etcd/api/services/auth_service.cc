@@ -212,7 +212,7 @@ void AuthService::assign_token(Waiting& waiting) {
   if (waiting.scope == TokenScope::member) {
     const std::string token = waiting.group->local_tokens.issue(
         new_token(*api_.config.entropy), waiting.request.fields.name, waiting.checked_revision, api_.clock.now());
-    respond(waiting, service.store().revision(), service.status().term, auth::token_reply(token));
+    respond(waiting, service.store().revision(), auth::token_reply(token));
     return;
   }
   if (TokenSigner* tokens = api_.config.token_signer; tokens != nullptr) {
@@ -221,7 +221,7 @@ void AuthService::assign_token(Waiting& waiting) {
       finish(waiting, {rpc::Code::unknown, token.error().text});
       return;
     }
-    respond(waiting, service.store().revision(), service.status().term, auth::token_reply(*token));
+    respond(waiting, service.store().revision(), auth::token_reply(*token));
     return;
   }
   waiting.request.fields.token = new_token(*api_.config.entropy);
@@ -243,7 +243,7 @@ void AuthService::on_response(std::uint64_t number, const service::Response& ser
   }
   waiting->ticket = 0;
   if (service_response.outcome == service::Outcome::ok) {
-    respond(*waiting, service_response.revision, service_response.term, service_response.body);
+    respond(*waiting, service_response.revision, service_response.body);
   } else if (waiting->request.operation == Operation::authenticate &&
              service_response.failure == store::failure_of(AuthError::old_revision)) {
     check_password(*waiting);
@@ -252,8 +252,8 @@ void AuthService::on_response(std::uint64_t number, const service::Response& ser
   }
 }
 
-void AuthService::respond(Waiting& waiting, std::int64_t revision, Term term, Buffer body) {
-  const std::array<Buffer, 2> parts = {waiting.group->header(revision, term), std::move(body)};
+void AuthService::respond(Waiting& waiting, std::int64_t revision, Buffer body) {
+  const std::array<Buffer, 2> parts = {waiting.group->header(revision), std::move(body)};
   api_.responder.send(*waiting.call, parts);
   finish(waiting, {});
 }

@@ -65,7 +65,7 @@ class AuthService final : public rpc::CallOwner {
   void on_hashed(std::uint64_t number, std::string hash);
   void call_service(Waiting& waiting);
   void on_response(std::uint64_t number, const service::Response& response);
-  void respond(Waiting& waiting, std::int64_t revision, Term term, Buffer body);
+  void respond(Waiting& waiting, std::int64_t revision, Buffer body);
   void finish(Waiting& waiting, RpcStatus status);
 
   ApiContext& api_;

@@ -81,7 +81,7 @@ void KeepAliveStream::on_response(std::uint64_t number, const service::Response&
       finish(api_.responder.status_for(call_, next));
       return;
     }
-    const std::array<Buffer, 2> parts = {group_.header(next.revision, next.term), next.body};
+    const std::array<Buffer, 2> parts = {group_.header(next.revision), next.body};
     api_.responder.send(call_, parts);
   }
   if (waiting_.size() <= api_.config.max_waiting_keep_alives / 2 && !waiter_.is_waiting()) {

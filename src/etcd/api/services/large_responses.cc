@@ -52,7 +52,7 @@ void LargeResponses::reply(Request& request, const service::Response& response) 
     reply_with_body(request, response);
     return;
   }
-  const Buffer header = request.group.header(response.revision, response.term);
+  const Buffer header = request.group.header(response.revision);
   if (response.streamed_reply == nullptr) {
     send_part(call, header, response.body);
     request.finish({});
@@ -72,7 +72,8 @@ void LargeResponses::reply(Request& request, const service::Response& response) 
   added.number = ++last_number_;
   added.call = &call;
   added.reply = response.streamed_reply;
-  added.header = is_stream ? header : Buffer();
+  added.group = &request.group;
+  added.revision = response.revision;
   added.request_permit = std::move(request.permit);
   if (api_.config.scheduler != nullptr) {
     added.chunk_flow = api_.config.scheduler->chunks.flow_of(user_name_of(request.client, call), call.remote());
@@ -153,11 +154,11 @@ void LargeResponses::Response::on_admitted(std::uint64_t, service::FairQueue::Pe
 
 void LargeResponses::send(Response& response, Buffer chunk) {
   response.made_bytes += chunk.size();
-  if (response.header.empty()) {
+  if (!response.call->method().server_streams) {
     response.call->add_part(std::move(chunk));
   } else {
     const bool is_last = response.made_bytes == response.reply->size_bytes();
-    send_part(*response.call, is_last ? response.header : Buffer(), chunk);
+    send_part(*response.call, is_last ? response.group->header(response.revision) : Buffer(), chunk);
   }
 }
 

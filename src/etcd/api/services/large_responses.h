@@ -56,7 +56,8 @@ class LargeResponses final : public rpc::CallOwner {
     std::uint64_t number = 0;
     rpc::Call* call = nullptr;
     std::shared_ptr<group::StreamedReply> reply;
-    Buffer header;  ///< the response header; set only for RangeStream
+    Group* group = nullptr;
+    std::int64_t revision = 0;  ///< for the header of a RangeStream, which is in its last message
     std::uint64_t made_bytes = 0;
     env::Timer stall_timer;  ///< armed while the client is not reading
     Instant stalled_since;

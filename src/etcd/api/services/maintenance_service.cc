@@ -61,7 +61,7 @@ void reply_with_hash(Request& request, const service::Response& response) {
   QUORATE_ASSERT(is_parsed, "the service responds with a HashKVResponse");
   auto& hash = make<pb::HashResponse>(arena);
   hash.set_hash(whole.hash());
-  request.reply(response.revision, response.term, encode(hash));
+  request.reply(response.revision, encode(hash));
 }
 
 void reply_empty(Request& request, const service::Response&) { request.reply_without_header({}); }
@@ -111,7 +111,7 @@ void handle::downgrade(Request& request) {
   }
   auto& response = make<pb::DowngradeResponse>(arena);
   response.set_version(std::to_string(own_major) + "." + std::to_string(own_minor));
-  request.reply(request.group.service->store().revision(), request.group.service->status().term, encode(response));
+  request.reply(request.group.service->store().revision(), encode(response));
 }
 
 void handle::status(Request& request) {
@@ -126,7 +126,7 @@ void handle::status(Request& request) {
   status.set_dbsizeinuse(database_bytes);
   status.set_leader(core.leader.value());
   status.set_raftindex(core.commit.value() + store.standby().index_offset);
-  status.set_raftterm(core.term.value() + store.standby().term_offset);
+  status.set_raftterm(request.group.term().value());
   status.set_raftappliedindex(store.applied().value() + store.standby().index_offset);
   status.set_islearner(group.service->is_learner());
   if (core.leader.is_none()) {
@@ -138,7 +138,7 @@ void handle::status(Request& request) {
   status.set_storageversion(std::string(kStorageVersion));
   status.set_dbsizequota(request.api.config.quota_bytes);
   status.mutable_downgradeinfo();
-  request.reply(store.revision(), core.term, encode(status));
+  request.reply(store.revision(), encode(status));
 }
 
 }  // namespace quorate::etcd

@@ -235,15 +235,15 @@ void reply_added(Request& request, const service::Response& done) {
       *response.mutable_member() = member;
     }
   }
-  request.reply(0, done.term, encode(response));
+  request.reply(0, encode(response));
 }
 
 /// Responds to MemberRemove, MemberUpdate, MemberPromote or Set, whose responses have the same layout.
-void reply_changed(Request& request, const service::Response& done) {
+void reply_changed(Request& request, const service::Response& /*done*/) {
   google::protobuf::Arena arena;
   auto& response = make<pb::MemberRemoveResponse>(arena);
   list_members_if_allowed(request, response);
-  request.reply(0, done.term, encode(response));
+  request.reply(0, encode(response));
 }
 
 /// Handles MemberRemove and MemberPromote. Both are parsed as a MemberRemoveRequest, because both have only an `ID`
@@ -301,7 +301,7 @@ void handle::member_list(Request& request) {
   google::protobuf::Arena arena;
   auto& list = make<pb::MemberListResponse>(arena);
   list_members(*request.group.service, list);
-  request.reply(0, request.group.service->status().term, encode(list));
+  request.reply(0, encode(list));
 }
 
 void handle::describe(Request& request) {

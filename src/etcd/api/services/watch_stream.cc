@@ -197,8 +197,11 @@ void WatchStream::create(CreateRequest& request) {
     refusal = kTooManyWatchers;
   }
   if (!refusal.empty()) {
-    send_control(
-        {.header_revision = revision(), .watch_id = kNoWatcher, .created = true, .canceled = true, .reason = refusal});
+    send_control({.header_revision = revision(),
+                  .watch_id = kNoWatcher,
+                  .created = true,
+                  .canceled = true,
+                  .reason = std::string(refusal)});
     return;
   }
   Watcher watcher{.id = request.watch_id,
@@ -230,7 +233,7 @@ void WatchStream::cancel(std::int64_t id, std::string_view reason) {
   const WatcherId hub_id = found->second;
   group_.service->watches().cancel(hub_id);
   remove(by_hub_id_.at(hub_id));
-  send_control({.header_revision = revision(), .watch_id = id, .canceled = true, .reason = reason});
+  send_control({.header_revision = revision(), .watch_id = id, .canceled = true, .reason = std::string(reason)});
 }
 
 void WatchStream::remove(const Watcher& watcher) {
@@ -343,7 +346,7 @@ void WatchStream::on_part(WatcherId id, std::int64_t header_revision, const Revi
 }
 
 bool WatchStream::begin_transfer(const Watcher& watcher, std::int64_t header_revision, const RevisionPart& part) {
-  encode(events_header(header_revision), watcher.id, false, {});
+  encode(group_.header(header_revision), watcher.id, false, {});
   const Buffer head = std::exchange(parts_, {}).front();
   const std::uint64_t size = head.size() + part.revision_bytes;
   if (!watcher.fragments && size > group::StreamedReply::kMaxBytes) {
@@ -364,10 +367,11 @@ bool WatchStream::begin_transfer(const Watcher& watcher, std::int64_t header_rev
 }
 
 void WatchStream::end_transfer() {
-  for (const Buffer& message : transfer_->controls) {
-    api_.responder.send(call_, message);
-  }
+  const std::vector<Control> controls = std::move(transfer_->controls);
   transfer_.reset();
+  for (const Control& control : controls) {
+    send_control(control);
+  }
   call_.resume_messages();
 }
 
@@ -384,17 +388,12 @@ void WatchStream::check_transfer(std::uint64_t) {
 
 // ---- responses
 
-const Buffer& WatchStream::events_header(std::int64_t revision) {
-  if (revision != group_.events_revision) {
-    group_.events_header = group_.header(revision, group_.service->status().term);
-    // The end of a standby raises the term, but not the revision.
-    group_.events_revision = group_.service->store().standby().is_active() ? -1 : revision;
-  }
-  return group_.events_header;
-}
-
 void WatchStream::send_control(const Control& control) {
-  const Buffer header = group_.header(control.header_revision, group_.service->status().term);
+  if (transfer_ != nullptr) {
+    transfer_->controls.push_back(control);
+    return;
+  }
+  const Buffer& header = group_.header(control.header_revision);
   BufferArena& arena = group_.headers.arena();
   char* to = arena.reserve(header.size() + 6 * kFieldBytes + control.reason.size());
   to = put_bytes(to, header.view());
@@ -406,17 +405,12 @@ void WatchStream::send_control(const Control& control) {
     to = put_field(to, kReasonTag, static_cast<std::int64_t>(control.reason.size()));
     to = put_bytes(to, control.reason);
   }
-  const Buffer message = arena.commit(to);
-  if (transfer_ != nullptr) {
-    transfer_->controls.push_back(message);
-  } else {
-    api_.responder.send(call_, message);
-  }
+  api_.responder.send(call_, arena.commit(to));
 }
 
 void WatchStream::send_events(const Watcher& watcher, std::int64_t header_revision, std::span<const WatchEvent> events,
                               bool is_fragment) {
-  encode(events_header(header_revision), watcher.id, is_fragment, events);
+  encode(group_.header(header_revision), watcher.id, is_fragment, events);
   api_.responder.send(call_, parts_);
   parts_.clear();
   if (constexpr std::size_t kKeptParts = 8; parts_.capacity() > kKeptParts) {
@@ -461,7 +455,7 @@ void WatchStream::encode(const Buffer& header, std::int64_t watch_id, bool is_fr
 void WatchStream::send_fragments(const Watcher& watcher, std::int64_t header_revision,
                                  std::span<const WatchEvent> events, bool has_more) {
   const std::size_t limit = api_.config.max_request_bytes + kMessageOverhead;
-  const std::size_t overhead = events_header(header_revision).size() + 2 * kFieldBytes;
+  const std::size_t overhead = group_.header(header_revision).size() + 2 * kFieldBytes;
   while (!events.empty()) {
     std::size_t size = overhead;
     std::size_t count = 0;

@@ -67,7 +67,7 @@ class WatchStream final : public BidiStream, public WatchSink {
     bool created = false;
     bool canceled = false;
     std::int64_t compact_revision = 0;
-    std::string_view reason = {};
+    std::string reason = {};
   };
 
   /// A large revision, from its first part to its last.
@@ -78,8 +78,8 @@ class WatchStream final : public BidiStream, public WatchSink {
     WatcherId watcher = 0;  ///< 0 if it was removed; the timer then ends the stream
     std::int64_t revision = 0;
     std::int64_t header_revision = 0;
-    bool is_fragmented = false;    ///< otherwise the parts form one message
-    std::vector<Buffer> controls;  ///< responses that wait for the last part
+    bool is_fragmented = false;     ///< otherwise the parts form one message
+    std::vector<Control> controls;  ///< responses that wait for the last part
     env::Timer timer;
   };
 
@@ -103,9 +103,6 @@ class WatchStream final : public BidiStream, public WatchSink {
   [[nodiscard]] bool begin_transfer(const Watcher& watcher, std::int64_t header_revision, const RevisionPart& part);
   void end_transfer();
   void check_transfer(std::uint64_t);
-  /// Returns the header for event responses at `revision`. It is cached, so the term is looked up only once per
-  /// revision.
-  [[nodiscard]] const Buffer& events_header(std::int64_t revision);
   [[nodiscard]] std::int64_t revision() const { return group_.service->store().revision(); }
 
   std::string user_;  ///< see user_name_of()

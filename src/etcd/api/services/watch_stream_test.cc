@@ -169,9 +169,9 @@ TEST_F(WatchTest, SendsEventsWithTheirHeader) {
   EXPECT_EQ(last().header().raft_term(), 3U);
   ASSERT_EQ(last().events_size(), 1);
   EXPECT_EQ(last().events(0).kv().mod_revision(), 8);
-  const int calls_before = service.status_calls;
-  deliver(0, 8, {event(8)});  // the same header, which is not encoded again
-  EXPECT_EQ(service.status_calls, calls_before);
+  service.core.term = Term(4);
+  deliver(0, 8, {event(8)});
+  EXPECT_EQ(last().header().raft_term(), 4U) << "the term at the time of sending, also for the same revision";
   EXPECT_EQ(last().watch_id(), 0);
   deliver(0, 20, {event(9), event(10, 5000), event(10, 300)});
   ASSERT_EQ(last().events_size(), 3);
