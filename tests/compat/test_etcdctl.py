@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from processes import ROOT, wait_for
+from processes import wait_for
 
 pytestmark = pytest.mark.fixed_timeout
 
@@ -98,11 +98,6 @@ SCRIPT = [
     "get '' --prefix --keys-only",
 ]
 
-#: Commands whose output may differ from the compared etcd's; docs/etcd/differences.md says why, command by command.
-DIFFERENT = [
-    "get k --prefix --sort-by=key --order=descend --keys-only -w json",
-]
-
 TXNS = [
     'value("t1") = "x"\n\nput t1 yes\n\nput t1 x\n\n',
     'value("t1") = "x"\n\nput t1 yes\nget t1\n\nput t1 no\n\n',
@@ -154,14 +149,8 @@ def run_script(endpoints):
 def test_same_output_as_etcd(cluster, real_etcd):
     ours = run_script([node.endpoint for node in cluster.nodes])
     theirs = run_script([real_etcd])
-    different = [(mine, its) for mine, its in zip(ours, theirs) if mine != its and mine[0] not in DIFFERENT]
+    different = [(mine, its) for mine, its in zip(ours, theirs) if mine != its]
     assert not different, "\n".join(f"Quorate: {mine}\netcd:    {its}" for mine, its in different)
-
-
-def test_each_difference_is_justified():
-    document = (ROOT / "docs" / "etcd" / "differences.md").read_text()
-    for command in DIFFERENT:
-        assert f"`etcdctl {command}`" in document, f"docs/etcd/differences.md does not speak of: {command}"
 
 
 def test_watch_through_each_node(cluster):

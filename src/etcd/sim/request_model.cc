@@ -66,8 +66,9 @@ std::string RequestModel::run(const etcd::wire::RangeRequest& request) {
   pairs.resize(std::min(pairs.size(), limit));
   codec::FieldWriter out;
   for (const KeyValue& kv : pairs) {
-    out.bytes(
-        2, encode_pair(request.keys_only ? KeyValue{kv.key, "", kv.create_revision, kv.mod_revision, kv.version} : kv));
+    out.bytes(2, encode_pair(request.keys_only
+                                 ? KeyValue{kv.key, "", kv.create_revision, kv.mod_revision, kv.version, kv.lease}
+                                 : kv));
   }
   return out.number_if_set(3, more).number_if_set(4, count).take();
 }

@@ -53,20 +53,19 @@ VersionInfo RangeScan::info_of(const KeyEntry& entry) const {
 // ---- choosing and sorting keys ----------------------------------------------------------------------------------
 
 group::WorkStatus RangeScan::prepare(group::Work& work, Callback<> ready) {
-  const auto finish_stage = [&] {
+  const auto run_stage = [&] {
+    const auto status_of = [](bool is_done) { return is_done ? group::WorkStatus::done : group::WorkStatus::paused; };
     switch (stage_) {
-      case Stage::choose: return choose(work);
-      case Stage::measure: return measure(work);
-      default: return merge_runs(work);
+      case Stage::choose: return status_of(choose(work));
+      case Stage::sort_runs: return sort_runs(work, ready);
+      case Stage::merge_runs: return status_of(merge_runs(work));
+      case Stage::find_leases: return find_leases(work, ready);
+      default: return status_of(measure(work));
     }
   };
   while (!is_lost_ && stage_ != Stage::prepared) {
-    if (stage_ == Stage::sort_runs) {
-      if (const group::WorkStatus progress = sort_runs(work, ready); progress != group::WorkStatus::done) {
-        return progress;
-      }
-    } else if (!finish_stage()) {
-      return group::WorkStatus::paused;
+    if (const group::WorkStatus progress = run_stage(); progress != group::WorkStatus::done) {
+      return progress;
     }
     stage_ = static_cast<Stage>(static_cast<std::uint8_t>(stage_) + 1);
   }
@@ -204,16 +203,53 @@ bool RangeScan::merge_runs(group::Work& work) {
   return true;
 }
 
-/// The i-th key of the response. Descending key order is ascending order read backwards.
-const KeyEntry& RangeScan::shown(std::size_t i) const {
+/// Where items_ has the i-th key of the response. Descending key order is ascending order read backwards.
+std::size_t RangeScan::shown_index(std::size_t i) const {
   const bool is_reversed = request_.sort_target == RangeRequest::by_key && request_.sort_order == RangeRequest::descend;
-  return *items_[is_reversed ? items_.size() - 1 - i : i].entry;
+  return is_reversed ? items_.size() - 1 - i : i;
+}
+
+/// Keeps each lease in its item, because the key may get another version before it is sent.
+group::WorkStatus RangeScan::find_leases(group::Work& work, Callback<> ready) {
+  while (request_.keys_only && !is_lost_ && (lease_lookups_ < shown_ || !superseded_.empty())) {
+    if (batch_.is_fetching) {
+      waiting_ = ready;
+      return group::WorkStatus::pending;
+    }
+    if (work.is_used_up()) {
+      return group::WorkStatus::paused;
+    }
+    if (!batch_.records.empty()) {
+      for (const Buffer& record : batch_.records) {
+        items_[superseded_.back()].number = view_of(record).kv.lease;
+        superseded_.pop_back();
+        work.spend(1 + record.size() / kBytesPerWork);
+      }
+      batch_ = {};
+    } else if (lease_lookups_ == shown_ || superseded_.size() == kBatchItems) {
+      begin_batch(0, superseded_.size(), [this](std::size_t i) -> const KeyEntry& {
+        return *items_[superseded_.rbegin()[static_cast<std::ptrdiff_t>(i)]].entry;
+      });
+    } else {
+      const std::size_t index = shown_index(lease_lookups_++);
+      Item& item = items_[index];
+      item.number = item.entry->lease();
+      if (!has_lease_in_index(*item.entry, info_of(*item.entry))) {
+        superseded_.push_back(index);
+      }
+      work.spend(1);
+    }
+  }
+  return group::WorkStatus::done;
+}
+
+wire::KeyValue RangeScan::shown_key(std::size_t i) const {
+  const Item& item = items_[shown_index(i)];
+  return key_only(*item.entry, info_of(*item.entry), item.number);
 }
 
 std::size_t RangeScan::pair_size(std::size_t i) const {
-  const KeyEntry& entry = shown(i);
-  const VersionInfo info = info_of(entry);
-  return request_.keys_only ? wire::key_value_size(key_only(entry, info)) : pair_size_of(info.at.size_bytes);
+  return request_.keys_only ? wire::key_value_size(shown_key(i)) : pair_size_of(info_of(shown(i)).at.size_bytes);
 }
 
 bool RangeScan::measure(group::Work& work) {
@@ -303,9 +339,8 @@ group::WorkStatus RangeScan::read(Buffer& chunk, Callback<> ready) {
     out.push_back(kPairTag);
     codec::append_varint(out, size);
     if (request_.keys_only) {
-      const KeyEntry& entry = shown(sent_);
       out.resize(out.size() + size);
-      wire::write_key_value(out.data() + out.size() - size, key_only(entry, info_of(entry)));
+      wire::write_key_value(out.data() + out.size() - size, shown_key(sent_));
     } else {
       const ByteView pair = batch_.records[sent_ - batch_.begin].view().substr(kFlagBytes);
       QUORATE_ASSERT(pair.size() == size, "the index knows the size of each record", sent_, pair.size(), size);

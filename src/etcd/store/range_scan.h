@@ -45,12 +45,17 @@ class IncrementalScan : public group::StreamedReply {
 /// True if the request's limit selects the first keys in ascending key order, so the remaining keys need not be
 /// collected.
 [[nodiscard]] bool is_in_key_order(const wire::RangeRequest& request);
-/// Builds the KeyValue for a keys_only response from the index alone. As in etcd 3.7, the lease is not filled in.
-[[nodiscard]] inline wire::KeyValue key_only(const KeyEntry& entry, const VersionInfo& info) {
+/// The index has the lease of only the latest version. A keys_only response needs the record of any other.
+[[nodiscard]] inline bool has_lease_in_index(const KeyEntry& entry, const VersionInfo& info) {
+  return info.at.revision() == entry.latest().revision();
+}
+/// Builds the KeyValue for a keys_only response. It has the lease, as in etcd before 3.7 (etcd issue 22209).
+[[nodiscard]] inline wire::KeyValue key_only(const KeyEntry& entry, const VersionInfo& info, std::int64_t lease) {
   return {.key = entry.key(),
           .create_revision = info.create_revision,
           .mod_revision = info.at.main,
-          .version = info.version};
+          .version = info.version,
+          .lease = lease};
 }
 [[nodiscard]] std::int64_t sort_number(std::int32_t target, const VersionInfo& info);
 
@@ -85,10 +90,11 @@ class RangeScan final : public IncrementalScan, public std::enable_shared_from_t
   void abandon() { waiting_ = {}; }
 
  private:
-  enum class Stage : std::uint8_t { choose, sort_runs, merge_runs, measure, prepared };
+  enum class Stage : std::uint8_t { choose, sort_runs, merge_runs, find_leases, measure, prepared };
   struct Item {
     const KeyEntry* entry = nullptr;
-    std::int64_t number = 0;  ///< the sort key; when sorting by value, the index in values_
+    /// The sort key; when sorting by value, the index in values_. After Stage::find_leases, the lease.
+    std::int64_t number = 0;
   };
   /// Records of consecutive items that are being read.
   struct Batch {
@@ -104,8 +110,11 @@ class RangeScan final : public IncrementalScan, public std::enable_shared_from_t
   [[nodiscard]] bool merge_runs(group::Work& work);
   [[nodiscard]] bool measure(group::Work& work);
   [[nodiscard]] group::WorkStatus sort_runs(group::Work& work, Callback<> ready);
+  [[nodiscard]] group::WorkStatus find_leases(group::Work& work, Callback<> ready);
   [[nodiscard]] bool comes_before(const Item& a, const Item& b) const;
-  [[nodiscard]] const KeyEntry& shown(std::size_t i) const;
+  [[nodiscard]] std::size_t shown_index(std::size_t i) const;
+  [[nodiscard]] const KeyEntry& shown(std::size_t i) const { return *items_[shown_index(i)].entry; }
+  [[nodiscard]] wire::KeyValue shown_key(std::size_t i) const;
   [[nodiscard]] VersionInfo info_of(const KeyEntry& entry) const;
   [[nodiscard]] std::size_t pair_size(std::size_t i) const;
 
@@ -135,6 +144,8 @@ class RangeScan final : public IncrementalScan, public std::enable_shared_from_t
 
   std::size_t shown_ = 0;  ///< number of items in the response
   bool has_more_ = false;
+  std::size_t lease_lookups_ = 0;        ///< number of shown items that find_leases() has looked up in the index
+  std::vector<std::size_t> superseded_;  ///< those of them whose record it must still read, as indexes of items_
   std::size_t measured_ = 0;
   std::uint64_t size_bytes_ = 0;
 

@@ -385,7 +385,6 @@ class Model {
     for (ModelKv kv : found) {
       if (request.keys_only) {
         kv.value.clear();
-        kv.lease = 0;
       }
       body += field(2, marshal(kv));
     }

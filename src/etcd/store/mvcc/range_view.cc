@@ -9,6 +9,16 @@ namespace quorate::etcd::store {
 
 using wire::RangeRequest;
 
+namespace {
+
+bool needs_record(const Found& one, bool keys_only) { return !keys_only || !has_lease_in_index(*one.entry, one.info); }
+
+wire::KeyValue key_only_of(const Found& one) {
+  return key_only(*one.entry, one.info, one.record.empty() ? one.entry->lease() : view_of(one.record).kv.lease);
+}
+
+}  // namespace
+
 bool has_filters(const RangeRequest& request) {
   return request.min_mod_revision != 0 || request.max_mod_revision != 0 || request.min_create_revision != 0 ||
          request.max_create_revision != 0;
@@ -144,7 +154,7 @@ void View::select_one(const RangeRequest& request, std::int64_t revision, Select
 std::size_t bytes_of(const std::vector<Found>& found, bool keys_only) {
   std::size_t bytes = 0;
   for (const Found& one : found) {
-    bytes += keys_only ? one.entry->key().size() : one.info.at.size_bytes;
+    bytes += needs_record(one, keys_only) ? one.info.at.size_bytes : one.entry->key().size();
   }
   return bytes;
 }
@@ -217,7 +227,7 @@ void View::select(const RangeRequest& request, const ReadLimit& read_limit, Sele
 
 std::optional<wire::RangeFields> View::read_pairs(const RangeRequest& request, Selection& selection) {
   for (Found& one : selection.found) {
-    if (!request.keys_only && one.record.empty()) {
+    if (needs_record(one, request.keys_only) && one.record.empty()) {
       (void)read_value(one.info.at, one.record);
     }
   }
@@ -228,12 +238,12 @@ std::optional<wire::RangeFields> View::read_pairs(const RangeRequest& request, S
   if (request.keys_only) {
     std::size_t total = 0;
     for (const Found& one : selection.found) {
-      total += wire::key_value_size(key_only(*one.entry, one.info));
+      total += wire::key_value_size(key_only_of(one));
     }
     key_pairs_.resize(total);
     char* to = key_pairs_.data();
     for (const Found& one : selection.found) {
-      char* const end = wire::write_key_value(to, key_only(*one.entry, one.info));
+      char* const end = wire::write_key_value(to, key_only_of(one));
       pairs_.emplace_back(to, static_cast<std::size_t>(end - to));
       to = end;
     }

@@ -46,7 +46,7 @@ struct Selection {
   std::size_t sorted_bytes = 0;  ///< of the records that were read to sort by value
 };
 
-/// The total size of these keys' records, or only of the keys.
+/// The bytes that a response with these keys reads: their records, or the keys where the index is enough.
 [[nodiscard]] std::size_t bytes_of(const std::vector<Found>& found, bool keys_only);
 
 class View {
