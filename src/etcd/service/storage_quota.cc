@@ -69,7 +69,9 @@ service::Outcome StorageQuota::check(const auth::Caller& caller, store::CommandK
   const std::uint64_t size = context_.store->size_bytes() + cost;
   // The alarm is raised one write before the quota is reached. So a client that writes sequentially already sees the
   // alarm when its first write is rejected, as in etcd. A client without permission for this write raises no alarm.
-  if (size + cost >= context_.settings.quota_bytes &&
+  // The margin is limited, so that one large write does not stop all writes while much of the quota is free.
+  const std::uint64_t margin = std::min(cost, context_.settings.quota_bytes / 10);
+  if (size + margin >= context_.settings.quota_bytes &&
       context_.store->check_permission(caller, kind, request) == store::Failure::none) {
     raise_no_space();
   }

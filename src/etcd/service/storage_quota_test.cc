@@ -31,6 +31,20 @@ TEST(QuotaCost, IsZeroForWritesThatCannotGrowTheStore) {
   EXPECT_EQ(cost_in_empty_store(store::CommandKind::compact, ""), 0U);
 }
 
+TEST(QuotaCost, ALargeWriteRaisesNoAlarmInAStoreWithRoom) {
+  KvConfig config;
+  config.quota_bytes = 19'000;
+  config.max_request_bytes = 15'000;
+  test::Cluster cluster(3, config);
+  cluster.elect(1);
+  cluster.settle();
+  EXPECT_EQ(cluster.put(1, "a", std::string(18'000, 'x')).response.outcome, service::Outcome::request_too_large);
+  const test::Submitted& fitting = cluster.put(1, "a", std::string(10'000, 'x'));
+  cluster.settle();
+  EXPECT_TRUE(fitting.ok());
+  EXPECT_TRUE(cluster[1].store->alarms().empty());
+}
+
 TEST(QuotaCost, CostlyConcurrentTransactionsStayWithinTheQuota) {
   constexpr std::uint64_t kValueBytes = 50'000;
   KvConfig config;

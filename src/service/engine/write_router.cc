@@ -11,10 +11,9 @@ namespace quorate::service {
 using consensus::Dropped;
 
 Ticket WriteRouter::submit(std::uint8_t kind, Buffer request, Instant deadline, ResponseCallback to) {
-  Outcome refused = context_.state.check_write(kind, request.view());
-  if (refused == Outcome::ok && request.size() > context_.config.max_request_bytes) {
-    refused = Outcome::request_too_large;
-  }
+  // The size comes first, because check_write() may raise an alarm.
+  const bool is_too_large = request.size() > context_.config.max_request_bytes;
+  Outcome refused = is_too_large ? Outcome::request_too_large : context_.state.check_write(kind, request.view());
   if (refused == Outcome::ok && !context_.state.slows_clients() && is_behind()) {
     refused = Outcome::too_many_requests;
   }

@@ -17,7 +17,7 @@ constexpr std::size_t kMessageOverhead = 512U << 10;
 
 constexpr std::string_view kEmptyRange = "mvcc: watcher range is empty";
 constexpr std::string_view kDuplicateId = "mvcc: duplicate watch ID provided on the WatchStream";
-constexpr std::string_view kCompacted = "mvcc: required revision has been compacted";
+constexpr std::string_view kCompacted = "etcdserver: mvcc: required revision has been compacted";
 constexpr std::string_view kRevisionTooLarge =
     "quorate: the events of one revision are larger than 2147483647 bytes; watch with `fragment`, or without `prev_kv`";
 constexpr RpcStatus kTransferBroken = {rpc::Code::unavailable,

@@ -141,7 +141,7 @@ TEST_F(WatchTest, RefusesWithIdMinusOne) {
   for (const Row& row :
        {Row{"b", "a", 0, 0, "mvcc: watcher range is empty"}, Row{"b", "b", 0, 0, "mvcc: watcher range is empty"},
         Row{"k", "", 0, 9, "mvcc: duplicate watch ID provided on the WatchStream"},
-        Row{"k", "", -1, 0, "mvcc: required revision has been compacted"}}) {
+        Row{"k", "", -1, 0, "etcdserver: mvcc: required revision has been compacted"}}) {
     pb::WatchRequest request = create_of(row.key);
     request.mutable_create_request()->set_range_end(row.range_end);
     request.mutable_create_request()->set_start_revision(row.start);
