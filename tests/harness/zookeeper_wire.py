@@ -11,6 +11,7 @@ OPEN_ACL = [(31, "world", "anyone")]
 USERS = [b"user:password", b"no colon", b""]
 #: Errors after which a server may close the connection: unimplemented and AuthFailed.
 ENDING = [-6, -115]
+NO_AUTH = -102
 #: Requests whose xid says what they are.
 XIDS = {11: -2, 100: -4, 101: -8, 105: -8}
 ACLS = [OPEN_ACL, OPEN_ACL, OPEN_ACL, [(31, "auth", "")], [(1, "world", "anyone")], [], [(31, "nonsense", "x")],
@@ -175,14 +176,18 @@ class Link:
 class Dice(random.Random):
     """Chooses operations on paths below `root`."""
 
-    def __init__(self, root, first_zxid):
+    def __init__(self, root, link):
         super().__init__(root)
         self.root = root
-        self.first_zxid = first_zxid
+        self.link = link
+        self.first_zxid = link.first_zxid
         self.user = self.choice(USERS)  # one for each connection: ZooKeeper does not define the order of several
 
     def path(self, paths=None):
         return text(self.root + self.choice(paths or PATHS))
+
+    def may_read(self, path):
+        return self.link.ask(4, path + b"\0", "")[2] != NO_AUTH
 
 
 def create(dice):
@@ -216,9 +221,12 @@ def read(dice):
 
 
 def set_watches(dice):
-    """As after a reconnection: for the data, for nodes that do not exist, for the children, and both kinds of persistent ones."""
+    """As after a reconnection: for the data, for nodes that do not exist, for the children, and both kinds of persistent ones.
+
+    Unreadable znodes are left out, because ZooKeeper before 3.9.6 reports their events (CVE-2026-59739).
+    """
     kind, lists = dice.choice([(101, 3), (105, 5)])
-    paths = [vector([dice.path(PATHS[:8]) for _ in range(dice.randrange(3))]) for _ in range(lists)]
+    paths = [vector(list(filter(dice.may_read, [dice.path(PATHS[:8]) for _ in range(dice.randrange(3))]))) for _ in range(lists)]
     return kind, struct.pack(">q", dice.first_zxid + dice.randrange(150)) + b"".join(paths), ""
 
 
@@ -274,7 +282,7 @@ def conversation(port, root, count):
     link = Link(port)
     for path in (root, root + "/top"):
         link.ask(1, text(path) + data(b"") + acl(OPEN_ACL) + struct.pack(">i", 0), "b")
-    dice = Dice(root + "/top", link.first_zxid)
+    dice = Dice(root + "/top", link)
     try:
         for _ in range(count):
             kind, body, answer = operation(dice)

@@ -136,7 +136,8 @@ void ClientConnection::set_watches(const ClientRequest& request) {
     return;
   }
   const bool is_well_formed = restore_watches(
-      node_.tree.store().tree(), request.body.view(), request.operation == std::to_underlying(Operation::set_watches2),
+      node_.tree.store().tree(), tree::Caller(*identities_, node_.tree.config().skips_acl), request.body.view(),
+      request.operation == std::to_underlying(Operation::set_watches2),
       [this](EventType event, ByteView path) { report(event, -1, path); },
       [this](ByteView path, WatchKind kind) { watch(path, kind); });
   respond(request.xid, node_.tree.store().zxid(), is_well_formed ? ErrorCode::ok : ErrorCode::marshalling_error);

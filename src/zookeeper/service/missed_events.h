@@ -20,9 +20,13 @@ namespace quorate::zookeeper {
 /// Processes a SetWatches request, or SetWatches2 if `has_persistent`. For each watch, calls `missed(event, path)` if
 /// its event happened while the client was disconnected, and `watch(path, kind)` otherwise. Returns false if the
 /// request is malformed.
+///
+/// As with other events, the caller must be allowed to read the znode (CVE-2026-59739). Otherwise it keeps its watch,
+/// so that it cannot tell whether the znode has changed. A deleted znode has no ACL, and `exists` shows its absence
+/// too.
 template <class Missed, class Watch>
-[[nodiscard]] bool restore_watches(const tree::Tree& tree, ByteView request, bool has_persistent, const Missed& missed,
-                                   const Watch& watch) {
+[[nodiscard]] bool restore_watches(const tree::Tree& tree, const tree::Caller& caller, ByteView request,
+                                   bool has_persistent, const Missed& missed, const Watch& watch) {
   using tree::EventType;
   tree::JuteReader in(request);
   const std::int64_t since = in.int64();
@@ -32,7 +36,9 @@ template <class Missed, class Watch>
       if (!in.ok()) {
         return;
       }
-      if (const std::optional<EventType> event = event_at(tree.nodes().find(path))) {
+      const tree::NodeIndex node = tree.nodes().find(path);
+      const std::optional<EventType> event = event_at(node);
+      if (event && (node == tree::kNoNode || tree.allows(caller, tree::Permission::read, node))) {
         missed(*event, path);
       } else {
         watch(path, kind);

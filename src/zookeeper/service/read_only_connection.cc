@@ -90,7 +90,7 @@ tree::ReadResult ReadOnlyConnection::execute(std::int32_t operation, ByteView bo
 /// response's zxid as seen, so it would never ask for those events again.
 tree::ReadResult ReadOnlyConnection::report_missed(ByteView watches, bool has_persistent) const {
   const bool is_well_formed = restore_watches(
-      store_.tree(), watches, has_persistent,
+      store_.tree(), tree::Caller(identities_, skips_acl_), watches, has_persistent,
       [this](tree::EventType event, ByteView path) {
         if (client_ != nullptr) {
           client_->on_event({.zxid = -1, .type = event, .path = path});

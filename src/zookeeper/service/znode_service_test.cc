@@ -359,6 +359,39 @@ TEST(znode_service, does_not_tell_of_nodes_that_the_watcher_may_not_read) {
   EXPECT_EQ(watcher.hear(), Strings{"children /"});
 }
 
+/// CVE-2026-59739.
+TEST(znode_service, restored_watches_need_read_permission) {
+  Cluster cluster;
+  TestClient writer(cluster, 1);
+  writer.create({.path = "/secret", .acl = {{31, {"ip", "10.0.0.1"}}}});
+  writer.hear();
+  tree::JuteWriter body;
+  body.int64(0);
+  for (int list = 0; list < 3; ++list) {
+    body.count(1);
+    body.string("/secret");
+  }
+  TestClient client(cluster, 2);
+  client.submit(Operation::set_watches, body.view());
+  EXPECT_EQ(client.hear(), Strings{"ok 1"});
+  client.connection->set_identities({{"ip", "10.0.0.1"}});
+  client.submit(Operation::set_watches, body.view());
+  EXPECT_EQ(client.hear(), (Strings{"changed /secret", "created /secret", "children /secret", "ok 2"}));
+}
+
+/// CVE-2026-79993: this operation checks no ACL.
+TEST(znode_service, a_client_cannot_send_delete_container) {
+  Cluster cluster;
+  TestClient client(cluster, 1);
+  client.create({.path = "/c", .mode = CreateMode::container});
+  client.submit(Operation::multi, tree::test::multi_body({{Operation::delete_container, tree::test::read_body("/c")}}));
+  client.read(Operation::delete_container, "/c");
+  EXPECT_EQ(client.hear(), (Strings{"ok 1", "-5 2", "-6 3"}));
+  TestClient reader(cluster, 1);
+  reader.read(Operation::exists, "/c");
+  EXPECT_EQ(reader.hear(), Strings{"ok 1"});
+}
+
 TEST(znode_service, reports_what_a_client_missed_when_it_sets_its_watches_again) {
   Cluster cluster;
   TestClient writer(cluster, 1);
