@@ -69,13 +69,15 @@ bool matches_host(std::string_view name, const std::string& host) {
 
 /// True if the IP address `remote_host` belongs to one of `names`. First tries a reverse DNS lookup of the address,
 /// which wildcard names need, and then a forward lookup of each name.
-bool is_host_named(const std::string& remote_host, const std::vector<std::string>& names) {
+bool is_host_named(const std::string& remote_host, const std::vector<std::string>& names, bool allows_reverse_dns) {
   using posix::Lookup;
   const auto remote = posix::look_up({remote_host, 0}, Lookup::numeric_only);
   if (!remote) {
     return false;
   }
-  const auto fits = [found = names_of_address(remote->front())](const std::string& name) {
+  const std::vector<std::string> found =
+      allows_reverse_dns ? names_of_address(remote->front()) : std::vector<std::string>();
+  const auto fits = [&found](const std::string& name) {
     return std::ranges::any_of(found, [&name](const std::string& one) {
       return name.starts_with("*.") ? one.ends_with(name.substr(1)) : one == name;
     });
@@ -170,7 +172,7 @@ Status check_address(X509& certificate, const std::string& remote_host, const Se
     return {};
   }
   if (is_valid_for(certificate, remote_host, settings.common_name_is_host) ||
-      (!names.hosts.empty() && is_host_named(remote_host, names.hosts))) {
+      (!names.hosts.empty() && is_host_named(remote_host, names.hosts, settings.allows_reverse_dns))) {
     return {};
   }
   return fail(ErrorCode::invalid, "the client's address " + remote_host + " is not in its certificate" +

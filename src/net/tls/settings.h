@@ -28,6 +28,7 @@ struct Settings {
   std::vector<std::string> allowed_hostnames;
   /// The addresses or names in a client's certificate must include the address that it connects from.
   bool check_client_address = false;
+  bool allows_reverse_dns = true;  ///< for that check; whoever owns an address can choose its name
   /// If true, each accepted stream exposes the peer's certificate through Stream::member_certificate().
   bool identifies_members = false;
   std::string member_exceptions;  ///< see env::MemberCertificate::exceptions

@@ -256,6 +256,8 @@ TEST_F(ZookeeperConfigTest, SwitchesAcceptTheWordsOfZooKeeper) {
       "secureClientPort=2182\nssl.keyStore.location=k\nssl.trustStore.location=t\nssl.clientHostnameVerification=";
   EXPECT_TRUE(read(secure + "TRUE\nssl.clientAuth=Need\nsslQuorum=False\n").zookeeper.tls.check_client_address);
   EXPECT_TRUE(idle_.empty());
+  EXPECT_FALSE(read(secure + "true\n").zookeeper.tls.allows_reverse_dns);
+  EXPECT_TRUE(read(secure + "true\nssl.allowReverseDnsLookup=true\n").zookeeper.tls.allows_reverse_dns);
   EXPECT_FALSE(read(secure + "yes\n").zookeeper.tls.check_client_address);
   EXPECT_EQ(idle_, std::vector<std::string>{"ssl.clientHostnameVerification"});
 

@@ -82,6 +82,8 @@ Status set_tls_for_clients(Properties& settings, const ZookeeperOptions& options
     tls.trusted_ca_file = std::move(authorities);
   }
   take_property(settings, "ssl.clientHostnameVerification", tls.check_client_address);
+  tls.allows_reverse_dns = false;  // CVE-2026-24281
+  take_property(settings, "ssl.allowReverseDnsLookup", tls.allows_reverse_dns);
   take_property(settings, "ssl.crl", options.zookeeper.needs_client_crl);
   add_super_user(options, "x509", take(settings, "X509AuthenticationProvider.superUser"));
   return {};
@@ -105,6 +107,7 @@ Status set_tls_for_servers(Properties& settings, const ZookeeperOptions& options
   tls.client_cert_auth = true;
   take_property(settings, "ssl.quorum.hostnameVerification", tls.verify_server_name);
   take_property(settings, "ssl.quorum.clientHostnameVerification", tls.check_client_address);
+  take_property(settings, "ssl.quorum.allowReverseDnsLookup", tls.allows_reverse_dns);
   tls.check_client_address &= tls.verify_server_name;
   tls.member_exceptions = "ssl.quorum.clientHostnameVerification=false";
   take_property(settings, "ssl.quorum.crl", zookeeper.needs_member_crl);
