@@ -1,8 +1,11 @@
 """Members of a PostgreSQL cluster that Patroni keeps, and what each of them says about itself."""
 
+import bisect
+import datetime
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -81,6 +84,12 @@ class Member:
                 except ProcessLookupError:
                     pass
             wait_for(lambda: not pathlib.Path(f"/proc/{server}").exists(), 10, f"PostgreSQL of {self.name} is dead")
+
+    def most_errors(self, seconds):
+        """The largest number of errors and warnings that Patroni has logged within this time."""
+        stamps = re.findall(r"(?m)^(\S+ \S+),\d+ (?:ERROR|WARNING): ", self.log_path.read_text(errors="replace"))
+        times = sorted(datetime.datetime.fromisoformat(stamp).timestamp() for stamp in stamps)
+        return max((bisect.bisect_left(times, begin + seconds) - number for number, begin in enumerate(times)), default=0)
 
     def connect(self):
         return psycopg2.connect(host="127.0.0.1", port=self.port, user="postgres", password=PASSWORD, dbname="postgres",

@@ -1,7 +1,8 @@
-"""./dev check patroni: PostgreSQL under Patroni, both from Debian, with its state in three nodes of Quorate over TLS, with a user.
+"""./dev check patroni: PostgreSQL under Patroni 4, with its state in three nodes of Quorate over TLS, with a user.
 
 Kills Quorate's leader, then PostgreSQL's primary, then both at once. Exit code 0: there were never two primaries, the death of
-a node of Quorate changed nothing, and a new primary came within Patroni's own times. 1: something else happened.
+a node of Quorate changed nothing, a new primary came within Patroni's own times, and no Patroni logged a flood of errors.
+1: something else happened.
 """
 
 import argparse
@@ -22,12 +23,13 @@ from postgres import LOOP_WAIT, TTL, USER, Member, Observer  # noqa: E402
 from processes import Cluster, wait_for  # noqa: E402
 
 PROMOTION = 10  # seconds that PostgreSQL may take to become primary, on a busy machine
+FLOOD = 50  # errors and warnings of one Patroni within 10 s; a killed node causes about ten
 Programs = collections.namedtuple("Programs", "patroni modules postgresql")
 
 
 def parse(arguments):
     parser = argparse.ArgumentParser(prog="./dev check patroni", description=__doc__.splitlines()[0])
-    parser.add_argument("--patroni", type=pathlib.Path, required=True, help="folder with Debian's patroni and python3-etcd")
+    parser.add_argument("--patroni", type=pathlib.Path, required=True, help="folder into which pip has installed Patroni")
     parser.add_argument("--postgresql", type=pathlib.Path, help="folder with PostgreSQL's programs (Debian's newest)")
     parser.add_argument("--rounds", type=int, default=2, help="how often each fault comes (2)")
     parser.add_argument("--keep", action="store_true", help="logs and data stay")
@@ -63,7 +65,9 @@ class Trial:
 
     def kill_leader(self):
         """Returns the seconds without a primary."""
-        before, since = self.wait_whole(), time.monotonic()
+        before = self.wait_whole()
+        time.sleep(3 * LOOP_WAIT)  # until Patroni has nothing more to write: a write would hide an event with an old term
+        since = time.monotonic()
         leader = self.cluster.leader()
         leader.kill()
         wait_for(lambda: time.monotonic() > since + TTL + LOOP_WAIT, 2 * TTL, "the leader key would have ended")
@@ -98,17 +102,19 @@ def run(options, directory):
     authority.issue("client", "client")
     if os.geteuid() == 0:
         shutil.chown(authority.path("client-key"), USER)
-    programs = Programs(options.patroni.resolve() / "usr/bin/patroni", options.patroni.resolve() / "usr/lib/python3/dist-packages",
+    programs = Programs(options.patroni.resolve() / "bin/patroni", options.patroni.resolve(),
                         options.postgresql or max(pathlib.Path("/usr/lib/postgresql").glob("*/bin")))
     flags = [*authority.flags("server"), *authority.flags("server", "peer-")]
     with Cluster(directory / "quorate", tls_flags=flags) as cluster:
         cluster.start()
         create_user(cluster.nodes[0])
-        # Debian's Patroni asks for the members before it logs in, which etcd refuses since 3.6.9: so it uses these hosts as they are.
-        etcd = {"use_proxies": True, "hosts": [node.endpoint for node in cluster.nodes], "protocol": "https", "username": "patroni",
+        # Patroni asks for the members before it logs in, which etcd refuses since 3.6.9: so it uses these hosts as they are.
+        etcd = {"use_proxies": True, "protocol": "https", "username": "patroni",
                 "password": "state-secret", "cacert": str(authority.path("ca")), "cert": str(authority.path("client")),
                 "key": str(authority.path("client-key"))}
-        members = [Member(directory, f"pg{number}", etcd, programs) for number in (1, 2, 3)]
+        # Each begins with another node, so that one of them moves when the leader is killed.
+        hosts = [node.endpoint for node in cluster.nodes]
+        members = [Member(directory, f"pg{number + 1}", {**etcd, "hosts": hosts[number:] + hosts[:number]}, programs) for number in range(3)]
         trial = Trial(cluster, members)
         try:
             for member in members:
@@ -126,6 +132,9 @@ def run(options, directory):
         twice = trial.observer.two_primaries()
         print(f"two primaries at once: {len(twice)} times, in {sum(map(len, trial.observer.answers.values()))} answers")
         assert not twice, twice
+        errors = {member.name: member.most_errors(seconds=10) for member in members}
+        print(f"most errors and warnings within 10 s: {errors}")
+        assert max(errors.values()) < FLOOD, "a Patroni has logged a flood of errors"
 
 
 def main():
