@@ -41,6 +41,7 @@ step(build/library       gate LOCK compiler NEEDS build/server RUN build_library
 step(build/packages      gate LOCK compiler NEEDS build/server RUN ./dev package)
 step(build/injected-bugs gate LOCK compiler RUN build_program injected-bugs quorate-sim)
 step(build/asan-debug    gate LOCK compiler RUN build_binary asan-debug)
+step(build/models        gate LOCK compiler RUN build_models)
 step(build/wasm          all  LOCK compiler RUN build_wasm)
 step(build/site          all  LOCK compiler NEEDS build/wasm RUN ./dev site)
 step(build/asan          all  LOCK compiler RUN build_program asan quorate-sim quorate-fuzz)
@@ -83,6 +84,8 @@ simulate(transactions 100 raft)
 simulate(all           40 raft)
 simulate(library      100 ${log_protocols})
 step(model-checker gate NEEDS build/server RUN build/release/quorate sim explore zab --bounds small)
+step(models/small  gate NEEDS build/models RUN build/protocol-models/release/protocol-models)
+step(models/large  all  NEEDS build/models RUN build/protocol-models/release/protocol-models --all)
 
 set(injected NEEDS build/injected-bugs RUN)
 # This build mixes the newest version with a made-up next one, which adds a field and a command. No bug is active here.

@@ -5,6 +5,7 @@
 //! Without arguments it runs the searches of the gate. `--all` adds the slow ones. A prefix selects
 //! searches of either tier by name. `--show` also prints the counterexamples that were expected.
 
+mod forgetful_disks;
 mod search;
 
 use std::process::ExitCode;
@@ -14,7 +15,7 @@ use search::{Expect, Search, Tier};
 
 /// Each model is a module with a function `searches`.
 fn all_searches() -> Vec<Search> {
-    let models: &[fn() -> Vec<Search>] = &[];
+    let models: &[fn() -> Vec<Search>] = &[forgetful_disks::searches];
     models.iter().flat_map(|searches| searches()).collect()
 }
 
