@@ -138,10 +138,14 @@ bool MultiPaxosCore::are_valid_entries(LogIndex first, Entries entries, Term hig
   return true;
 }
 
-/// Accepts the values; returns false if a slot already has a different value in this ballot. Skips decided slots,
-/// because every later ballot proposes the decided value for them anyway.
+/// Accepts the values; returns false if a slot already has a different value in this ballot, or is decided
+/// differently. Every later ballot proposes the decided value, unless disks have forgotten it.
 bool MultiPaxosCore::accept(Entries entries, Term term) {
   while (!entries.empty() && entries.front().id.index <= chosen_) {
+    if (const EntryId id = entries.front().id; id.index > log_.discarded().index && !log_.has(id)) {
+      trace(TracePoint::stale_message_ignored, state_.proposer.value(), round());
+      return false;
+    }
     entries = entries.subspan(1);
   }
   while (!entries.empty() && log_.has(entries.front().id) &&
