@@ -80,7 +80,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The disk of {{ $labels.instance }} was rolled back, and its repair is still waiting."
-          runbook: docs/operating/one-history.md#if-the-repair-waits-for-a-lost-member
+          runbook: docs/operating/one-history.md#if-no-leader-is-elected
 
       - alert: QuorateHistoryForked
         expr: quorate_quarantined + quorate_diverged_peers > 0

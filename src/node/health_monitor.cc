@@ -139,6 +139,10 @@ health::NodeReport HealthMonitor::report() {
   }
   add_peers(report);
   report.history = history_findings(node_);
+  const auto lacks_leader = [](const health::ServiceReport& one) { return one.needs_leader && one.leader.is_none(); };
+  if (std::ranges::any_of(report.services, lacks_leader)) {
+    report.advice_to_continue = node_.options().advice_to_continue;
+  }
   if (!report.history.empty() && report.history.front().member == report.self && !node_.is_ready()) {
     report.not_ready = report.history.front().headline + "; " + report.history.front().advice;
   } else if (report.services.front().is_in_repair) {

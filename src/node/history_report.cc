@@ -15,6 +15,8 @@ std::string point_of(const Node& node, const peer::Divergence& divergence) {
 
 health::Finding quarantine_finding(const Node& node, NodeId member, const peer::Divergence& divergence) {
   const std::string point = point_of(node, divergence);
+  const NodeOptions& options = node.options();
+  const bool knows_directory = member == node.identity().self && !options.advice_to_rejoin.empty();
   return {.urgency = health::Urgency::now,
           .kind = std::string(health::kQuarantineFinding),
           .headline =
@@ -23,7 +25,7 @@ health::Finding quarantine_finding(const Node& node, NodeId member, const peer::
                                          : "its data differs from the majority's " + point + ": " + divergence.detail),
           .impact =
               "it neither serves nor votes. It keeps its data, which may have acknowledged writes that the others lack",
-          .advice = node.options().advice_for_quarantine,
+          .advice = knows_directory ? options.advice_to_rejoin : options.advice_for_quarantine,
           .member = member};
 }
 
@@ -35,8 +37,9 @@ health::Finding fork_finding(const Node& node, NodeId peer, const peer::Divergen
                       point_of(node, fork),
           .impact = "disks were rolled back, and acknowledged writes may be on one side only. The two exchange no data",
           .advice =
-              "start all members. Those outside the majority then stop serving and keep their data: "
-              "docs/operating/one-history.md",
+              "start all members. Once one side has a leader, the other stops serving and keeps its data. If this "
+              "finding stays, run `quorate member rejoin --data-dir DIR` on the member whose history you give up: "
+              "docs/operating/one-history.md#after-a-fork",
           .member = peer,
           .is_server_advice = true};
 }

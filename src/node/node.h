@@ -68,9 +68,11 @@ struct NodeOptions {
   std::optional<AutoJoinConfig> auto_join{};
   std::string advice_after_removal{};  ///< appended to the error when a removed member is restarted
   /// Appended to the error when a node runs on a copy of a running member's directory.
-  std::string advice_for_copy = "delete it, or begin a separate cluster from a backup";
+  std::string advice_for_copy = "move it aside, or begin a separate cluster from a backup";
   std::string advice_for_quarantine{};  ///< how to save a quarantined member's data, and how it rejoins
+  std::string advice_to_rejoin{};       ///< the same for this very member, if that is more precise
   std::string advice_for_lost_voter{};  ///< what to do if the repair of a rollback waits for a member that is lost
+  std::string advice_to_continue{};     ///< the command that makes this member's data the cluster's
   std::string host_label{};             ///< the operator's name for this node's machine; empty: unknown
 };
 

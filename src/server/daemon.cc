@@ -92,10 +92,27 @@ Result<bool> ignores_force_flag(const ServerOptions& options, NodeResources& res
   return *is_repeated || (is_forced && !had_data);
 }
 
+/// How an operator makes this member's data the cluster's, when a rollback or a fork has left it without a leader.
+std::string advice_to_continue(const MemberOptions& member, const ClusterIdentity& identity,
+                               std::uint64_t data_dir_id) {
+  const std::string guide = ": docs/operating/one-history.md#if-no-leader-is-elected";
+  if (!identity.quorum_sizes.are_majorities()) {
+    return "stop all members, back up " + member.name + " with `quorate backup create DIR --data-dir " +
+           member.data_dir + "`, and restore that" + guide;
+  }
+  if (member.members_file.empty()) {
+    return "stop all members, keep their directories, and start " + member.name + " with --force-new-cluster" + guide;
+  }
+  const std::string value = member.name + "/" + hex(node::unconditional_recovery_id_of(identity.cluster, data_dir_id));
+  return "add the line `force-new-cluster " + value + "` to its members file, and restart it. With the Helm chart: " +
+         "helm upgrade RELEASE CHART --reuse-values --set forceNewCluster=" + value + " && kubectl delete pod " +
+         member.name + guide;
+}
+
 void warn_of_new_cluster(const ServerOptions& options, ClusterId cluster, bool has_forcing_line, EventLog& log) {
   const bool is_forced = options.member.force_new_cluster;
-  std::string next_step = "no action needed; to rejoin the other servers, restore their zoo.cfg entries and delete '" +
-                          options.member.data_dir + "'";
+  std::string next_step = "no action needed; to rejoin the other servers, restore their zoo.cfg entries and move '" +
+                          options.member.data_dir + "' aside";
   if (has_forcing_line) {
     next_step = "remove the line from the members file; empty servers now join by themselves";
   } else if (is_forced) {
@@ -141,7 +158,7 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
   }
   Result<NodeResources> resources = open_node_resources(options.member, *identity, **protocol, log);
   QUORATE_TRY(resources);
-  if (is_rejoin_requested(options.member.data_dir)) {
+  if (is_rejoin_requested(options.member.data_dir) && !has_open_fork(options.member.data_dir)) {
     QUORATE_TRY(rejoin(options.member.data_dir, *resources->files));
     log.warn("this member rejoins; its quarantined data was moved to a subdirectory of the data directory");
   }
@@ -246,6 +263,7 @@ Result<node::NodeOptions> Daemon::node_options() {
   options.cores = protocol_.cores;
   options.host.mesh.instance = resources_.instance;
   options.host.force_new_cluster = forces_new_cluster_;
+  options.advice_to_continue = advice_to_continue(options_.member, identity_, resources_.instance.data_dir_id);
   const auto can_commit_alone = [&] {
     return protocol_.keeps_log() && !protocol_.cores.uses_members_before_commit && identity_.quorum_sizes.fit(1);
   };
@@ -495,8 +513,7 @@ void Daemon::on_removed(std::string_view reason) {
              {"why", std::string(reason)},
              {"next", !member.members_file.empty()
                           ? "no action needed: it joins as a new member whenever the members file lists it"
-                          : "to reuse this machine, delete '" + member.data_dir +
-                                "' and add it as a new member (etcdctl member add, or quorate member add)"}});
+                          : "to reuse this machine, " + node_options_of(options_).advice_after_removal}});
   const auto may_be_added_again = [&] {
     return member.server_file->clients_change_members || member.server_file->is_authoritative || !was_ready_;
   };
@@ -643,8 +660,13 @@ std::string Daemon::metrics_text() const {
 /// Polls the flag that the signal handler sets, since a handler cannot safely do more.
 void Daemon::watch_for_stop(std::uint64_t) {
   record_cluster_version();  // also if the engine never asks, so that an older program always leaves all files alone
-  if (node_->host().history().quarantine && is_rejoin_requested(options_.member.data_dir)) {
+  const group::HistoryStatus history = node_->host().history();
+  const auto fork = std::ranges::find(history.diverged_peers, peer::RefusalCode::forked,
+                                      [](const auto& one) { return one.second.code; });
+  if (history.quarantine && is_rejoin_requested(options_.member.data_dir)) {
     next_action_ = NextAction::reopen;
+  } else if (fork != history.diverged_peers.end() && is_rejoin_requested(options_.member.data_dir)) {
+    node_->host().quarantine(fork->second.divergence);  // the operator gives up this side of the fork
   }
   if (stop_requested_ || is_removed_ || next_action_ != NextAction::exit) {
     begin_graceful_stop();

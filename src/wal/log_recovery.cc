@@ -19,7 +19,7 @@ constexpr std::uint64_t kFirstSegmentBytes = 4U << 20;
 /// frame would show that the log continues there.
 constexpr std::uint64_t kFirstFrameBytes = 1U << 20;
 constexpr std::string_view kAdvice =
-    ". This node must not use it: remove its data directory and let it rejoin as a new member, or restore the "
+    ". This node must not use it: move its data directory aside and let it rejoin as a new member, or restore the "
     "directory from a copy taken while it was stopped.";
 
 std::unexpected<Error> damaged(const std::string& path, std::uint64_t offset, const std::string& what) {

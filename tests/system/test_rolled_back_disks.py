@@ -2,6 +2,7 @@
 fork, and the minority is quarantined with its data. Each node runs etcd's store, ZooKeeper's tree and ranges."""
 
 import contextlib
+import re
 import shutil
 import subprocess
 
@@ -9,10 +10,12 @@ import grpc
 import pytest
 
 from etcd_client import Client
+from network import Network, run
 from processes import BINARY, Cluster, free_ports, wait_for
 from ranges import RangeCluster, RangeNode
 from raw_client import RawClient
 from register_client import Register
+from test_alone import ListedNode
 from test_members import etcdctl, grow, id_of
 from zookeeper_servers import Ensemble, ask, client
 
@@ -161,6 +164,84 @@ def test_restarts_do_not_hide_an_old_disk(cluster):
     n3.start()
     wait_until_repaired(*cluster.nodes)
     assert etcd_keys(n1) == etcd_keys(n2) == {"acknowledged"}
+
+
+def test_a_repair_waits_for_a_voter_whose_removal_is_uncommitted(tmp_path):
+    with Network(["n1", "n2", "n3"]) as network, Cluster(tmp_path / "c") as cluster:
+        network.attach(cluster)
+        rolled_back = next(node for node in cluster.start().wait_linked().nodes if node is not cluster.leader())
+        take_copies(rolled_back)
+        others = [node for node in cluster.wait_linked().nodes if node is not rolled_back]
+        if rolled_back.is_leader():
+            etcdctl(cluster, "move-leader", id_of(cluster, others[0]))
+        remover = cluster.leader()
+        (holder,) = (node for node in others if node is not remover)
+        leaving = id_of(cluster, holder)
+        wait_for(lambda: remover.get("/can-stop", 10)[0] == 200, 60, "steady links")
+        for node in (rolled_back, holder):  # the leader's read round passes, but its entry does not
+            run(*network.inside(node.name), "nft", f"add rule inet cut arriving ip saddr {remover.peer_host} ip length > 180 drop")
+        says("member", f"--endpoints={remover.endpoint}", "--command-timeout=3s", "remove", leaving)
+        remover.kill()
+        network.heal()
+        put(holder, "acknowledged")
+        holder.kill()
+        roll_back(rolled_back)
+
+        start(remover, rolled_back)
+        wait_for(lambda: ROLLED_BACK in rolled_back.log(), 60, "a verdict")
+        with pytest.raises(grpc.RpcError):
+            Client(remover.endpoint).range(b"acknowledged", timeout=5)
+        holder.start()
+        wait_until_repaired(remover, rolled_back)
+        assert etcd_keys(remover) == {"acknowledged"}
+
+
+def advice_of_doctor(cluster, pattern):
+    endpoints = ",".join(node.endpoint for node in cluster.nodes if node.alive)
+    return wait_for(lambda: re.search(pattern, says("doctor", f"--endpoints={endpoints}")), 60, f"the advice {pattern}")
+
+
+@once
+def test_the_printed_command_heals_a_newest_disk_that_starts_late(cluster):
+    n1, n2, n3 = cluster.wait_linked().nodes
+    for node in cluster.nodes:  # so that neither of the older copies has seen a later state of the other
+        node.pause()
+    for node in (n1, n2):
+        copy(node.data_dir)
+    for node in cluster.nodes:
+        node.resume()
+    n2.stop()  # so that the write is on n3's disk
+    put(n3, "newest")
+    n3.stop()
+    roll_back(n1, n2)
+    start(n1, n2)
+    wait_until_repaired(n1, n2)
+    n3.start()
+    says(*advice_of_doctor(cluster, rf"run `quorate (member rejoin --data-dir {n3.data_dir})`")[1].split())
+    wait_for(lambda: (n3.data_dir / "quarantined-1" / "engine").exists(), 60, "the data is moved aside")
+    wait_until_repaired(*cluster.nodes)
+
+
+@once
+def test_with_a_members_file_the_printed_line_continues_from_the_newest_disk(tmp_path):
+    with Cluster(tmp_path / "c", node_type=ListedNode) as cluster:
+        n1, n2, n3 = cluster.nodes
+        file = cluster.directory / "members"
+        file.write_text(cluster.initial_cluster().replace(",", "\n") + "\n")
+        start(*cluster.nodes)
+        subprocess.run([BINARY, "member", "bootstrap", file], check=True, timeout=120)
+        cluster.wait_healthy().wait_linked()
+        take_copies(n1)
+        cluster.wait_linked()
+        n2.kill()  # it is lost
+        put(n3, "acknowledged")
+        roll_back(n1)
+        n1.start()
+        line = advice_of_doctor(cluster, r"n3 has the newest disk.*`(force-new-cluster n3/\w+)`.*kubectl delete pod n3")[1]
+        file.write_text(f"{file.read_text()}{line}\n")
+        n3.stop()
+        wait_until_repaired(n3.start())
+        assert etcd_keys(n3) == {"acknowledged"}
 
 
 def test_a_disk_that_predates_a_member_is_repaired(cluster):

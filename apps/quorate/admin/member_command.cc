@@ -363,7 +363,7 @@ int rejoin(const std::string& data_dir) {
   }
   std::printf(
       "the member rejoins now, or at its next start; it serves once all voters run and none is quarantined\n"
-      "its quarantined data moves to '%s'; delete that when you no longer need it\n",
+      "its quarantined data moves to '%s'; it may be the only copy of some writes\n",
       aside->c_str());
   return 0;
 }

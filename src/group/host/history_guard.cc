@@ -12,7 +12,6 @@ namespace quorate::group {
 namespace {
 
 constexpr int kElectionTimeoutsBetweenSaves = 2;
-constexpr int kElectionTimeoutsForAbsentProver = 30;
 constexpr int kAttemptsOfUnknownProver = 5;           // it is forgotten when it has missed so many
 constexpr std::size_t kGroupsPerTickInterval = 1000;  // a tick visits all groups, so many groups make it rarer
 constexpr Version kUniqueIncarnationsVersion = 4;
@@ -50,6 +49,10 @@ HistoryGuard::HistoryGuard(const HostConfig& config, HostContext& node, const Ho
   store_history_state(state_, stored_);
   if (is_forced_) {
     stored_.member_urls.clear();
+    stored_.forks.clear();
+  }
+  for (const auto& [peer, fork] : stored_.forks) {
+    diverged_[peer].refusal = peer::fork_refusal(config_.self, peer, fork);
   }
 }
 
@@ -59,8 +62,12 @@ void HistoryGuard::handle(const HistoryInput& input) {
   node_.history.is_quarantined = is_quarantined();
 }
 
-consensus::CoreStatus HistoryGuard::status_of_first_group() const {
-  return groups_.all().begin()->second.runtime->core().status();
+bool HistoryGuard::knows_leader_of_first_group() const {
+  return !groups_.all().begin()->second.runtime->core().status().leader.is_none();
+}
+
+bool HistoryGuard::is_member(NodeId node) const {
+  return std::ranges::count(node_.owner.member_urls(), node, &consensus::MemberUrls::node) != 0;
 }
 
 bool HistoryGuard::has_settled_link(NodeId node) const {
@@ -86,10 +93,10 @@ HistoryStatus HistoryGuard::status() const {
     status.provers = provers();
     status.is_rejoining = !stored_.member_urls.empty();  // they are kept from a quarantine until the repair ends
   }
-  for (const NodeId node : diverged_.nodes()) {
-    const bool is_member = std::ranges::count(node_.owner.member_urls(), node, &consensus::MemberUrls::node) != 0;
-    if (is_member || diverged_.is_unknown_member(node)) {
-      status.diverged_peers.emplace_back(node, diverged_.refusal_of(node));
+  for (const auto& [node, diverged] : diverged_) {
+    const bool is_linked = node_.mesh != nullptr && node_.mesh->is_up(node);
+    if (!is_linked && (diverged.unknown_at || is_member(node))) {
+      status.diverged_peers.emplace_back(node, diverged.refusal);
     }
   }
   return status;
@@ -122,7 +129,7 @@ void HistoryGuard::on_save_timer(std::uint64_t) {
   save_timer_.arm(node_.clock.now() + kElectionTimeoutsBetweenSaves * config_.silence_limit);
   disk_.save_progress();
   std::erase_if(node_.history.late_provers, [this](NodeId prover) { return has_settled_link(prover); });
-  diverged_.forget_unknown_members(node_.clock.now() - kAttemptsOfUnknownProver * config_.reconnect_max);
+  forget_resolved_forks();
   for (auto at = groups_.all().begin(); at != groups_.all().end() && !is_range(at->first); ++at) {
     if (at->second.replica != nullptr) {
       at->second.replica->write_commit_note();
@@ -132,9 +139,14 @@ void HistoryGuard::on_save_timer(std::uint64_t) {
 
 // ---- a rollback ---------------------------------------------------------------------------------------------
 
-void HistoryGuard::on_replica_added(CoreDriver& replica) const {
-  if (has_provers()) {
+/// A damaged last write is a rollback by one write: it may have held a vote, of which only the candidate knows.
+void HistoryGuard::on_replica_added(CoreDriver& replica) {
+  const bool has_damaged_tail = config_.checks_history && !is_quarantined() && replica.core().status().uncertain_tail;
+  if (has_provers() || has_damaged_tail) {
     replica.begin_rollback_recovery();
+  }
+  if (has_damaged_tail) {
+    tick_timer_.arm_no_later_than(node_.clock.now());
   }
 }
 
@@ -167,7 +179,6 @@ void HistoryGuard::add_prover(NodeId prover, const peer::SeenStart& seen) {
     }
     events_.on_history_event(HistoryEvent::rolled_back, prover);
   }
-  provers_linked_at_ = node_.clock.now();
   const bool repeats_incarnation = seen.incarnation >= node_.history.incarnation;
   stored_.has_unique_incarnations |= repeats_incarnation;
   disk_.save(prover);
@@ -197,46 +208,31 @@ void HistoryGuard::on_tick(std::uint64_t) {
   if (groups_.is_stopped()) {
     return;
   }
-  const auto intervals = static_cast<Duration::rep>(1 + groups_.all().size() / kGroupsPerTickInterval);
-  if (stage() != HistoryStage::sound) {
+  if (outvoted_at_) {
+    node_.owner.quarantine(*outvoted_at_);
+    return;
+  }
+  const bool have_all_recovered = continue_recoveries();
+  if (!have_all_recovered || stage() != HistoryStage::sound) {
+    const auto intervals = static_cast<Duration::rep>(1 + groups_.all().size() / kGroupsPerTickInterval);
     tick_timer_.arm(node_.clock.now() + intervals * config_.heartbeat_interval);
+  }
+  if (have_all_recovered && stage() != HistoryStage::sound) {
     check_repair();
   }
-  check_forks();
 }
 
-/// Such a voter keeps its data, and does not vote even after its rejoin. The others elect their most recent log.
-bool HistoryGuard::awaits_only_diverged_voters(const HostedGroups::Hosted& hosted) const {
-  if (diverged_.empty() || reasons_of(state_).may_lack_groups) {
-    return false;
-  }
-  const auto lacks_only_diverged = [this](std::vector<NodeId> voters) {
-    std::erase_if(voters, [this](NodeId voter) { return voter == config_.self || node_.mesh->is_up(voter); });
-    return !voters.empty() && std::ranges::all_of(voters, [this](NodeId voter) { return diverged_.contains(voter); });
-  };
-  // The replica's own campaign needs the voters of its own log. Before that, it waits for those of the most recent log.
-  return lacks_only_diverged(hosted.runtime->core().status().membership.voters) ||
-         (hosted.replica != nullptr && lacks_only_diverged(hosted.replica->most_recent_voters()));
-}
-
-/// This replica is linked to both sides of a fork, because it has no entry that either has committed at that index.
-/// Neither side may be outvoted without it. So its vote counts again, and the election of this group decides its side.
-/// Its other groups go on waiting, or they could elect a leader from the other side.
-bool HistoryGuard::must_break_tie(const HostedGroups::Hosted& hosted) const {
-  return !reasons_of(state_).may_lack_groups && hosted.replica != nullptr && hosted.replica->awaits_divided_voters();
-}
-
-/// A prover may be a learner, or a voter that this disk does not know. The wait is limited, because the prover may
-/// not have this group, or may have been removed. Ranges need no wait of their own: they wait for the range table.
+/// A prover may be a learner, or a voter that this disk does not know. It has an election timeout to report, because it
+/// may not have this group. An absent one is awaited until others have elected a leader without it. Ranges need no
+/// wait of their own: they wait for the range table.
 bool HistoryGuard::awaits_prover(const ReplicaImpl& replica) const {
   if (is_range(replica.group()) || !replica.has_untrusted_state() || !replica.status().leader.is_none()) {
     return false;
   }
   const auto is_awaited = [&](NodeId prover) {
-    const Instant absent_limit = provers_linked_at_ + kElectionTimeoutsForAbsentProver * config_.silence_limit;
-    const std::optional<Instant> linked = node_.mesh->up_since(prover);
-    const Instant limit = linked ? *linked + config_.silence_limit : absent_limit;
-    return !replica.has_compared_with(prover) && node_.clock.now() < limit;
+    const bool may_still_report =
+        node_.mesh->is_up(prover) ? !has_settled_link(prover) : !replica.has_peer_with_leader();
+    return !replica.has_compared_with(prover) && may_still_report;
   };
   return node_.history.is_listening || std::ranges::any_of(provers(), is_awaited);
 }
@@ -249,26 +245,17 @@ bool HistoryGuard::continue_recoveries() {
       continue;
     }
     have_all_recovered = false;
-    if (!must_wait && (awaits_only_diverged_voters(hosted) || must_break_tie(hosted))) {
-      stored_.ancestry.note_served_unaware();
-      hosted.runtime->cancel_rollback_recovery();
-      if (hosted.replica != nullptr) {
-        hosted.replica->on_recovery_cancelled();
-      }
-    } else if (hosted.replica != nullptr) {
+    if (hosted.replica != nullptr && hosted.runtime->is_started()) {
       hosted.replica->compare_with(provers());  // they may have replaced the voters that this disk knows
+      if (must_wait) {
+        hosted.replica->compare_with(hosted.replica->status().membership.voters);  // they may have a leader by now
+      }
     }
   }
   return have_all_recovered;
 }
 
 void HistoryGuard::check_repair() {
-  if (std::ranges::all_of(provers(), [this](NodeId prover) { return node_.mesh->is_up(prover); })) {
-    provers_linked_at_ = node_.clock.now();
-  }
-  if (!continue_recoveries()) {
-    return;
-  }
   if (is_complete_()) {
     handle(GroupsRepaired{node_.log.added_frames()});
   }
@@ -291,43 +278,83 @@ void HistoryGuard::check_repair() {
 // ---- a fork -------------------------------------------------------------------------------------------------
 
 /// A late prover may have replicas that were replaced here. It must compare them before it is told to delete them.
+/// A stored fork is looked for again, because the peer may have rejoined.
 void HistoryGuard::on_peer_up(NodeId peer) {
-  diverged_.forget(peer);
-  if (node_.history.late_provers.contains(peer)) {
-    for (const auto& [group, hosted] : groups_.all()) {
-      if (hosted.replica != nullptr && hosted.runtime->is_started()) {
-        hosted.replica->compare_with({&peer, 1});
-      }
+  GroupId forked;
+  if (const auto found = diverged_.find(peer); found != diverged_.end()) {
+    if (found->second.refusal.code == peer::RefusalCode::forked) {
+      forked = found->second.refusal.divergence.group;
+    } else {
+      diverged_.erase(found);
     }
+  }
+  const bool is_late_prover = node_.history.late_provers.contains(peer);
+  if (!is_late_prover && forked.is_none()) {
+    return;
+  }
+  for (const auto& [group, hosted] : groups_.all()) {
+    if ((is_late_prover || group == forked) && hosted.replica != nullptr && hosted.runtime->is_started()) {
+      hosted.replica->compare_with({&peer, 1});
+    }
+  }
+}
+
+/// If two nodes have forked in several groups, both keep the lowest, so that their claims are about the same group.
+peer::Refusal HistoryGuard::note_diverged(NodeId node, const peer::Refusal& refusal) {
+  peer::Refusal& kept = diverged_.try_emplace(node, DivergedPeer{refusal}).first->second.refusal;
+  if (refusal.code != kept.code || refusal.divergence.group < kept.divergence.group) {
+    kept = refusal;
+  }
+  save_forks();
+  return kept;
+}
+
+void HistoryGuard::forget_resolved_forks() {
+  const Instant heard_since = node_.clock.now() - kAttemptsOfUnknownProver * config_.reconnect_max;
+  std::erase_if(diverged_, [&](const auto& one) {
+    const auto& [node, diverged] = one;
+    return has_settled_link(node) || (!is_member(node) && diverged.unknown_at.value_or(Instant::min()) < heard_since);
+  });
+  save_forks();
+}
+
+void HistoryGuard::save_forks() {
+  std::vector<std::pair<NodeId, peer::Divergence>> forks;
+  for (const auto& [node, diverged] : diverged_) {
+    if (diverged.refusal.code == peer::RefusalCode::forked) {
+      forks.emplace_back(node, diverged.refusal.divergence);
+    }
+  }
+  if (std::exchange(stored_.forks, forks) != forks) {
+    disk_.save(NodeId());
   }
 }
 
 void HistoryGuard::on_fork(NodeId peer, const peer::Divergence& fork) {
   node_.traces.trace({"group.fork_found", fork.group.value(), fork.index.value()});
-  const peer::Refusal refusal = peer::fork_refusal(config_.self, peer, fork);
-  diverged_.on_refused(peer, refusal);
-  node_.mesh->exclude(peer, refusal);
+  node_.mesh->exclude(peer, note_diverged(peer, peer::fork_refusal(config_.self, peer, fork)));
   if (std::ranges::count(provers(), peer) != 0) {
     node_.history.late_provers.insert(peer);  // the fork shows that this node has served without it
   }
   withdraw_prover(peer);
-  tick_timer_.arm_no_later_than(node_.clock.now());
 }
 
 void HistoryGuard::on_refused_by(NodeId peer, const peer::Refusal& refusal) {
   if (!refusal.has_divergence() || is_quarantined()) {
     return;
   }
-  diverged_.on_refused_by(peer, refusal);
   if (refusal.code == peer::RefusalCode::forked) {
     on_fork(peer, refusal.divergence);
-  } else {
+    return;
+  }
+  note_diverged(peer, refusal);
+  if (refusal.divergence.detail.empty()) {  // a peer whose state differs has not forked, so its proof still counts
     withdraw_prover(peer);
   }
 }
 
 /// A node that has caught up knows all members of its own history.
-std::optional<peer::Refusal> HistoryGuard::on_unknown_prover(NodeId prover, bool is_voter) {
+std::optional<peer::Refusal> HistoryGuard::on_unknown_prover(NodeId prover) {
   if (is_quarantined()) {
     return std::nullopt;
   }
@@ -344,58 +371,39 @@ std::optional<peer::Refusal> HistoryGuard::on_unknown_prover(NodeId prover, bool
   const peer::Divergence fork{group, first.runtime->core().status().commit,
                               "disks were rolled back to before a member was added"};
   const peer::Refusal refusal = peer::fork_refusal(config_.self, prover, fork);
-  if (!diverged_.on_unknown_member(prover, refusal, is_voter, node_.clock.now())) {
+  if (!diverged_.contains(prover) && diverged_.size() >= peer::KnownIncarnations::kMaxNodes) {
     return refusal;
   }
-  tick_timer_.arm_no_later_than(node_.clock.now());
-  return diverged_.refusal_of(prover);
+  diverged_.try_emplace(prover, DivergedPeer{refusal}).first->second.unknown_at = node_.clock.now();
+  return note_diverged(prover, refusal);
 }
 
+/// The age of the links excludes peers that have not compared their logs yet.
 std::optional<peer::QuorumClaim> HistoryGuard::quorum_claim_for(NodeId peer) const {
-  if (!diverged_.has_confirmed_fork(peer)) {
+  const auto found = diverged_.find(peer);
+  if (found == diverged_.end() || found->second.refusal.code != peer::RefusalCode::forked || node_.mesh == nullptr) {
     return std::nullopt;
   }
-  const consensus::CoreStatus first = status_of_first_group();
-  const consensus::Membership& members = first.membership;
+  const ReplicaImpl* const replica = groups_.replica(found->second.refusal.divergence.group);
+  if (replica == nullptr) {
+    return std::nullopt;
+  }
+  const consensus::CoreStatus status = replica->status();
+  const consensus::Membership& members = status.membership;
   const auto is_on_this_side = [this](NodeId voter) { return voter == config_.self || has_settled_link(voter); };
-  if (first.leader.is_none() ||
+  if (!is_on_this_side(status.leader) ||
       !quorum::has_quorum({members.voters, members.outgoing_voters, members.weights}, is_on_this_side)) {
     return std::nullopt;
   }
-  const bool is_prover = diverged_.is_unknown_member(peer) || node_.history.late_provers.contains(peer);
-  return peer::QuorumClaim{.is_intact = !is_prover, .voters = checksum_of_voters(members)};
+  const bool is_prover = found->second.unknown_at || node_.history.late_provers.contains(peer);
+  return peer::QuorumClaim{.is_intact = !is_prover};
 }
 
 void HistoryGuard::on_quorum_claim(NodeId peer, peer::QuorumClaim claim) {
-  if (diverged_.has_confirmed_fork(peer)) {
-    diverged_.on_quorum_claim(peer, claim, quorum_claim_for(peer), status_of_first_group().membership);
-    tick_timer_.arm_no_later_than(node_.clock.now());
-  }
-}
-
-void HistoryGuard::check_forks() {
-  for (const NodeId node : diverged_.nodes()) {
-    if (!diverged_.has_confirmed_fork(node)) {
-      continue;
-    }
-    const peer::Divergence fork = diverged_.refusal_of(node).divergence;
-    // A fork in one group divides the nodes in all groups, so the first group decides if this one cannot.
-    for (const GroupId group : {fork.group, groups_.all().begin()->first}) {
-      ReplicaImpl* const replica = groups_.replica(group);
-      if (replica == nullptr) {
-        continue;
-      }
-      const consensus::Membership members = replica->status().membership;
-      if (diverged_.is_outvoted_by(node, members)) {
-        node_.owner.quarantine(fork);
-        return;
-      }
-      if (group == fork.group && members.is_voter(node)) {
-        replica->report_fork_to(members.voters);
-      } else {
-        replica->compare_with(members.voters);
-      }
-    }
+  const auto found = diverged_.find(peer);
+  if (found != diverged_.end() && must_give_way(quorum_claim_for(peer), claim)) {
+    outvoted_at_ = found->second.refusal.divergence;
+    tick_timer_.arm_no_later_than(node_.clock.now());  // the mesh is still handling the hello
   }
 }
 
@@ -404,11 +412,12 @@ void HistoryGuard::quarantine(const peer::Divergence& divergence) {
   node_.traces.trace({"group.quarantined", divergence.group.value(), divergence.index.value()});
   handle(Outvoted{divergence});
   stored_.member_urls = consensus::encode_configuration({{}, node_.owner.member_urls()}).view();
+  stored_.forks.clear();
   save_and_restart();
   for (const peer::LinkStatus& link : node_.mesh->links()) {
     node_.mesh->exclude(link.node, peer::quarantine_refusal(config_.self, divergence));
   }
-  diverged_ = {};
+  diverged_.clear();
 }
 
 }  // namespace quorate::group

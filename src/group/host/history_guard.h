@@ -5,19 +5,20 @@
 // Invariants:
 // 1. A rollback is durable before the link to its prover comes up. Until it is repaired, every replica without a
 //    leader recovers from it, including those that are added later.
-// 2. Nodes with different histories have no link.
+//    A replica whose last write is damaged recovers in the same way.
+// 2. Nodes with different histories have no link. Each stores the fork until one of them is quarantined.
 // 3. A quarantined node has no link, and runs no replica.
 // Owned by the host, on the node's loop.
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <vector>
 
 #include "env/timer.h"
 #include "group/host/host.h"
 #include "group/host/hosted_groups.h"
-#include "group/lineage/diverged_peers.h"
 #include "group/lineage/history_state.h"
 
 namespace quorate::group {
@@ -39,12 +40,12 @@ class HistoryGuard {
   [[nodiscard]] bool is_quarantined() const { return stage() == HistoryStage::quarantined; }
   [[nodiscard]] HistoryStatus status() const;
 
-  void on_replica_added(CoreDriver& replica) const;
+  void on_replica_added(CoreDriver& replica);
   void on_log_written();
   void on_cluster_version();
   /// See peer::MeshEvents.
   void on_rolled_back(NodeId prover, const peer::SeenStart& seen);
-  [[nodiscard]] std::optional<peer::Refusal> on_unknown_prover(NodeId prover, bool is_voter);
+  [[nodiscard]] std::optional<peer::Refusal> on_unknown_prover(NodeId prover);
   void on_quorum_claim(NodeId peer, peer::QuorumClaim claim);
   [[nodiscard]] std::optional<peer::QuorumClaim> quorum_claim_for(NodeId peer) const;
   void on_refused_by(NodeId peer, const peer::Refusal& refusal);
@@ -57,25 +58,33 @@ class HistoryGuard {
   void on_saved() { events_.on_history_event(HistoryEvent::must_restart, NodeId()); }
 
  private:
+  /// A peer that has forked, or is quarantined.
+  struct DivergedPeer {
+    peer::Refusal refusal;
+    /// Set if the peer was added to the cluster in the time that this disk has lost: when it last connected.
+    std::optional<Instant> unknown_at{};
+  };
+
   /// The only function that changes `state_`. The caller saves the disk's state.
   void handle(const HistoryInput& input);
   [[nodiscard]] std::vector<NodeId> provers() const { return reasons_of(state_).provers; }
   [[nodiscard]] bool has_provers() const { return !provers().empty(); }
-  [[nodiscard]] consensus::CoreStatus status_of_first_group() const;
-  [[nodiscard]] bool knows_leader_of_first_group() const { return !status_of_first_group().leader.is_none(); }
+  [[nodiscard]] bool knows_leader_of_first_group() const;
+  [[nodiscard]] bool is_member(NodeId node) const;
   /// True if the link to `node` has been up for long enough for the replicas to have compared their logs.
   [[nodiscard]] bool has_settled_link(NodeId node) const;
   void save_and_restart() { disk_.save(config_.self); }
   void add_prover(NodeId prover, const peer::SeenStart& seen);
   void withdraw_prover(NodeId prover);
   void on_tick(std::uint64_t);
-  [[nodiscard]] bool awaits_only_diverged_voters(const HostedGroups::Hosted& hosted) const;
-  [[nodiscard]] bool must_break_tie(const HostedGroups::Hosted& hosted) const;
   [[nodiscard]] bool awaits_prover(const ReplicaImpl& replica) const;
   /// Returns true if no replica recovers from a rollback any more.
   [[nodiscard]] bool continue_recoveries();
   void check_repair();
-  void check_forks();
+  /// Returns the refusal that is kept for `node`.
+  peer::Refusal note_diverged(NodeId node, const peer::Refusal& refusal);
+  void forget_resolved_forks();
+  void save_forks();
   void on_save_timer(std::uint64_t);
 
   const peer::MeshConfig& config_;
@@ -87,8 +96,8 @@ class HistoryGuard {
   HostEvents& events_;
   const std::function<bool()> is_complete_;
   HistoryState state_;
-  DivergedPeers diverged_;
-  Instant provers_linked_at_ = node_.clock.now();  ///< the last time that no prover was absent
+  std::map<NodeId, DivergedPeer> diverged_;
+  std::optional<peer::Divergence> outvoted_at_;  ///< the next tick quarantines the node
   env::Timer tick_timer_{node_.loop, Callback<>::to<&HistoryGuard::on_tick>(this)};
   env::Timer save_timer_{node_.loop, Callback<>::to<&HistoryGuard::on_save_timer>(this)};
 };

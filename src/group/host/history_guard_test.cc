@@ -35,8 +35,12 @@ class HistoryGuardTest : public NodeWithHistory, public HostEvents {
     return recovery;
   }
   ReplicaStart start_of(GroupId group) {
-    return {
-        .group = group, .self = kN1, .core = std::make_unique<FakeCore>(core_), .known_commit = core_.status.commit};
+    return {.group = group,
+            .self = kN1,
+            .core = std::make_unique<FakeCore>(core_),
+            .membership = {.voters = {kN1, kN2, kN3}},
+            .changes = changes_,
+            .known_commit = core_.status.commit};
   }
   void add_group(GroupId group, bool starts = true) {
     auto replica = std::make_unique<ReplicaImpl>(start_of(group), node_, limits_, machine_, service_);
@@ -107,6 +111,7 @@ class HistoryGuardTest : public NodeWithHistory, public HostEvents {
   HostedGroups groups_;
   std::optional<HistoryGuard> guard_;
   std::vector<HistoryEvent> reported_;
+  std::vector<std::pair<LogIndex, consensus::Membership>> changes_;
   bool has_all_groups_ = true;
 };
 
@@ -222,11 +227,33 @@ TEST_F(HistoryGuardTest, ARecoveringReplicaIgnoresACandidateThatHasMissedItsRepl
   EXPECT_EQ(after(kHeartbeat), rolled_back);
   EXPECT_FALSE(reaches_core(kN3, replaced));
   EXPECT_TRUE(reaches_core(kN4, successor));
+}
 
-  refuse_as_quarantined(kN2);
-  EXPECT_EQ(after(kHeartbeat), rolled_back);
-  EXPECT_EQ(after(kHeartbeat), sound);
-  EXPECT_FALSE(reaches_core(kN3, replaced)) << "the recovery has ended without an election";
+TEST_F(HistoryGuardTest, ARepairWaitsForAVoterUntilItsRemovalIsCommitted) {
+  append({1});
+  core_.status.membership.voters = {kN1, kN2};
+  changes_ = {{LogIndex(1), core_.status.membership}};
+  restart();
+  prove_rollback(kN2);
+  report({kN2});
+  EXPECT_EQ(after(kElectionTimeout), rolled_back);
+
+  core_.status.commit = LogIndex(1);
+  restart();
+  report({kN2});
+  EXPECT_EQ(after(kElectionTimeout), sound);
+}
+
+TEST_F(HistoryGuardTest, ADamagedLastWriteIsolatesAReplicaUntilAllVotersHaveReported) {
+  core_.status.uncertain_tail = true;
+  restart();
+  core_.status.uncertain_tail = false;  // so that the recovery ends with the isolation
+  report({kN2});
+  EXPECT_EQ(after(5 * kElectionTimeout), sound);
+  EXPECT_TRUE(is_recovering()) << "n3 may lead with a vote that was in that write";
+  report({kN3});
+  after(kHeartbeat);
+  EXPECT_FALSE(is_recovering());
 }
 
 TEST_F(HistoryGuardTest, ARollbackIsSavedOnceAndAppliesToLaterReplicas) {
@@ -269,17 +296,18 @@ TEST_F(HistoryGuardTest, AConnectedProverThatIsNoVoterHasOneElectionTimeoutToRep
   report({kN2, kN3});
   EXPECT_EQ(after(kElectionTimeout - kHeartbeat), rolled_back);
   EXPECT_TRUE(links_.sent.contains(kN4));
-  EXPECT_EQ(after(kHeartbeat), sound);
+  EXPECT_EQ(after(2 * kHeartbeat), sound);
 }
 
-TEST_F(HistoryGuardTest, AProverThatDisconnectsHasThirtyElectionTimeoutsToReturn) {
+TEST_F(HistoryGuardTest, AnAbsentProverIsAwaitedUntilAPeerHasALeader) {
   connect(kN4);
   prove_rollback(kN4);
-  after(10 * kElectionTimeout);
   disconnect(kN4);
   report({kN2, kN3});
-  EXPECT_EQ(after(29 * kElectionTimeout), rolled_back);
-  EXPECT_EQ(after(kElectionTimeout), sound);
+  EXPECT_EQ(after(100 * kElectionTimeout), rolled_back);
+  (void)groups_.replica(kFirst)->check_lineage(
+      kN2, {.lineage = encode_lineage_message({0, LogSummary{.has_leader = true}})});
+  EXPECT_EQ(after(kHeartbeat), sound);
 }
 
 TEST_F(HistoryGuardTest, OnlyAReplicaThatRecoversWithoutALeaderWaitsForFurtherProvers) {
@@ -301,38 +329,17 @@ TEST_F(HistoryGuardTest, OnlyAReplicaThatRecoversWithoutALeaderWaitsForFurtherPr
   EXPECT_EQ(after(kHeartbeat), sound);
 }
 
-TEST_F(HistoryGuardTest, ARepairWaitsForAnAbsentVoterUnlessThatIsQuarantined) {
+TEST_F(HistoryGuardTest, ARepairWaitsEvenForAQuarantinedVoter) {
   prove_rollback(kN2);
-  refuse_as_quarantined(kN4);
-  EXPECT_EQ(after(kElectionTimeout), rolled_back);
-  disconnect(kN3);
-  EXPECT_EQ(after(kElectionTimeout), rolled_back);
-  refuse_as_quarantined(kN3);
-  EXPECT_EQ(after(kElectionTimeout), sound);
-}
-
-TEST_F(HistoryGuardTest, ARepairDoesNotWaitForAQuarantinedVoterThatOnlyAMoreRecentLogNames) {
-  prove_rollback(kN2);
-  const std::string lineage = encode_lineage_message({0, LogSummary{.end = id(9, 2), .voters = {kN1, kN2, kN4}}});
-  (void)groups_.replica(kFirst)->check_lineage(kN2, {.lineage = lineage});
-  EXPECT_EQ(after(kElectionTimeout), rolled_back);
-  refuse_as_quarantined(kN4);
-  EXPECT_EQ(after(kElectionTimeout), sound);
-}
-
-TEST_F(HistoryGuardTest, AQuarantinedVoterDoesNotEndTheWaitForAProver) {
-  prove_rollback(kN2);
-  refuse_as_quarantined(kN3);
-  EXPECT_EQ(after(kElectionTimeout / 2), rolled_back);
   report({kN2});
-  EXPECT_EQ(after(2 * kHeartbeat), sound);
+  refuse_as_quarantined(kN3);
+  EXPECT_EQ(after(10 * kElectionTimeout), rolled_back);
 }
 
-TEST_F(HistoryGuardTest, ALogWithLostFramesWaitsEvenForAQuarantinedVoter) {
-  restart({.lost_frames = true});
+TEST_F(HistoryGuardTest, AProofStillCountsIfOnlyTheProversStateDiffers) {
   prove_rollback(kN2);
-  refuse_as_quarantined(kN3);
-  EXPECT_EQ(after(kElectionTimeout), rolled_back);
+  guard_->on_refused_by(kN2, peer::quarantine_refusal(kN2, {kFirst, LogIndex(7), "another value"}));
+  EXPECT_TRUE(is_recovering());
 }
 
 TEST_F(HistoryGuardTest, RemembersLostFramesUntilAllGroupsAreBack) {
@@ -358,26 +365,6 @@ TEST_F(HistoryGuardTest, TheRecoveryEndsWhenAllProversHaveDiverged) {
   EXPECT_EQ(saved().provers, Nodes());
 }
 
-TEST_F(HistoryGuardTest, TellsTheOtherVotersOfAForkOnlyInItsGroup) {
-  refuse_as_forked(kN2, kSecond);
-  after(kHeartbeat);
-  EXPECT_FALSE(links_.sent.at(kN3).has_forked_voter);
-  refuse_as_forked(kN2, kFirst);
-  after(kHeartbeat);
-  EXPECT_TRUE(links_.sent.at(kN3).has_forked_voter);
-}
-
-TEST_F(HistoryGuardTest, ARepairDoesNotWaitForVotersThatRefuseEachOther) {
-  prove_rollback(kN2);
-  core_.status.uncertain_tail = true;
-  report({kN2, kN3});
-  EXPECT_EQ(after(kElectionTimeout), rolled_back);
-
-  const std::string lineage = encode_lineage_message({0, LogSummary{.has_forked_voter = true}});
-  (void)groups_.replica(kFirst)->check_lineage(kN2, {.lineage = lineage});
-  EXPECT_EQ(after(kElectionTimeout), sound);
-}
-
 TEST_F(HistoryGuardTest, ALateProverGetsTheSummariesOfAllRunningLogs) {
   add_group_without_log(kSecond);
   add_group(GroupId(3), /*starts=*/false);
@@ -401,22 +388,39 @@ TEST_F(HistoryGuardTest, ALateProverGetsTheSummariesOfAllRunningLogs) {
   EXPECT_TRUE(node_.history.late_provers.empty());
 }
 
-TEST_F(HistoryGuardTest, AQuorumWithAnotherHistoryQuarantinesTheNode) {
-  guard_->on_fork(kN2, {kSecond});
-  EXPECT_EQ(after(kHeartbeat), sound);
-  EXPECT_TRUE(links_.sent.empty());
-  refuse_as_forked(kN2, kSecond);  // the node has no such group, so the first one decides
-  EXPECT_EQ(after(kHeartbeat), sound);
-  EXPECT_TRUE(links_.sent.contains(kN3)) << "the other voter must take a side";
-  EXPECT_FALSE(files_.has_work());
+TEST_F(HistoryGuardTest, AForkedPeerWithALeaderQuarantinesTheNode) {
+  guard_->on_quorum_claim(kN2, {});
+  refuse_as_forked(kN2, kSecond);
+  refuse_as_forked(kN3, kSecond);
+  EXPECT_EQ(after(kHeartbeat), sound) << "they have claimed no leader since the fork was found";
 
-  refuse_as_forked(kN3);
+  guard_->on_quorum_claim(kN2, {});
   EXPECT_EQ(after(kHeartbeat), quarantined);
   EXPECT_TRUE(node_.history.is_quarantined);
   EXPECT_EQ(links_.excluded.at(kN3), peer::RefusalCode::quarantined);
   EXPECT_TRUE(reported_.empty()) << "the quarantine is not durable yet";
   EXPECT_EQ(saved().quarantine, (peer::Divergence{kSecond, LogIndex(7)}));
+  EXPECT_TRUE(saved().forks.empty());
   EXPECT_EQ(reported_, std::vector{HistoryEvent::must_restart});
+}
+
+TEST_F(HistoryGuardTest, AForkIsStoredUntilThePeerIsQuarantinedOrHasRejoined) {
+  refuse_as_forked(kN2, kSecond);
+  refuse_as_forked(kN3, kSecond);
+  refuse_as_forked(kN3, kFirst);
+  refuse_as_forked(kN3, kSecond);
+  restart();
+  after(10 * kElectionTimeout);
+  ASSERT_EQ(guard_->status().diverged_peers.size(), 2U);
+  EXPECT_EQ(guard_->status().diverged_peers[1].second.divergence, (peer::Divergence{kFirst, LogIndex(7)}));
+
+  refuse_as_quarantined(kN2);
+  connect(kN3);
+  guard_->on_peer_up(kN3);
+  EXPECT_TRUE(links_.sent.contains(kN3)) << "they compare their logs again";
+  EXPECT_EQ(saved().forks.size(), 1U);
+  after(4 * kElectionTimeout);
+  EXPECT_TRUE(saved().forks.empty());
 }
 
 TEST_F(HistoryGuardTest, ClaimsAQuorumOnlyWithALeaderAndSettledLinks) {
@@ -426,8 +430,10 @@ TEST_F(HistoryGuardTest, ClaimsAQuorumOnlyWithALeaderAndSettledLinks) {
   after(2 * kElectionTimeout);
   EXPECT_TRUE(guard_->quorum_claim_for(kN3).value().is_intact);
   EXPECT_FALSE(guard_->quorum_claim_for(kN2)) << "n2 has not forked";
-  core_.status.leader = NodeId();
-  EXPECT_FALSE(guard_->quorum_claim_for(kN3));
+  for (const NodeId leader : {NodeId(), kN3}) {
+    core_.status.leader = leader;
+    EXPECT_FALSE(guard_->quorum_claim_for(kN3));
+  }
 }
 
 TEST_F(HistoryGuardTest, RemembersAProverThatItMetWithoutALeader) {
@@ -438,13 +444,15 @@ TEST_F(HistoryGuardTest, RemembersAProverThatItMetWithoutALeader) {
   EXPECT_FALSE(guard_->quorum_claim_for(kN3).value().is_intact);
 }
 
-TEST_F(HistoryGuardTest, AQuorumOfOtherVotersQuarantinesTheNode) {
-  const peer::QuorumClaim claim{true, checksum_of_voters({.voters = {kN1, kN3, kN4}})};
-  guard_->on_quorum_claim(kN3, claim);
+TEST_F(HistoryGuardTest, ANodeWithALeaderPrevailsOnlyIfThePeerAloneWasRolledBack) {
+  core_.status.leader = kN2;
   refuse_as_forked(kN3);
+  after(2 * kElectionTimeout);
+  guard_->on_quorum_claim(kN3, {.is_intact = false});
   EXPECT_EQ(after(kHeartbeat), sound);
-  guard_->on_quorum_claim(kN3, claim);
+  guard_->on_quorum_claim(kN3, {.is_intact = true});
   EXPECT_EQ(after(kHeartbeat), quarantined);
+  EXPECT_TRUE(must_give_way(peer::QuorumClaim{.is_intact = false}, {.is_intact = false}));
 }
 
 TEST_F(HistoryGuardTest, ReportsDivergedMembersUntilTheirLinksComeUp) {
@@ -462,7 +470,7 @@ TEST_F(HistoryGuardTest, AQuarantinedNodeIgnoresItsPeersUntilANewClusterIsForced
   restart();
   prove_rollback(kN2);
   refuse_as_forked(kN2);
-  EXPECT_FALSE(guard_->on_unknown_prover(kN4, true));
+  EXPECT_FALSE(guard_->on_unknown_prover(kN4));
   EXPECT_TRUE(guard_->status().diverged_peers.empty());
   EXPECT_FALSE(loop_.fire_next(Instant::max()));
   EXPECT_TRUE(node_.history.is_quarantined);
@@ -491,7 +499,7 @@ TEST_F(HistoryGuardTest, ARejoinLastsUntilAllGroupsAreBack) {
 TEST_F(HistoryGuardTest, ARepairAdmitsAnUnknownProverIfALeaderOrALinkIsMissing) {
   prove_rollback(kN2);
   const auto admits = [this] {
-    EXPECT_FALSE(guard_->on_unknown_prover(kN4, true));
+    EXPECT_FALSE(guard_->on_unknown_prover(kN4));
     return !std::exchange(links_.peers, {}).empty();
   };
   EXPECT_TRUE(admits());
@@ -504,21 +512,21 @@ TEST_F(HistoryGuardTest, ARepairAdmitsAnUnknownProverIfALeaderOrALinkIsMissing) 
 TEST_F(HistoryGuardTest, AnUnknownProverHasForkedIfThisNodeHasCaughtUp) {
   core_.status.membership.voters = {kN1};
   has_all_groups_ = false;
-  EXPECT_FALSE(guard_->on_unknown_prover(kN4, true));
+  EXPECT_FALSE(guard_->on_unknown_prover(kN4));
   has_all_groups_ = true;
-  EXPECT_EQ(guard_->on_unknown_prover(kN4, true).value().code, peer::RefusalCode::forked);
+  EXPECT_EQ(guard_->on_unknown_prover(kN4).value().code, peer::RefusalCode::forked);
   EXPECT_EQ(guard_->status().diverged_peers.size(), 1U);
 
   after(10 * kElectionTimeout);
-  EXPECT_TRUE(guard_->on_unknown_prover(kN5, true));
-  EXPECT_EQ(after(kHeartbeat), sound) << "n4 is forgotten";
-  EXPECT_TRUE(guard_->on_unknown_prover(kN4, true));
+  EXPECT_TRUE(guard_->status().diverged_peers.empty()) << "n4 has stopped connecting";
+  EXPECT_TRUE(guard_->on_unknown_prover(kN4));
+  guard_->on_quorum_claim(kN4, {.is_intact = true});
   EXPECT_EQ(after(kHeartbeat), quarantined);
 }
 
 TEST_F(HistoryGuardTest, RefusesMoreUnknownProversThanItRemembers) {
   for (std::uint64_t node = 0; node <= peer::KnownIncarnations::kMaxNodes; ++node) {
-    EXPECT_TRUE(guard_->on_unknown_prover(NodeId(10 + node), false));
+    EXPECT_TRUE(guard_->on_unknown_prover(NodeId(10 + node)));
   }
 }
 

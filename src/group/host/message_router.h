@@ -62,8 +62,8 @@ class MessageRouter final : private peer::MeshEvents {
   void on_refusal(NodeId node, const peer::Refusal& refusal, bool is_ours) override;
   void on_peer_tried(NodeId node) override;
   void on_rolled_back(NodeId prover, const peer::SeenStart& seen) override { history_.on_rolled_back(prover, seen); }
-  [[nodiscard]] std::optional<peer::Refusal> on_unknown_prover(NodeId prover, bool is_voter) override {
-    return history_.on_unknown_prover(prover, is_voter);
+  [[nodiscard]] std::optional<peer::Refusal> on_unknown_prover(NodeId prover, bool /*is_voter*/) override {
+    return history_.on_unknown_prover(prover);
   }
   void on_quorum_claim(NodeId node, peer::QuorumClaim claim) override { history_.on_quorum_claim(node, claim); }
   [[nodiscard]] peer::ClusterTimeline timeline() override;

@@ -88,6 +88,10 @@ bool is_legal_transition(HistoryStage from, HistoryStage to) {
   return false;
 }
 
+bool must_give_way(const std::optional<peer::QuorumClaim>& own, const peer::QuorumClaim& claim) {
+  return !own || !own->is_intact || claim.is_intact;
+}
+
 HistoryStage stage_of(const HistoryState& state) {
   return std::visit([](const auto& one) { return one.kStage; }, state);
 }

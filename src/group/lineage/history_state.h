@@ -8,10 +8,11 @@
 // Values and pure functions. HistoryGuard keeps the state, and supplies the inputs.
 
 #include <cstdint>
+#include <optional>
 #include <variant>
 #include <vector>
 
-#include "net/peer/disk_state.h"
+#include "net/peer/handshake.h"
 
 namespace quorate::group {
 
@@ -43,7 +44,7 @@ struct SyncingDisk {
   RepairReasons reasons;
   std::uint64_t frames = 0;  ///< the repair ends when so many log frames are durable
 };
-/// A quorum has other data. The node has no link, and runs no replica.
+/// Another history or other data has prevailed. The node has no link, and runs no replica.
 struct QuarantinedDisk {
   static constexpr HistoryStage kStage = HistoryStage::quarantined;
   RepairReasons reasons;  ///< of an unfinished repair, which a rejoin resumes
@@ -76,6 +77,10 @@ using HistoryInput = std::variant<RollbackProved, PeerDiverged, GroupsRepaired, 
 [[nodiscard]] HistoryState next_state(const HistoryState& state, const HistoryInput& input);
 /// True for the arrows of the diagram. next_state() asserts it.
 [[nodiscard]] bool is_legal_transition(HistoryStage from, HistoryStage to);
+
+/// The rule for forks: a node stops when a forked peer claims a leader. It goes on only if it has a leader too (`own`),
+/// and only the peer's disk was rolled back. So of two sides that meet, at most one serves.
+[[nodiscard]] bool must_give_way(const std::optional<peer::QuorumClaim>& own, const peer::QuorumClaim& claim);
 
 [[nodiscard]] HistoryStage stage_of(const HistoryState& state);
 [[nodiscard]] RepairReasons reasons_of(const HistoryState& state);

@@ -1,10 +1,10 @@
 #include "group/lineage/lineage_exchange.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "group/message.h"
-#include "group/range_groups.h"
 #include "group/state_machine/file_state_machine.h"
 
 namespace quorate::group {
@@ -13,6 +13,9 @@ namespace {
 bool is_more_recent(EntryId one, EntryId other) {
   return std::pair(one.term, one.index) > std::pair(other.term, other.index);
 }
+
+/// Of two equal logs, the one with the higher commit index knows more about its voters.
+auto recency_of(const auto& log) { return std::tuple(log.end.term, log.end.index, log.committed); }
 
 }  // namespace
 
@@ -26,15 +29,17 @@ bool LineageExchange::has_summary_of(NodeId node) const {
   return found != peers_.end() && found->has_reported;
 }
 
+bool LineageExchange::has_peer_with_leader() const { return std::ranges::any_of(peers_, &Peer::has_leader); }
+
 void LineageExchange::on_leader_known() {
-  yields_ = is_waiting_ = has_cancelled_recovery_ = has_heard_of_fork_ = false;
+  yields_ = is_waiting_ = false;
   awaited_learner_ = NodeId();
-  for (Peer& peer : peers_) {
-    peer.lineage = {};
-  }
 }
 
-void LineageExchange::forget(NodeId node) {
+void LineageExchange::forget(NodeId node, bool is_rolled_back) {
+  if (const Peer* const newest = most_recent_voter(); is_rolled_back && newest != nullptr && newest->node == node) {
+    absent_ = std::make_unique<Peer>(*newest);
+  }
   std::erase_if(peers_, [node](const Peer& peer) { return peer.node == node; });
   if (!is_waiting_ || began_without_majority_) {
     yields_until_.reset();
@@ -50,19 +55,20 @@ LogSummary LineageExchange::summarize() {
   summary.term = status.term;
   summary.voters = status.membership.all_nodes();
   std::erase_if(summary.voters, [&status](NodeId node) { return !status.membership.is_voter(node); });
+  summary.former_voters = former_voters_();
+  summary.has_leader = !status.leader.is_none();
   summary.can_lead = status.membership.is_voter(self_) && status.loss.kind == consensus::Loss::Kind::none;
   return summary;
 }
 
-std::string LineageExchange::encode_summary(Peer& peer, bool wants_summary, bool has_forked_voter) {
+std::string LineageExchange::encode_summary(Peer& peer, bool wants_summary) {
   LogSummary summary = summarize();
   summary.wants_summary = wants_summary;
-  summary.has_forked_voter = has_forked_voter;
   const bool may_lead = peer.has_reported ? peer.can_lead : std::ranges::count(summary.voters, peer.node) != 0;
   const bool awaits_peer = (is_waiting_ && may_lead) || peer.node == awaited_learner_;
   summary.awaits_election = wants_summary && awaits_peer;
   summary.has_served_unaware =
-      peer.acknowledged == 0 && node_.history.late_provers.contains(peer.node) && !core_->status().leader.is_none();
+      peer.acknowledged == 0 && node_.history.late_provers.contains(peer.node) && summary.has_leader;
   summary.requires_fence = files_ != nullptr && files_->requires_fence(peer.node);
   return encode_lineage_message({std::exchange(peer.to_acknowledge, 0), std::move(summary)});
 }
@@ -76,10 +82,10 @@ std::string LineageExchange::attachment_for(NodeId node) {
   return peer.to_acknowledge == 0 ? std::string() : encode_lineage_message({std::exchange(peer.to_acknowledge, 0)});
 }
 
-void LineageExchange::send_summary(NodeId node, bool wants_summary, bool has_forked_voter) {
+void LineageExchange::send_summary(NodeId node, bool wants_summary) {
   if (node_.mesh->checks_history_with(node)) {
     std::vector<Buffer> parts;
-    encode_message({}, {}, node_.message.head, parts, encode_summary(peer_of(node), wants_summary, has_forked_voter));
+    encode_message({}, {}, node_.message.head, parts, encode_summary(peer_of(node), wants_summary));
     (void)node_.mesh->send_urgent(node, peer::Channel::consensus, group_, parts);
   }
 }
@@ -103,9 +109,6 @@ bool LineageExchange::on_message(NodeId from, ByteView bytes) {
   }
   const LogSummary own = summarize();
   if (const LogIndex fork = log_.find_fork(own, other); !fork.is_none()) {
-    if (has_moved_away(own.voters, other.voters)) {
-      return false;
-    }
     if (other.has_served_unaware) {
       log_.on_commit(fork);  // the sender's peers must not overwrite this entry either
     }
@@ -116,19 +119,16 @@ bool LineageExchange::on_message(NodeId from, ByteView bytes) {
   peer.to_acknowledge = other.version;
   peer.has_reported = true;
   peer.can_lead = other.can_lead;
-  peer.is_learner = std::ranges::count(other.voters, from) == 0;
+  peer.is_learner = std::ranges::count(other.voters, from) + std::ranges::count(other.former_voters, from) == 0;
+  peer.has_leader = other.has_leader;
   peer.committed = other.committed;
   peer.end = other.end;
   peer.term = std::max(peer.term, other.term);
-  peer.voters = status.leader.is_none() ? other.voters : std::vector<NodeId>();
-  peer.lineage = status.leader.is_none() ? other.lineage : Lineage();
-  if (const auto found = find_fork_between_peers(own)) {
-    const auto [forked_peer, fork] = *found;
-    node_.owner.on_fork(forked_peer, {group_, fork});
-    return false;
-  }
-  if (other.has_forked_voter && status.leader.is_none()) {
-    has_heard_of_fork_ = true;
+  const bool may_need_voters = status.leader.is_none() || status.uncertain_tail;
+  peer.voters = may_need_voters ? other.voters : std::vector<NodeId>();
+  peer.former_voters = may_need_voters ? other.former_voters : std::vector<NodeId>();
+  if (absent_ != nullptr && absent_->node == from) {
+    absent_.reset();
   }
   if (other.wants_summary) {
     send_summary(from, false);
@@ -142,30 +142,6 @@ bool LineageExchange::on_message(NodeId from, ByteView bytes) {
     offer_snapshot_(from, own.committed);
   }
   return true;
-}
-
-bool LineageExchange::has_moved_away(const std::vector<NodeId>& own, const std::vector<NodeId>& other) const {
-  return is_range(group_) && std::ranges::find_first_of(own, other) == own.end();
-}
-
-/// A leader may fail before it has told all replicas of a commit. If they do not stay on its side, neither side may
-/// have a quorum. The entry is not marked as committed here, because the core does not know the term of that commit,
-/// and may still have to accept another entry from an older leader.
-std::optional<std::pair<NodeId, LogIndex>> LineageExchange::find_fork_between_peers(const LogSummary& own) const {
-  for (const Peer& same_side : peers_) {
-    for (const Peer& other_side : peers_) {
-      const LogIndex committed = std::min(same_side.committed, other_side.committed);
-      const LogIndex fork = find_fork(same_side.lineage, other_side.lineage, committed, /*terms_rise=*/false);
-      if (fork.is_none() || has_moved_away(own.voters, other_side.voters)) {
-        continue;
-      }
-      const std::optional<Term> term = own.lineage.term_at(fork);
-      if (term == same_side.lineage.term_at(fork) && term != other_side.lineage.term_at(fork)) {
-        return std::pair(other_side.node, fork);
-      }
-    }
-  }
-  return std::nullopt;
 }
 
 // ---- elections ----------------------------------------------------------------------------------------------
@@ -207,14 +183,13 @@ bool LineageExchange::awaits_learner() {
 /// Any majority can elect a leader. If that majority was rolled back and no peer can prove it, the entries that
 /// only the others have would be lost. The wait is limited, because the preferred candidate may be unable to win.
 bool LineageExchange::must_yield(bool is_rolled_back) {
-  if (!yields_) {
+  if (!yields_ && !is_rolled_back) {
     return false;
   }
   const Instant now = node_.clock.now();
   const LogSummary own = summarize();
   const std::vector<NodeId> preferred = preferred_candidates(own);
-  const bool has_no_limit = is_rolled_back || (has_cancelled_recovery_ && has_outdated_voters(own, own));
-  is_waiting_ = !preferred.empty() && (has_no_limit || now < yields_until_.value_or(Instant::max()));
+  is_waiting_ = !preferred.empty() && (is_rolled_back || now < yields_until_.value_or(Instant::max()));
   if (is_waiting_) {
     if (!yields_until_) {
       yields_until_ = now + node_.history.election_timeout;
@@ -226,41 +201,52 @@ bool LineageExchange::must_yield(bool is_rolled_back) {
       query(node);
     }
   }
-  return is_waiting_ || (is_rolled_back && awaits_learner());
+  return is_waiting_ || (is_rolled_back && (awaits_learner() || has_outdated_voters(own, own)));
 }
 
-bool LineageExchange::must_ignore(NodeId node, bool is_rolled_back) {
-  if (!is_rolled_back && !has_cancelled_recovery_) {
-    return false;
-  }
+bool LineageExchange::must_ignore(NodeId node) {
   const auto sender = std::ranges::find(peers_, node, &Peer::node);
-  if (!core_->status().leader.is_none() || sender == peers_.end() || sender->voters.empty()) {
+  if (node == core_->status().leader || sender == peers_.end() || sender->voters.empty()) {
     return false;
   }
   return has_outdated_voters({.committed = sender->committed, .end = sender->end, .voters = sender->voters},
                              summarize());
 }
 
+const LineageExchange::Peer* LineageExchange::most_recent_voter() const {
+  const Peer* newest = absent_.get();
+  for (const Peer& peer : peers_) {
+    if (peer.has_reported && !peer.is_learner && (newest == nullptr || recency_of(peer) > recency_of(*newest))) {
+      newest = &peer;
+    }
+  }
+  return newest;
+}
+
 bool LineageExchange::has_outdated_voters(const LogSummary& log, const LogSummary& own) const {
-  return std::ranges::any_of(peers_, [&](const Peer& peer) {
-    // If this replica's log is as recent, it may be the one that must win, and then it needs every vote.
-    const bool must_win = peer.can_lead && is_more_recent(peer.end, own.end) && is_more_recent(peer.end, log.end);
-    // A longer log is not enough: if logs are never truncated, a follower may have unchosen slots beyond its leader's.
-    const bool is_ahead = peer.end.term > log.end.term || peer.committed > log.committed;
-    return must_win && is_ahead && std::ranges::count(log.voters, peer.node) == 0;
-  });
+  const Peer* const newest = most_recent_voter();
+  // If this replica's log is as recent, it may be the one that must win, and then it needs every vote.
+  if (newest == nullptr || !is_more_recent(newest->end, own.end) || !is_more_recent(newest->end, log.end)) {
+    return false;
+  }
+  // If logs are never truncated, a longer one proves nothing: a follower may have unchosen slots beyond its leader's.
+  const bool is_ahead = log_.terms_rise() || newest->end.term > log.end.term || newest->committed > log.committed;
+  return is_ahead && std::ranges::count(log.voters, newest->node) == 0;
 }
 
 LineageExchange::VoterReports LineageExchange::voter_reports() {
   LogSummary best = summarize();
   for (const Peer& peer : peers_) {
     best.term = std::max(best.term, peer.term);
-    if (!peer.voters.empty() && (best.voters.empty() || is_more_recent(peer.end, best.end))) {
+    if (!peer.voters.empty() && (best.voters.empty() || recency_of(peer) > recency_of(best))) {
       best.end = peer.end;
+      best.committed = peer.committed;
       best.voters = peer.voters;
+      best.former_voters = peer.former_voters;
     }
   }
-  VoterReports reports{best.voters, best.voters, best.term};
+  best.voters.insert(best.voters.end(), best.former_voters.begin(), best.former_voters.end());
+  VoterReports reports{best.voters, best.voters, std::max(best.term, absent_ != nullptr ? absent_->term : Term())};
   std::erase_if(reports.missing, [this](NodeId voter) {
     const bool cannot_report = node_.mesh->is_up(voter) && !node_.mesh->checks_history_with(voter);
     return voter == self_ || has_summary_of(voter) || cannot_report;

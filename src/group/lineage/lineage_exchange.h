@@ -7,11 +7,11 @@
 // 2. Otherwise only an occasional message carries it. An idle group sends nothing.
 // 3. In its first election after a restart, a replica lets a connected voter with a more recent log go first.
 // 4. After a rollback, it also waits for the snapshot of a learner that has committed more than any voter has.
-// 5. After a rollback, it supports no candidate, including itself, whose voters lack a connected one that is ahead.
-// 6. If two peers have committed different entries, a replica without a leader takes the side whose entry it has.
+// 5. After a rollback, it supports no candidate, including itself, that could win without the most recent log.
 // Owned by the replica, on the node's loop. See README.md.
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -29,9 +29,10 @@ class LineageExchange {
  public:
   /// `campaign` makes the core's election timer fire now. `offer_snapshot` offers a node the state up to an index.
   /// `has_restarted`: the replica starts with a restarted node. `files` is null unless the state machine has files.
+  /// `former_voters` returns LogSummary::former_voters.
   LineageExchange(GroupId group, NodeId self, HostContext& node, const std::unique_ptr<consensus::Core>& core,
                   FileStateMachine* const& files, LogLineage& log, bool has_restarted, Callback<> campaign,
-                  Callback<NodeId, LogIndex> offer_snapshot)
+                  Callback<NodeId, LogIndex> offer_snapshot, std::function<std::vector<NodeId>()> former_voters)
       : group_(group),
         self_(self),
         node_(node),
@@ -40,15 +41,14 @@ class LineageExchange {
         log_(log),
         campaign_(campaign),
         offer_snapshot_(offer_snapshot),
+        former_voters_(std::move(former_voters)),
         yields_(has_restarted) {}
 
   /// Call it when the lineage has a new run, or the role or the term has changed.
   void on_changed() { ++version_; }
   void on_leader_known();
-  /// Call it if a rolled-back replica stops waiting for all voters. Invariant 5 then lasts until it knows a leader.
-  void on_recovery_cancelled() { has_cancelled_recovery_ = core_->status().leader.is_none(); }
-  /// Call it when the link to `node` comes up or goes down.
-  void forget(NodeId node);
+  /// Call it when the link to `node` comes up or goes down. If `is_rolled_back`, the most recent log is remembered.
+  void forget(NodeId node, bool is_rolled_back);
 
   /// The encoded LineageMessage for the next message to `node`; usually empty.
   [[nodiscard]] std::string attachment_for(NodeId node);
@@ -57,10 +57,8 @@ class LineageExchange {
   /// Sends the summary in a message of its own, and asks for the peer's.
   void query(NodeId node) { send_summary(node, true); }
   [[nodiscard]] bool has_summary_of(NodeId node) const;
-  /// Like query(), but also sets LogSummary::has_forked_voter.
-  void report_fork(NodeId node) { send_summary(node, true, /*has_forked_voter=*/true); }
-  /// True if all voters have reported, but two of them refuse each other. No candidate can then get every vote.
-  [[nodiscard]] bool are_voters_divided() { return has_heard_of_fork_ && voter_reports().missing.empty(); }
+  /// True if a connected peer has reported that it knows a leader.
+  [[nodiscard]] bool has_peer_with_leader() const;
 
   /// Called when the election timer expires. Returns true if the campaign must wait (invariant 3).
   /// If `is_rolled_back`, the wait has no limit.
@@ -69,10 +67,11 @@ class LineageExchange {
   /// Returns true, and asks for the snapshot, while invariant 4 applies. Call it at intervals.
   [[nodiscard]] bool awaits_learner();
 
-  /// True if the core must not get the messages of `node` (invariant 5).
-  [[nodiscard]] bool must_ignore(NodeId node, bool is_rolled_back);
+  /// True if the core of a rolled-back replica must not get the messages of `node` (invariant 5).
+  [[nodiscard]] bool must_ignore(NodeId node);
 
-  /// The reports of the voters since this node started. The most recent log decides who the voters are.
+  /// The reports of the voters since this node started. The most recent log decides who the voters are. They
+  /// include its former voters, because a voter whose removal is uncommitted may have won an election since.
   struct VoterReports {
     std::vector<NodeId> voters;   ///< empty if no log names any
     std::vector<NodeId> missing;  ///< the other voters that have not reported
@@ -89,25 +88,24 @@ class LineageExchange {
     bool has_reported = false;         ///< the fields below are from its last summary
     bool can_lead = false;
     bool is_learner = false;
+    bool has_leader = false;
     LogIndex committed{};
     EntryId end{};
     Term term{};
-    std::vector<NodeId> voters{};  ///< kept only while this replica has no leader
-    Lineage lineage{};             ///< likewise
+    std::vector<NodeId> voters{};         ///< kept only while this replica has no leader, or an uncertain tail
+    std::vector<NodeId> former_voters{};  ///< likewise
   };
 
   [[nodiscard]] Peer& peer_of(NodeId node);
   [[nodiscard]] LogSummary summarize();
-  [[nodiscard]] std::string encode_summary(Peer& peer, bool wants_summary, bool has_forked_voter = false);
-  void send_summary(NodeId node, bool wants_summary, bool has_forked_voter = false);
-  /// True if the group is a range that has moved away from one side. The range table keeps that side from serving.
-  [[nodiscard]] bool has_moved_away(const std::vector<NodeId>& own, const std::vector<NodeId>& other) const;
-  /// Returns the peer that invariant 6 makes this replica refuse, and the index of the fork.
-  [[nodiscard]] std::optional<std::pair<NodeId, LogIndex>> find_fork_between_peers(const LogSummary& own) const;
+  [[nodiscard]] std::string encode_summary(Peer& peer, bool wants_summary);
+  void send_summary(NodeId node, bool wants_summary);
+  /// The voter with the most recent log that has reported; null if there is none.
+  [[nodiscard]] const Peer* most_recent_voter() const;
   /// The connected voters whose logs are more recent than `own`, or not known.
   [[nodiscard]] std::vector<NodeId> preferred_candidates(const LogSummary& own);
-  /// True if a connected candidate is ahead of `log` and more recent than `own`, but is not among the voters of `log`.
-  /// All of those voters could then elect `log`, and lose that candidate's entries.
+  /// True if `log` is behind the most recent one, whose owner is not among its voters. All of those voters could then
+  /// elect `log`, and lose that owner's entries.
   [[nodiscard]] bool has_outdated_voters(const LogSummary& log, const LogSummary& own) const;
 
   const GroupId group_;
@@ -118,13 +116,13 @@ class LineageExchange {
   LogLineage& log_;
   const Callback<> campaign_;
   const Callback<NodeId, LogIndex> offer_snapshot_;
+  const std::function<std::vector<NodeId>()> former_voters_;
   std::uint64_t version_ = 1;
   std::vector<Peer> peers_;
-  bool yields_;                          ///< invariant 3 still applies
-  bool is_waiting_ = false;              ///< must_yield() has postponed a campaign
+  std::unique_ptr<Peer> absent_;  ///< the last report of most_recent_voter(), if its link went down during a recovery
+  bool yields_;                   ///< invariant 3 still applies
+  bool is_waiting_ = false;       ///< must_yield() has postponed a campaign
   bool began_without_majority_ = false;  ///< the wait began when no candidate could have won
-  bool has_cancelled_recovery_ = false;  ///< see on_recovery_cancelled()
-  bool has_heard_of_fork_ = false;       ///< from report_fork(), while this replica has had no leader
   std::optional<Instant> yields_until_;
   NodeId awaited_learner_;  ///< see invariant 4
 };

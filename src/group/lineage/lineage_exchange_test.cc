@@ -17,7 +17,8 @@ class LineageExchangeTest : public NodeWithHistory {
   void restart(GroupId group) {
     exchange_.emplace(group, kN1, node_, fake_core_, no_files_, lineage_, /*has_restarted=*/true,
                       Callback<>::to<&LineageExchangeTest::campaign>(this),
-                      Callback<NodeId, LogIndex>::to<&LineageExchangeTest::offer>(this));
+                      Callback<NodeId, LogIndex>::to<&LineageExchangeTest::offer>(this),
+                      [this] { return former_voters_; });
   }
   void campaign(std::uint64_t) { events_.emplace_back("campaign"); }
   void offer(std::uint64_t, NodeId, LogIndex index) { events_.push_back("offer " + text(index)); }
@@ -67,11 +68,12 @@ class LineageExchangeTest : public NodeWithHistory {
   }
   bool yields() { return exchange_->must_yield(/*is_rolled_back=*/false); }
   bool yields_after_rollback() { return exchange_->must_yield(/*is_rolled_back=*/true); }
-  bool ignores(NodeId node) { return exchange_->must_ignore(node, /*is_rolled_back=*/false); }
-  bool ignores_after_rollback(NodeId node) { return exchange_->must_ignore(node, /*is_rolled_back=*/true); }
+  bool ignores(NodeId node) { return exchange_->must_ignore(node); }
+  void forget(NodeId node) { exchange_->forget(node, /*is_rolled_back=*/false); }
 
   const std::unique_ptr<consensus::Core> fake_core_ = std::make_unique<FakeCore>(core_);
   LogLineage lineage_{GroupId(1), node_, /*terms_rise=*/true};
+  Nodes former_voters_;
   FileStateMachine* no_files_ = nullptr;
   std::optional<LineageExchange> exchange_;
 };
@@ -82,7 +84,7 @@ TEST_F(LineageExchangeTest, RepeatsItsSummaryUntilItIsAcknowledged) {
   EXPECT_EQ(exchange_->attachment_for(kN2), "");
   exchange_->on_changed();
   acknowledge(kN2);
-  exchange_->forget(kN2);
+  forget(kN2);
   EXPECT_TRUE(attachment(kN2).summary);
 }
 
@@ -106,53 +108,6 @@ TEST_F(LineageExchangeTest, AcknowledgesASummaryOnceAndRespondsOnlyToAQuery) {
   EXPECT_FALSE(links_.sent.at(kN2).wants_summary);
 }
 
-TEST_F(LineageExchangeTest, TheVotersAreDividedIfAllHaveReportedAndOneHasForked) {
-  LogSummary forked = voter(5);
-  forked.has_forked_voter = true;
-  receive(kN2, forked);
-  EXPECT_FALSE(exchange_->are_voters_divided()) << "n3 may have the most recent log";
-  receive(kN3, voter(5));
-  EXPECT_TRUE(exchange_->are_voters_divided());
-
-  core_.status.leader = kN2;
-  exchange_->on_leader_known();
-  receive(kN2, forked);
-  EXPECT_FALSE(exchange_->are_voters_divided());
-}
-
-/// This replica has entry 4 in term 2, but does not know that it is committed.
-class ForkBetweenPeersTest : public LineageExchangeTest {
- protected:
-  void on_fork(NodeId peer, const peer::Divergence& fork) override {
-    events_.push_back("n" + std::to_string(peer.value()) + " has forked at " + text(fork.index));
-  }
-  /// The summary of a voter whose entry 4 has this term.
-  static LogSummary with_entry_of(std::uint64_t term, std::uint64_t committed = 4) {
-    LogSummary summary = voter(4, committed);
-    summary.lineage.runs = term == 2 ? std::vector{run(1, 4, 2)} : std::vector{run(1, 3, 2), run(4, 4, term)};
-    return summary;
-  }
-};
-
-TEST_F(ForkBetweenPeersTest, AReplicaTakesTheSideWhoseEntryItHas) {
-  EXPECT_EQ(receive(kN2, with_entry_of(2)), Events());
-  EXPECT_EQ(receive(kN3, with_entry_of(3)), (Events{"n3 has forked at 4", "drop"}));
-
-  restart(GroupId(1));
-  EXPECT_EQ(receive(kN3, with_entry_of(3)), Events());
-  EXPECT_EQ(receive(kN2, with_entry_of(2)), (Events{"n3 has forked at 4", "drop"}));
-}
-
-TEST_F(ForkBetweenPeersTest, AnUncommittedEntryIsNoFork) {
-  EXPECT_EQ(receive(kN2, with_entry_of(2, /*committed=*/3)), Events());
-  EXPECT_EQ(receive(kN3, with_entry_of(3)), Events());
-}
-
-TEST_F(ForkBetweenPeersTest, AReplicaWithNeitherEntryTakesNoSide) {
-  EXPECT_EQ(receive(kN2, with_entry_of(4)), Events());
-  EXPECT_EQ(receive(kN3, with_entry_of(3)), Events());
-}
-
 TEST_F(LineageExchangeTest, SendsNothingToAPeerThatDoesNotCheckHistories) {
   links_.unchecked = {kN2};
   exchange_->query(kN2);
@@ -166,11 +121,10 @@ TEST_F(LineageExchangeTest, DropsAMessageThatIsMalformedOrShowsAFork) {
   EXPECT_FALSE(exchange_->has_summary_of(kN2));
 }
 
-TEST_F(LineageExchangeTest, ARangeWithoutACommonVoterReportsNoFork) {
+TEST_F(LineageExchangeTest, ReportsTheForkOfARangeThatHasMovedToOtherVoters) {
   restart(kFirstRangeGroup);
   const Lineage forked{{run(1, 5, 2, "other")}};
-  EXPECT_EQ(receive(kN4, {.lineage = forked, .voters = {kN4, kN5}}), Events{"drop"});
-  EXPECT_EQ(receive(kN4, {.lineage = forked, .voters = {kN3, kN4}}), (Events{"fork at 1", "drop"}));
+  EXPECT_EQ(receive(kN4, {.lineage = forked, .voters = {kN4, kN5}}), (Events{"fork at 1", "drop"}));
 }
 
 TEST_F(LineageExchangeTest, ProtectsAnEntryThatARolledBackMajorityHasReplaced) {
@@ -213,7 +167,7 @@ TEST_F(LineageExchangeTest, YieldsOnlyToConnectedVotersAndOnlyInItsFirstElection
 TEST_F(LineageExchangeTest, YieldsForOneElectionTimeoutUnlessItWasRolledBack) {
   for (int half = 0; half < 2; ++half) {
     EXPECT_TRUE(yields());
-    exchange_->forget(kN3);  // a flapping link does not prolong the wait
+    forget(kN3);  // a flapping link does not prolong the wait
     loop_.pass(kElectionTimeout / 2);
   }
   EXPECT_FALSE(yields());
@@ -226,13 +180,13 @@ TEST_F(LineageExchangeTest, ANewLinkRestartsAWaitThatHasEndedOrBeganWithoutAMajo
   EXPECT_TRUE(yields());
   loop_.pass(kElectionTimeout);
   connect(kN3);
-  exchange_->forget(kN3);
+  forget(kN3);
   EXPECT_TRUE(yields());
 
   loop_.pass(kElectionTimeout);
-  exchange_->forget(kN3);
+  forget(kN3);
   EXPECT_FALSE(yields()) << "this wait began with three of four voters";
-  exchange_->forget(kN3);
+  forget(kN3);
   EXPECT_TRUE(yields());
 }
 
@@ -293,51 +247,63 @@ TEST_F(LineageExchangeTest, AfterARollbackItAwaitsALearnerThatIsAheadOfAllVoters
   EXPECT_FALSE(exchange_->awaits_learner()) << "a voter has its entries";
 }
 
-TEST_F(LineageExchangeTest, APeerIsOutdatedIfItsVotersLackTheCandidateThatMustWin) {
+TEST_F(LineageExchangeTest, APeerIsOutdatedIfItsVotersLackTheMostRecentLog) {
   connect(kN4);
-  receive(kN2, voter(9));
+  receive(kN2, voter(7));
   receive(kN3, voter(5));
-  EXPECT_FALSE(ignores_after_rollback(kN3)) << "it needs the vote of n2";
+  EXPECT_FALSE(ignores(kN3)) << "it needs the vote of n2";
 
   receive(kN4, successor(8, 3));
-  EXPECT_FALSE(ignores_after_rollback(kN3)) << "n4 has only a longer tail";
-  receive(kN4, successor(8, 8));
-  EXPECT_FALSE(ignores(kN3)) << "a sound replica's own log protects what is committed";
-  EXPECT_TRUE(ignores_after_rollback(kN3));
-  EXPECT_FALSE(ignores_after_rollback(kN2)) << "its log is more recent than that of n4";
-  EXPECT_FALSE(ignores_after_rollback(kN5)) << "it has not reported";
+  EXPECT_TRUE(ignores(kN3));
+  EXPECT_FALSE(ignores(kN4));
+  EXPECT_FALSE(ignores(kN5)) << "it has not reported";
+  receive(kN2, voter(8));
+  EXPECT_FALSE(ignores(kN2)) << "its log is as recent";
 
+  receive(kN4, successor(9, 3));
   core_.status.leader = kN3;
-  EXPECT_FALSE(ignores_after_rollback(kN3)) << "the election is over";
-  core_.status.leader = NodeId();
-  exchange_->forget(kN4);
-  EXPECT_FALSE(ignores_after_rollback(kN3)) << "n4 is not connected";
+  EXPECT_FALSE(ignores(kN3)) << "the election is over";
+  EXPECT_TRUE(ignores(kN2));
 }
 
-TEST_F(LineageExchangeTest, NoPeerIsOutdatedByALogThatCannotWin) {
+TEST_F(LineageExchangeTest, ARecoveryRemembersTheMostRecentLogAfterItsLinkIsDown) {
+  connect(kN4);
+  receive(kN2, voter(5));
+  receive(kN3, voter(5));
+  receive(kN4, successor(8, 8));
+  disconnect(kN4);
+  exchange_->forget(kN4, /*is_rolled_back=*/true);
+  EXPECT_TRUE(ignores(kN3));
+  EXPECT_TRUE(yields_after_rollback()) << "its own voters lack n4 too";
+
+  receive(kN4, successor(5, 3));  // its disk was rolled back as well
+  EXPECT_FALSE(ignores(kN3));
+  EXPECT_FALSE(yields_after_rollback());
+}
+
+TEST_F(LineageExchangeTest, NoPeerIsOutdatedByALearnerOrByALogThatThisReplicaHas) {
   connect(kN4);
   receive(kN3, voter(4));
   receive(kN4, non_candidate(9, 9));
-  EXPECT_FALSE(ignores_after_rollback(kN3));
+  EXPECT_FALSE(ignores(kN3));
   receive(kN4, successor(5, 5));
-  EXPECT_FALSE(ignores_after_rollback(kN3)) << "this replica's log is as recent";
+  EXPECT_FALSE(ignores(kN3));
 }
 
-TEST_F(LineageExchangeTest, AfterACancelledRecoveryItSupportsNoOutdatedVotersUntilItKnowsALeader) {
-  connect(kN4);
-  receive(kN3, voter(5));
-  receive(kN4, successor(8, 8));
-  EXPECT_TRUE(yields());
-  loop_.pass(kElectionTimeout);
-  EXPECT_FALSE(yields());
+TEST_F(LineageExchangeTest, AVoterWhoseRemovalIsUncommittedMustReportAndMayHaveTheMostRecentLog) {
+  LogSummary remover{.end = id(6, 2), .voters = {kN1, kN2}, .can_lead = true, .former_voters = {kN3}};
+  receive(kN2, remover);
+  EXPECT_EQ(exchange_->voter_reports().missing, Nodes{kN3});
+  receive(kN3, {.end = id(6, 3), .voters = {kN1, kN2, kN3}, .can_lead = true});
+  EXPECT_TRUE(ignores(kN2));
 
-  exchange_->on_recovery_cancelled();
-  EXPECT_TRUE(yields());
-  EXPECT_TRUE(ignores(kN3));
-  EXPECT_FALSE(ignores(kN4));
-  exchange_->on_leader_known();
-  EXPECT_FALSE(yields());
-  EXPECT_FALSE(ignores(kN3));
+  forget(kN3);
+  connect(kN4);
+  receive(kN4, {.committed = LogIndex(6), .end = id(6, 2), .voters = {kN1, kN2}});
+  EXPECT_EQ(exchange_->voter_reports().missing, Nodes()) << "n4 knows that the removal is committed";
+
+  former_voters_ = {kN5};
+  EXPECT_EQ(query(kN2).former_voters, Nodes{kN5});
 }
 
 TEST_F(LineageExchangeTest, TheMostRecentLogDecidesWhichVotersMustReport) {

@@ -9,10 +9,15 @@
 namespace quorate::group {
 namespace {
 
-/// In the order of their bits, the lowest first.
-constexpr std::array kSummaryFlags{&LogSummary::can_lead,        &LogSummary::wants_summary,
-                                   &LogSummary::awaits_election, &LogSummary::has_served_unaware,
-                                   &LogSummary::requires_fence,  &LogSummary::has_forked_voter};
+constexpr std::uint64_t kFormerVotersField = 1;
+
+/// Each flag with its bit. Release 0.6 has another meaning for bit 5.
+constexpr std::array<std::pair<bool LogSummary::*, int>, 6> kSummaryFlags{{{&LogSummary::can_lead, 0},
+                                                                           {&LogSummary::wants_summary, 1},
+                                                                           {&LogSummary::awaits_election, 2},
+                                                                           {&LogSummary::has_served_unaware, 3},
+                                                                           {&LogSummary::requires_fence, 4},
+                                                                           {&LogSummary::has_leader, 6}}};
 
 }  // namespace
 
@@ -21,8 +26,8 @@ std::string encode_lineage_message(const LineageMessage& message) {
   writer.varint(message.acknowledged);
   if (const std::optional<LogSummary>& summary = message.summary) {
     std::uint64_t flags = 0;
-    for (std::size_t bit = 0; bit < kSummaryFlags.size(); ++bit) {
-      flags |= std::uint64_t{*summary.*kSummaryFlags[bit]} << bit;
+    for (const auto& [flag, bit] : kSummaryFlags) {
+      flags |= std::uint64_t{*summary.*flag} << bit;
     }
     writer.varint(flags);
     writer.varint(summary->version);
@@ -33,6 +38,11 @@ std::string encode_lineage_message(const LineageMessage& message) {
     writer.varint(summary->term.value());
     write_lineage(writer, summary->lineage);
     consensus::write_nodes(writer, summary->voters);
+    if (!summary->former_voters.empty()) {
+      codec::Writer field;
+      consensus::write_nodes(field, summary->former_voters);
+      codec::write_added_field(writer, kFormerVotersField, field.view());
+    }
   }
   return writer.take();
 }
@@ -49,11 +59,17 @@ std::optional<LineageMessage> decode_lineage_message(ByteView bytes) {
                      .committed = LogIndex(reader.varint()),
                      .end = {LogIndex(reader.varint()), Term(reader.varint())},
                      .term = Term(reader.varint())};
-  for (std::size_t bit = 0; bit < kSummaryFlags.size(); ++bit) {
-    summary.*kSummaryFlags[bit] = (flags >> bit & 1) != 0;
+  for (const auto& [flag, bit] : kSummaryFlags) {
+    summary.*flag = (flags >> bit & 1) != 0;
   }
   std::optional<Lineage> lineage = read_lineage(reader);
-  if (!lineage || !consensus::read_nodes(reader, summary.voters) || !codec::skip_added_fields(reader)) {
+  if (!lineage || !consensus::read_nodes(reader, summary.voters)) {
+    return std::nullopt;
+  }
+  codec::AddedFields added;
+  const std::optional<ByteView> former = added.find(reader, kFormerVotersField);
+  codec::Reader field(former.value_or(ByteView()));
+  if (!added.finish(reader) || (former && !consensus::read_nodes(field, summary.former_voters))) {
     return std::nullopt;
   }
   summary.lineage = std::move(*lineage);

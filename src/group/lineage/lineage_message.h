@@ -26,8 +26,9 @@ struct LogSummary {
   /// The sender already had a leader when the receiver proved that the sender's disk was rolled back.
   bool has_served_unaware = false;
   bool requires_fence = false;  ///< see FileStateMachine::requires_fence()
-  /// The sender and another voter refuse each other because of a fork in this group.
-  bool has_forked_voter = false;
+  bool has_leader = false;
+  /// The other voters of the last committed membership and of later ones. They may still elect a leader.
+  std::vector<NodeId> former_voters{};
 
   friend bool operator==(const LogSummary&, const LogSummary&) = default;
 };

@@ -28,6 +28,7 @@ class LogLineage {
   /// Returns true if the commit index has entered another term.
   bool on_commit(LogIndex index);
   [[nodiscard]] LogIndex committed() const { return committed_.index; }
+  [[nodiscard]] bool terms_rise() const { return terms_rise_; }
   /// The lineage up to the committed entry `id`. Call it before that entry is discarded.
   [[nodiscard]] Lineage up_to(EntryId id);
   [[nodiscard]] peer::ClusterTimeline timeline() { return up_to(committed_).timeline(); }
@@ -45,6 +46,8 @@ class LogLineage {
 
   /// The log operation that stores the commit index; none if it is stored already, or was stored a moment ago.
   [[nodiscard]] std::optional<wal::LogOp> next_commit_note();
+  /// Lets the next call of next_commit_note() follow the last one at once.
+  void hasten_commit_note() { next_note_ = Instant::min(); }
 
  private:
   /// Adds the log's entries up to `last`, or up to the first gap.

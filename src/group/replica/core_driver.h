@@ -76,7 +76,8 @@ class CoreDriver {
   virtual void on_peer_down(NodeId node, Incarnation incarnation);
   void on_peer_suspected(NodeId node) { handle(consensus::PeerSuspected{node}); }
 
-  /// Called when the node's disk was rolled back. A replica that follows a leader already has nothing left to protect.
+  /// Called when the node's disk was rolled back, or its last write is damaged. A replica that follows a leader already
+  /// has nothing left to protect.
   void begin_rollback_recovery();
   /// Call it at intervals. Returns true if the replica has recovered, or never had to.
   bool continue_rollback_recovery();

@@ -119,8 +119,14 @@ LogOp ReplicaImpl::to_log_op(PersistOp& op, LogIndex& lowest) {
 void ReplicaImpl::process_effect(Send& effect) { outbox_.send(std::move(effect), /*is_new=*/is_proposing_); }
 
 void ReplicaImpl::process_effect(Commit& effect) {
+  const std::size_t awaited = node_.history.is_checked ? former_voters().size() : 0;
   if (lineage_.on_commit(effect.up_to)) {
     exchange_.on_changed();
+  }
+  // A recovery waits for a removed voter until it knows of this commit, and that voter may soon be gone.
+  if (awaited > 0 && former_voters().size() < awaited) {
+    lineage_.hasten_commit_note();
+    write_commit_note();
   }
   stages_.on_commit(effect.up_to);
   applier_.commit(effect.up_to);

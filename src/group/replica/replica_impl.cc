@@ -1,6 +1,7 @@
 #include "group/replica/replica_impl.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/assert.h"
@@ -37,7 +38,8 @@ ReplicaImpl::ReplicaImpl(ReplicaStart start, HostContext& node, const ReplicaLim
       lineage_(start.group, node, start.terms_rise),
       exchange_(start.group, start.self, node, core_, files_, lineage_, start.has_restarted,
                 Callback<>::to<&ReplicaImpl::campaign_now>(this),
-                Callback<NodeId, LogIndex>::to<&ReplicaImpl::offer_snapshot_as_learner>(this)),
+                Callback<NodeId, LogIndex>::to<&ReplicaImpl::offer_snapshot_as_learner>(this),
+                [this] { return former_voters(); }),
       outbox_(start.group, node, limits, *this, exchange_, Callback<>::to<&ReplicaImpl::report_unsent>(this)),
       applier_(start.group, node, limits, state_machine, proposals_, start.applied,
                Callback<>::to<&ReplicaImpl::resume_apply>(this)),
@@ -222,14 +224,14 @@ void ReplicaImpl::on_durable(WriteSeq write_seq) {
 }
 
 void ReplicaImpl::on_peer_up(NodeId node, Incarnation incarnation) {
-  exchange_.forget(node);
+  exchange_.forget(node, rollback_ != RollbackRecovery::none);
   CoreDriver::on_peer_up(node, incarnation);
   sender_.on_peer_up(node);
   receiver_.on_peer_up(node);
 }
 
 void ReplicaImpl::on_peer_down(NodeId node, Incarnation incarnation) {
-  exchange_.forget(node);
+  exchange_.forget(node, rollback_ != RollbackRecovery::none);
   CoreDriver::on_peer_down(node, incarnation);
   if (!stopped_ && is_range(group_)) {  // leave the queues for snapshot slots; transfers that have begun continue
     sender_.cancel_claim(node);
@@ -256,8 +258,9 @@ bool ReplicaImpl::check_lineage(NodeId from, const GroupMessage& message) {
   if (rollback_ == RollbackRecovery::isolated && !exchange_.has_summary_of(from)) {
     exchange_.query(from);  // this log may not know that member
   }
-  if (exchange_.must_ignore(from, rollback_ == RollbackRecovery::catching_up)) {
+  if (rollback_ == RollbackRecovery::catching_up && !message.core_bytes.empty() && exchange_.must_ignore(from)) {
     trace("group.outdated_peer_ignored", from.value());
+    exchange_.query(from);  // its log may have grown since its last summary
     return false;
   }
   return !message.core_bytes.empty();
@@ -269,14 +272,25 @@ void ReplicaImpl::compare_with(std::span<const NodeId> nodes) {
   }
 }
 
-void ReplicaImpl::report_fork_to(std::span<const NodeId> nodes) {
-  for (const NodeId node : nodes) {
-    exchange_.report_fork(node);
+std::vector<NodeId> ReplicaImpl::former_voters() const {
+  std::vector<NodeId> former;
+  if (changes_.empty() || changes_.back().first <= lineage_.committed()) {
+    return former;
   }
-}
-
-bool ReplicaImpl::awaits_divided_voters() {
-  return rollback_ == RollbackRecovery::catching_up && exchange_.are_voters_divided();
+  const Membership current = core_->status().membership;
+  const auto add_voters = [&](const Membership& members) {
+    std::ranges::copy_if(members.all_nodes(), std::back_inserter(former),
+                         [&](NodeId node) { return members.is_voter(node) && !current.is_voter(node); });
+  };
+  add_voters(membership_at(lineage_.committed()));
+  for (const auto& [index, members] : changes_) {
+    if (index > lineage_.committed()) {
+      add_voters(members);
+    }
+  }
+  std::ranges::sort(former);
+  former.erase(std::ranges::unique(former).begin(), former.end());
+  return former;
 }
 
 /// Also asks the voters that have reported, because they may have removed a missing one since.

@@ -65,15 +65,8 @@ class ReplicaImpl final : public CoreDriver,
   [[nodiscard]] bool check_lineage(NodeId from, const GroupMessage& message);
   /// Makes these nodes compare their logs with this one.
   void compare_with(std::span<const NodeId> nodes);
-  /// Like compare_with(), but also tells them that this node and another voter have forked in this group.
-  void report_fork_to(std::span<const NodeId> nodes);
-  /// True if its recovery from a rollback waits for all voters to elect a leader, but a fork prevents that.
-  [[nodiscard]] bool awaits_divided_voters();
   [[nodiscard]] bool has_compared_with(NodeId node) const { return exchange_.has_summary_of(node); }
-  /// The voters in the most recent log of this replica and its connected peers.
-  [[nodiscard]] std::vector<NodeId> most_recent_voters() { return exchange_.voter_reports().voters; }
-  /// See LineageExchange::on_recovery_cancelled().
-  void on_recovery_cancelled() { exchange_.on_recovery_cancelled(); }
+  [[nodiscard]] bool has_peer_with_leader() const { return exchange_.has_peer_with_leader(); }
   /// Stores the commit index, unless an earlier write has done that.
   void write_commit_note();
   [[nodiscard]] peer::ClusterTimeline timeline() { return lineage_.timeline(); }
@@ -201,6 +194,8 @@ class ReplicaImpl final : public CoreDriver,
 
   [[nodiscard]] std::optional<Term> query_highest_term() override;
   [[nodiscard]] bool postpones_campaign() override;
+  /// See LogSummary::former_voters.
+  [[nodiscard]] std::vector<NodeId> former_voters() const;
   void campaign_now(std::uint64_t) { timers_.set({consensus::TimerKind::election}); }
   /// The lineage that the log's base and a snapshot carry; empty if this node keeps none.
   [[nodiscard]] Lineage lineage_up_to(EntryId id) { return node_.history.is_checked ? lineage_.up_to(id) : Lineage(); }

@@ -211,15 +211,17 @@ MemberConfig member_config(const v1::Options& options, node::ClusterIdentity ide
                 .bootstraps_with_majority = options.bootstrap_with_majority},
       .listed = options.members};
   node::NodeOptions& node = config.node;
-  node.advice_after_removal = "empty the directory, call Node::add_member, and open it with Options::join";
+  node.advice_after_removal =
+      "move the directory aside, call Node::add_member, and open an empty one with Options::join";
   node.core.campaigns_at_once = node.identity.bootstrapped && node.identity.members.front().id == node.identity.self;
   node.host.mesh.instance = instance;
   node.host.mesh.former_cluster_ids = 1000;  // each recovery adds 1 to the id
   node.host.mesh.gossips = node.host.mesh.uses_detours = node.host.mesh.checks_history = true;
   node.advice_for_quarantine =
       "to save its data, call Node::recover on a copy of its directory, on a machine that cannot reach the cluster. To "
-      "rejoin, call Node::remove_member and Node::add_member, and open it empty with Options::join";
+      "rejoin, call Node::remove_member and Node::add_member, and open an empty directory with Options::join";
   node.advice_for_lost_voter = "If a member is lost, call Node::remove_member, or without a majority Node::recover";
+  node.advice_to_continue = "stop all members, keep their directories, and call Node::recover on this one";
   node.host.leader_priority = options.leader_priority;
   node.host.disk_reserve_bytes = options.disk_reserve_bytes;
   node.service.max_cluster_version = version_of_release(options.max_cluster_version).value_or(0);

@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/ids.h"
@@ -33,6 +34,7 @@ inline void write_divergence(codec::Writer& writer, const Divergence& divergence
 
 struct DiskState {
   static constexpr std::size_t kMaxProvers = 64;
+  static constexpr std::size_t kMaxForks = 16;
 
   DiskAncestry ancestry;
   /// The peers that have proved a rollback of this disk. Empty if there was none, or it has been repaired.
@@ -45,6 +47,8 @@ struct DiskState {
   bool may_lack_groups = false;
   bool has_unique_incarnations = false;  ///< set from cluster version 4 on
   std::string backup_holds{};            ///< an encoded group::BackupHolds
+  /// The peers that have committed other entries, until one side is quarantined. Stored without Divergence::detail.
+  std::vector<std::pair<NodeId, Divergence>> forks{};
 
   /// The number that identifies a process in requests and commands. A rollback repeats the number of the start, and
   /// an old command would then be taken for the result of a new request. So 32 random bits follow that number.

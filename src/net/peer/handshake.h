@@ -41,12 +41,12 @@ struct ClusterTimeline {
   friend bool operator==(const ClusterTimeline&, const ClusterTimeline&) = default;
 };
 
-/// Says that the sender's side of a fork has a leader and a quorum. Of two claims, the greater one takes precedence.
+/// Says that the sender's side of a fork has a leader and a quorum in the forked group.
 struct QuorumClaim {
   bool is_intact = false;    ///< the receiver has not proved that the sender's disk was rolled back
-  std::uint32_t voters = 0;  ///< a checksum of the voters of the sender's first group
+  std::uint32_t voters = 0;  ///< only release 0.6 sets and reads it
 
-  friend auto operator<=>(const QuorumClaim&, const QuorumClaim&) = default;
+  friend bool operator==(const QuorumClaim&, const QuorumClaim&) = default;
 };
 
 /// The part of a hello that is sent with MeshConfig::checks_history.

@@ -1,6 +1,7 @@
 #include "net/peer/known_incarnations.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "base/assert.h"
@@ -16,18 +17,20 @@ constexpr std::string_view kFileMagic = "quorlife";
 constexpr std::uint32_t kVersion = 2;
 constexpr std::uint64_t kDisksField = 1;
 constexpr std::uint64_t kBackupHoldsField = 2;
+constexpr std::uint64_t kForksField = 3;
+constexpr std::size_t kMaxForksBytes = DiskState::kMaxForks * 28;
 constexpr std::size_t kMaxBackupHoldsBytes = 80;  // eight repositories for each of two groups
 constexpr std::uint64_t kVersionWithDisks = 4;
 constexpr std::size_t kFramingBytes = 32;  // for the sizes and the numbers of the added fields, and the checksum
 constexpr std::uint8_t kMayLackGroups = 1;
 constexpr std::uint8_t kHasUniqueIncarnations = 2;
 constexpr std::uint8_t kIsQuarantined = 4;
-constexpr std::size_t kMaxOwnBytes = 6000;  // of a DiskState without the members' URLs
+constexpr std::size_t kMaxOwnBytes = 5500;  // of a DiskState without the members' URLs, the holds and the forks
 constexpr std::size_t kCopyBytes = std::size_t{16} << 10;
 constexpr std::size_t kHeadBytes = 24;
 constexpr std::size_t kNodeBytes = 32;
 static_assert(kHeadBytes + KnownIncarnations::kMaxNodes * kNodeBytes + kMaxOwnBytes + kMaxBackupHoldsBytes +
-                  kFramingBytes <=
+                  kMaxForksBytes + kFramingBytes <=
               kCopyBytes);
 
 bool was_never_written(ByteView copy) {
@@ -252,7 +255,14 @@ std::string KnownIncarnations::encode(const Contents& kept) {
     writer.u64(instance.start);
   }
   const ByteView holds = ByteView(kept.own.backup_holds).substr(0, kMaxBackupHoldsBytes);
-  const std::string disks = encode_disks(kept, kCopyBytes - writer.size() - holds.size() - kFramingBytes);
+  codec::Writer forks;
+  for (const auto& [node, fork] : kept.own.forks | std::views::take(DiskState::kMaxForks)) {
+    forks.u64(node.value());
+    forks.varint(fork.group.value());
+    forks.varint(fork.index.value());
+  }
+  const std::string disks =
+      encode_disks(kept, kCopyBytes - writer.size() - holds.size() - forks.size() - kFramingBytes);
   codec::Writer fields;
   if (kept.own.quarantine || !kept.own.provers.empty()) {  // an older program would vote with this disk
     codec::write_critical_field(fields, kDisksField, kVersionWithDisks, disks);
@@ -261,6 +271,9 @@ std::string KnownIncarnations::encode(const Contents& kept) {
   }
   if (!holds.empty()) {
     codec::write_added_field(fields, kBackupHoldsField, holds);
+  }
+  if (!kept.own.forks.empty()) {
+    codec::write_added_field(fields, kForksField, forks.view());
   }
   writer.sized_bytes(fields.view());
   writer.u32(codec::crc32c(writer.view()));
@@ -289,7 +302,12 @@ Result<KnownIncarnations::Contents> KnownIncarnations::decode(ByteView copy) {
   codec::AddedFields added;
   const std::optional<ByteView> disks = added.find(fields, kDisksField);
   kept.own.backup_holds = added.find(fields, kBackupHoldsField).value_or(ByteView());
-  if (!added.finish(fields) || (disks && !decode_disks(*disks, kept))) {
+  codec::Reader forks(added.find(fields, kForksField).value_or(ByteView()));
+  while (forks.ok() && !forks.at_end()) {
+    const NodeId node(forks.u64());
+    kept.own.forks.emplace_back(node, Divergence{GroupId(forks.varint()), LogIndex(forks.varint())});
+  }
+  if (!added.finish(fields) || !forks.ok() || (disks && !decode_disks(*disks, kept))) {
     const codec::UnknownField& unknown = added.unknown();
     return unknown.is_present() ? fail(ErrorCode::newer_format, "a newer program wrote it: there is " + unknown.text())
                                 : fail(ErrorCode::corrupt, "a copy has unreadable fields");

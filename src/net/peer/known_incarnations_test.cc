@@ -275,12 +275,13 @@ TEST_F(IncarnationsFile, KeepsTheDiskStateAndBarsOlderProgramsFromAnUntrustedDis
   } rows[] = {
       {"lost frames", {.may_lack_groups = true}, false},
       {"unique incarnations", {.has_unique_incarnations = true}, false},
+      {"forked", {.forks = {{NodeId(2), Divergence{GroupId(1), LogIndex(7)}}}}, false},
       {"rolled back", {.provers = {NodeId(2)}}, true},
       {"quarantined", {.quarantine = Divergence{GroupId(1), LogIndex(7)}, .member_urls = "urls"}, true},
   };
   const auto fields_of = [](const DiskState& state) {
     return std::tie(state.provers, state.quarantine, state.member_urls, state.may_lack_groups,
-                    state.has_unique_incarnations);
+                    state.has_unique_incarnations, state.forks);
   };
   for (const auto& row : rows) {
     SCOPED_TRACE(row.description);

@@ -25,7 +25,8 @@ constexpr int kRoundsPerElectionTimeout = 4;
 
 }  // namespace
 
-std::string objection_to_forcing(ClusterId cluster, std::span<const group::MembersReply> others) {
+std::string objection_to_forcing(ClusterId cluster, std::span<const group::MembersReply> others,
+                                 bool is_unconditional) {
   std::size_t survivors = 1;
   std::size_t voters = 0;
   for (const group::MembersReply& other : others) {
@@ -38,7 +39,7 @@ std::string objection_to_forcing(ClusterId cluster, std::span<const group::Membe
     ++survivors;
     voters = std::max(voters, other.configuration.membership.voters.size());
   }
-  return voters > 0 && 2 * survivors > voters ? "a majority of the members has its data" : "";
+  return !is_unconditional && voters > 0 && 2 * survivors > voters ? "a majority of the members has its data" : "";
 }
 
 Bootstrap::Bootstrap(NodeContext context, std::string name, ServerList servers, std::set<NodeId> old_ids,

@@ -58,7 +58,13 @@ struct BootstrapResult {
 
 /// Why a member of `cluster` must not force a new cluster, given the other listed servers' responses to a
 /// removal_query(). Empty if it may. This catches a forgotten instruction, and one that was given to two members.
-[[nodiscard]] std::string objection_to_forcing(ClusterId cluster, std::span<const group::MembersReply> others);
+[[nodiscard]] std::string objection_to_forcing(ClusterId cluster, std::span<const group::MembersReply> others,
+                                               bool is_unconditional = false);
+/// Like recovery_id_of(), but a majority that has its data is no objection. After a rollback or a fork, such a majority
+/// may be unable to elect a leader. Only then is this id shown.
+[[nodiscard]] inline std::uint64_t unconditional_recovery_id_of(ClusterId cluster, std::uint64_t data_dir_id) {
+  return recovery_id_of(cluster, ~data_dir_id);
+}
 
 class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner {
  public:

@@ -158,6 +158,7 @@ TEST(ForcingANewCluster, IsRefusedIfTheQuorumIsBackOrAnotherMemberWasForced) {
   EXPECT_EQ(objection_to_forcing(ClusterId(7), std::array{empty, empty, survivor}), "");
   EXPECT_EQ(objection_to_forcing(ClusterId(7), std::array{empty, survivor, survivor}),
             "a majority of the members has its data");
+  EXPECT_EQ(objection_to_forcing(ClusterId(7), std::array{empty, survivor, survivor}, /*is_unconditional=*/true), "");
   EXPECT_EQ(objection_to_forcing(ClusterId(8), std::array{empty, survivor}), "another server already runs cluster 7");
 }
 

@@ -277,6 +277,27 @@ TEST_F(RulesTest, the_empty_log_of_a_rejoining_member_is_not_damaged) {
   EXPECT_EQ(kinds(), "member_rejoining");
 }
 
+TEST_F(RulesTest, WithoutALeaderAfterARollbackTheNewestDiskIsNamed) {
+  const auto newest_disk = [this] {
+    const std::vector<Finding> findings = evaluate(ClusterSummary(reports_));
+    const auto found = std::ranges::find(findings, kNewestDiskFinding, &Finding::kind);
+    return found == findings.end() ? Finding() : *found;
+  };
+  for (const std::uint64_t id : {1U, 2U, 3U}) {
+    tree(id).leader = NodeId();
+    tree(id).last_entry = {LogIndex(100 - id), Term(id)};
+    node(id).advice_to_continue = "force n" + std::to_string(id);
+  }
+  EXPECT_EQ(newest_disk().member, NodeId()) << "no disk was rolled back";
+
+  node(3).history = {{.kind = std::string(kQuarantineFinding), .headline = "quarantined", .member = NodeId(3)}};
+  EXPECT_TRUE(newest_disk().advice.ends_with("force n3"));
+  tree(3).is_in_repair = true;
+  EXPECT_EQ(newest_disk().member, NodeId(2));
+  tree(1).leader = NodeId(1);
+  EXPECT_EQ(newest_disk().member, NodeId());
+}
+
 TEST_F(RulesTest, a_report_is_decoded_as_it_was_encoded_also_with_later_fields) {
   node(1).peers[0].clock_offset = -std::chrono::seconds(2);
   unlink(1, 3, {"refused"});

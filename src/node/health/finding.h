@@ -44,6 +44,8 @@ inline constexpr std::string_view kRollbackFinding = "disk_rolled_back";
 inline constexpr std::string_view kForkFinding = "history_forked";
 inline constexpr std::string_view kQuarantineFinding = "member_quarantined";
 inline constexpr std::string_view kRejoinFinding = "member_rejoining";
+/// One of those has left a service without a leader. Finding::member has the newest disk.
+inline constexpr std::string_view kNewestDiskFinding = "newest_disk";
 
 /// Sorts the most urgent findings first. Findings of equal urgency keep their order.
 inline void sort_by_urgency(std::vector<Finding>& findings) {

@@ -172,6 +172,7 @@ struct NodeReport {
   Version max_cluster_version = 0;         ///< see service::ServiceConfig
   std::string host_label{};                ///< see node::NodeOptions
   bool has_busy_loop = false;              ///< for most of the last minute; set by LoadMeter
+  std::string advice_to_continue{};        ///< see node::NodeOptions; only set while a service has no leader
 
   // The CLI fills in the next two fields; they are not serialized.
   std::string endpoint{};

@@ -1,6 +1,7 @@
 #include "server/config/node_config.h"
 
 #include <algorithm>
+#include <filesystem>
 
 #include "node/memory_plan.h"
 
@@ -32,8 +33,9 @@ node::NodeOptions node_options_of(const ServerOptions& server) {
   node::NodeOptions node;
   node.published = {server.member.name, url_texts(server.clients.advertise_urls)};
   node.host_label = server.host_label;
-  node.advice_after_removal = "delete '" + server.member.data_dir +
-                              "' and add the node as a new member (etcdctl member add, or quorate member add)";
+  node.advice_after_removal = "move '" + server.member.data_dir +
+                              "' aside, and add the node as a new member (etcdctl member add, or quorate member add). "
+                              "Keep that directory if disks were rolled back: it may have the only copy of some writes";
   node.advice_for_copy = server.member.server_file && !server.member.server_file->is_authoritative
                              ? "to run the copy as a separate ensemble, give it a zoo.cfg without the original servers"
                              : "to run the copy as a separate cluster, start it once with --force-new-cluster";
@@ -41,9 +43,18 @@ node::NodeOptions node_options_of(const ServerOptions& server) {
       "on its machine, run `quorate member rejoin --data-dir DIR`, which moves its data to DIR/quarantined-1. To read "
       "and save that data, run `quorate serve --force-new-cluster` on it, with other ports: "
       "docs/operating/one-history.md#after-a-fork";
+  const std::string rejoin =
+      "quorate member rejoin --data-dir " + std::filesystem::absolute(server.member.data_dir).string();
+  node.advice_to_rejoin =
+      "if the others have a leader, run `" + rejoin + "` on its machine" +
+      (server.member.members_file.empty()
+           ? ""
+           : " (with the Helm chart: kubectl exec " + server.member.name + " -- " + rejoin + ")") +
+      ". That moves its data into a subdirectory, where you can read it: docs/operating/one-history.md#after-a-fork";
   node.advice_for_lost_voter =
-      "If a member is lost, run `quorate member remove`; without a majority, start the member with the newest data "
-      "with --force-new-cluster: docs/operating/one-history.md";
+      "If a member is lost, run `quorate member remove`; without a majority, `quorate doctor` names the newest disk "
+      "and "
+      "the command that continues from it";
 
   consensus::CoreConfig& core = node.core;
   core.version = options.run_as_version;

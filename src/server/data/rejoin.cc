@@ -53,9 +53,7 @@ void move_data(const fs::path& data, const fs::path& aside) {
   }
 }
 
-}  // namespace
-
-Result<bool> is_quarantined(const std::string& data_dir) {
+Result<peer::DiskState> read_disk_state(const std::string& data_dir) {
   Result<std::unique_ptr<posix::EventLoop>> loop = posix::EventLoop::make();
   QUORATE_TRY(loop);
   const Result<std::unique_ptr<posix::PosixFiles>> files = posix::PosixFiles::open(data_dir, **loop);
@@ -63,7 +61,20 @@ Result<bool> is_quarantined(const std::string& data_dir) {
   DryRunFileSystem unchanged(**files);
   const auto disk = peer::KnownIncarnations::open(unchanged, group::HostConfig().known_incarnations_file);
   QUORATE_TRY(disk);
-  return (*disk)->own().quarantine.has_value();
+  return (*disk)->own();
+}
+
+}  // namespace
+
+Result<bool> is_quarantined(const std::string& data_dir) {
+  const Result<peer::DiskState> disk = read_disk_state(data_dir);
+  QUORATE_TRY(disk);
+  return disk->quarantine.has_value();
+}
+
+bool has_open_fork(const std::string& data_dir) {
+  const Result<peer::DiskState> disk = read_disk_state(data_dir);
+  return disk && !disk->forks.empty();
 }
 
 bool is_rejoin_requested(const std::string& data_dir) {
@@ -82,7 +93,7 @@ Result<std::string> request_rejoin(const std::string& data_dir) try {
   if (!is_rejoin_requested(data_dir)) {
     const Result<bool> may_rejoin = is_quarantined(data_dir);
     QUORATE_TRY(may_rejoin);
-    if (!*may_rejoin) {
+    if (!*may_rejoin && !has_open_fork(data_dir)) {
       return fail(ErrorCode::invalid, "the member in '" + data_dir + "' is not quarantined; nothing was changed");
     }
     std::string name;

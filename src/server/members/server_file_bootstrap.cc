@@ -101,7 +101,7 @@ Status set_aside(const std::string& directory, const std::string& suffix) {
   std::filesystem::rename(directory, directory + suffix, error);
   if (error) {
     return fail(ErrorCode::io, "this server was removed, so it must start without data. '" + directory +
-                                   "' cannot be renamed: " + error.message() + "; empty it and restart");
+                                   "' cannot be renamed: " + error.message() + "; move its contents aside and restart");
   }
   return {};
 }
@@ -161,7 +161,10 @@ bool is_forced_by_file(const ServerOptions& server, ClusterId cluster, std::uint
   if (!options.server_file || options.server_file->recovery_id == 0) {
     return false;
   }
-  if (const std::uint64_t id = node::recovery_id_of(cluster, data_dir_id); options.server_file->recovery_id != id) {
+  const bool is_unconditional =
+      options.server_file->recovery_id == node::unconditional_recovery_id_of(cluster, data_dir_id);
+  if (const std::uint64_t id = node::recovery_id_of(cluster, data_dir_id);
+      options.server_file->recovery_id != id && !is_unconditional) {
     log.warn(
         "force-new-cluster in the members file is ignored",
         {{"why", "it was already used, or is meant for other data"},
@@ -180,7 +183,7 @@ bool is_forced_by_file(const ServerOptions& server, ClusterId cluster, std::uint
       others.push_back(std::move(*response));
     }
   }
-  const std::string objection = node::objection_to_forcing(cluster, others);
+  const std::string objection = node::objection_to_forcing(cluster, others, is_unconditional);
   if (!objection.empty()) {
     log.warn("force-new-cluster in the members file is ignored", {{"why", objection}, {"next", "remove that line"}});
   }
@@ -194,9 +197,9 @@ Status wait_until_added_again(const ServerOptions& server, NodeId removed, std::
   } else {
     log.warn("this server was removed from the cluster: it serves no clients and waits until it is added again",
              {{"member", hex(removed.value())},
-              {"next", "stop it; or add it with reconfig; or, if the other servers still list it, stop it, delete '" +
+              {"next", "stop it; or add it with reconfig; or, if the other servers still list it, stop it, move '" +
                            options.data_dir + (options.wal_dir.empty() ? "" : "' and '" + options.wal_dir) +
-                           "', and start it again"}});
+                           "' aside, and start it again"}});
     QUORATE_TRY(query_other_servers(server, removed, std::move(old_ids), log));
   }
   const std::string suffix = std::string(kRemovedSuffix) + hex(removed.value());
@@ -204,10 +207,10 @@ Status wait_until_added_again(const ServerOptions& server, NodeId removed, std::
   if (!options.wal_dir.empty()) {
     QUORATE_TRY(set_aside(options.wal_dir, suffix));
   }
-  log.info(
-      options.server_file->is_authoritative ? "this server continues without data"
-                                            : "this server was added again, and joins as a new member",
-      {{"former data", options.data_dir + suffix}, {"next", "the former data is no longer needed and can be deleted"}});
+  log.info(options.server_file->is_authoritative ? "this server continues without data"
+                                                 : "this server was added again, and joins as a new member",
+           {{"former data", options.data_dir + suffix},
+            {"next", "keep the former data if disks were rolled back: it may have the only copy of some writes"}});
   return {};
 }
 

@@ -167,13 +167,13 @@ Status ListedDaemon::start_node(bool forces_new_cluster) {
     options.cores = cluster_.settings().factory;
   }
   options.published = {listed_name_};
-  options.host.force_new_cluster = forces_new_cluster;
+  options.host.force_new_cluster |= forces_new_cluster;
   options.auto_join = {.own_urls = own_urls(),
                        .read_list = [this] { return read_list(); },
                        .is_authoritative = file_.is_authoritative,
                        .restart_bootstrap = [this] { restart_after(Duration(), Start::to_ask_again); }};
   QUORATE_TRY(open_node(std::move(options)));
-  if (forces_new_cluster || !node().must_separate()) {
+  if (forces_new_cluster || is_forced || !node().must_separate()) {
     return node().start();
   }
   renew_process();

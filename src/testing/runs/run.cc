@@ -58,7 +58,8 @@ class Run {
       copy_disks(*choice);
     }
     if (const std::optional<std::uint64_t> choice = faults_.rollback_choice()) {
-      roll_back_disks(cluster_, Random(*choice), products, /*may_lose_writes=*/settings_.nodes.factory.keeps_log());
+      roll_back_disks(cluster_, Random(*choice), products, /*may_lose_writes=*/settings_.nodes.factory.keeps_log(),
+                      faults_.membership_operator());
     }
     if (settings_.skips_time && !faults_.clone_choice() && !faults_.rollback_choice()) {
       run_time_skips(cluster_, workloads_, random_.split("time skips"));

@@ -26,6 +26,8 @@ node::NodeOptions Daemon::draw_node_options() {
   options.host.mesh.reconnect_max = cluster_.election_timeout();
   options.host.apply_slice_work *= number();  // so that each node applies commands in slices of a different size
   options.host.records_quarantined = active_directory().records_quarantined;
+  options.host.force_new_cluster = is_forced;
+  options.host.commits_forced_change = is_forced && !settings.factory.uses_members_before_commit;
   if (std::optional<Random> random = random_of_option(settings, "comparison", number())) {
     options.comparison = {.interval = cluster_.election_timeout() * static_cast<int>(random->between(1, 12)),
                           .pause = cluster_.election_timeout() / 20,

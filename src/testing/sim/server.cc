@@ -8,6 +8,24 @@
 #include "testing/sim/cluster.h"
 
 namespace quorate::sim {
+namespace {
+
+/// Describes a step in the repair of a rollback or a fork; empty for other events.
+std::string history_event_text(const TraceEvent& event) {
+  const std::string place = " at index " + std::to_string(event.b) + " of group " + std::to_string(event.a);
+  if (event.name == "group.rolled_back") {
+    return " has proof of its rollback from " + short_name_of(NodeId(event.a));
+  }
+  if (event.name == "group.rollback_repaired") {
+    return " has repaired its rollback";
+  }
+  if (event.name == "group.fork_found") {
+    return " finds a fork" + place;
+  }
+  return event.name == "group.quarantined" ? " is quarantined" + place : "";
+}
+
+}  // namespace
 
 std::string peer_url_of(std::uint64_t host) {
   return "http://" + Network::address_of(static_cast<std::uint32_t>(host));
@@ -170,6 +188,9 @@ void Server::trace(const TraceEvent& event) {
                          std::to_string(event.a) + " at log index " + std::to_string(event.b));
   }
   if (cluster_.is_verbose()) {
+    if (const std::string text = history_event_text(event); !text.empty()) {
+      cluster_.log_event(name() + text);
+    }
     cluster_.log_detail(name() + " trace " + std::string(event.name) + " " + std::to_string(event.a) + " " +
                         std::to_string(event.b));
   }

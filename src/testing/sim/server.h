@@ -103,6 +103,7 @@ class Server : public node::NodeEvents, public TraceSink {
   bool may_have_tombstones = false;  ///< a group may have left this server, so its replica may start with a loss
   bool is_leaving = false;           ///< the operator has requested this server's removal
   bool is_gone = false;              ///< removed, lost or not in use; it does not start
+  bool is_forced = false;            ///< a daemon starts as with --force-new-cluster
   bool is_copy = false;              ///< runs on a copy of another server's disk. Clients and faults ignore it
   std::string last_error;            ///< of a copy: the last error with which it stopped or failed to start
 

@@ -54,6 +54,10 @@ class FaultInjector {
   [[nodiscard]] std::optional<std::uint64_t> rollback_choice() const { return rollback_choice_; }
   /// Like clone_choice(), for Fault::slow_network.
   [[nodiscard]] std::optional<std::uint64_t> slow_network_choice() const { return slow_network_choice_; }
+  /// Null if this kind of run allows no changes of membership.
+  [[nodiscard]] MembershipOperator* membership_operator() {
+    return options_.excluded[std::to_underlying(Fault::change_membership)] ? nullptr : &operator_;
+  }
 
  private:
   void draw_mix();

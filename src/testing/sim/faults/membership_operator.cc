@@ -54,9 +54,20 @@ const Server* MembershipOperator::change(GroupId group, std::uint64_t roles) {
   return leader;
 }
 
+void MembershipOperator::toggle_vote(const Server& leader, NodeId member) {
+  restores_ = false;
+  const GroupId group = groups().front();
+  const consensus::Membership now = leader.host().status(group).membership;
+  consensus::Membership target;
+  for (const NodeId node : now.all_nodes()) {
+    (now.is_voter(node) != (node == member) ? target.voters : target.learners).push_back(node);
+  }
+  request_change(leader, group, std::move(target));
+}
+
 /// Repeats until the run ends, because a server that was paused may still propose an old change.
 void MembershipOperator::restore_all(std::uint64_t) {
-  if (requested_ == 0) {
+  if (requested_ == 0 || !restores_) {
     return;
   }
   const std::vector<NodeId> all = cluster_.initial_members();

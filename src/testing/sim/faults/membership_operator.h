@@ -24,6 +24,8 @@ class MembershipOperator {
   /// Asks the leader of `group` to change to the membership that `roles` encodes. Returns that leader, or null if there
   /// is none.
   const Server* change(GroupId group, std::uint64_t roles);
+  /// Asks `leader` to make a voter of the membership group a learner, or the reverse. That ends restore_all().
+  void toggle_vote(const Server& leader, NodeId member);
   /// From now on, undoes all changes.
   void restore_all(std::uint64_t = 0);
 
@@ -32,6 +34,7 @@ class MembershipOperator {
 
   Cluster& cluster_;
   std::uint64_t requested_ = 0;
+  bool restores_ = true;
 };
 
 }  // namespace quorate::sim

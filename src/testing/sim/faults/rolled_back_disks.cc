@@ -10,6 +10,7 @@
 #include "codec/crc32c.h"
 #include "consensus/quorum/quorum.h"
 #include "group/range_groups.h"
+#include "node/health/evaluation.h"
 #include "testing/sim/core_checks.h"
 
 namespace quorate::sim {
@@ -128,8 +129,8 @@ class CommittedEntries final : public CoreObserver {
 
 class Rollback final : ClusterObserver {
  public:
-  Rollback(Cluster& cluster, Random random, const std::vector<TryAccess>& products)
-      : cluster_(cluster), random_(random), products_(products), all_(cluster.servers()) {
+  Rollback(Cluster& cluster, Random random, const std::vector<TryAccess>& products, MembershipOperator* members)
+      : cluster_(cluster), random_(random), products_(products), members_(members), all_(cluster.servers()) {
     cluster_.observers.push_back(this);
   }
   ~Rollback() override { std::erase(cluster_.observers, static_cast<ClusterObserver*>(this)); }
@@ -138,21 +139,46 @@ class Rollback final : ClusterObserver {
     if (cluster_.mix().finish_upgrade()) {
       std::ranges::for_each(all_, [this](Server* server) { restart(*server); });
     }
-    await_repair("before the rollback");
+    require_repair("before the rollback");
     if (has_lost_voter()) {
       return;
     }
     cluster_.end_checks(&entries_);
     copy_disks(may_lose_writes);
-    const auto intact = cluster_.servers([this](const Server& one) { return !copies_.contains(one.number()); });
+    const bool is_witnessed =
+        may_lose_writes && faults_random_.chance(1, 2) ? roll_back_amid_faults() : roll_back(may_lose_writes);
+    cluster_.start_all();
+    if (is_witnessed && !has_changed_voters_) {
+      require_repair("after the rollback");
+    }
+    std::string wrong = await_repair();
+    check(/*was_prover_reachable=*/is_witnessed && !has_added_voter_, /*is_settled=*/wrong.empty());
+    for (std::size_t left = all_.size(); !cluster_.has_failed() && follow_doctor(wrong); --left) {
+      if (left == 0) {
+        cluster_.fail_always("I-24: a server is quarantined after each rejoin" + cluster_.describe());
+      }
+      wrong = await_repair();
+      check(false, wrong.empty());
+    }
+    if (wrong.empty() && !is_forced_ && !may_have_lost_quorum()) {
+      write();
+      check(false, true);
+    }
+    cluster_.end_checks(nullptr);
+  }
+
+ private:
+  enum class Provers : std::uint8_t { stay_up, restart, crash, pause };
+
+  /// Both return true if each rolled-back server has started while a prover was reachable.
+  bool roll_back(bool may_lose_writes) {
+    const std::vector<Server*> intact = intact_servers();
     if (were_stopped_ && intact.size() > 1 && random_.chance(1, 3)) {
       cluster_.log_event("the prover " + intact.front()->name() + " misses the writes");
       crash(*intact.front());
     }
     if (random_.chance(1, 2)) {
-      for (ClusterObserver* product : cluster_.observers) {
-        product->reorganize(3 * timeout());
-      }
+      reorganize_products();
       cluster_.run_for(3 * timeout());
     }
     write();
@@ -165,29 +191,120 @@ class Rollback final : ClusterObserver {
       write();
       restart(cluster_.server(std::next(copies_.begin(), pick(copies_.size()))->first));
     }
-    cluster_.start_all();
-    await_repair("after the rollback");
-    check(/*was_prover_reachable=*/provers <= Provers::restart);
-    for (std::size_t left = all_.size(); !cluster_.servers(is_quarantined).empty() && !cluster_.has_failed(); --left) {
-      if (left == 0) {
-        cluster_.fail_always("I-24: a server is quarantined after each rejoin" + cluster_.describe());
-      } else if (may_have_lost_quorum()) {
-        break;
-      }
-      rejoin();
-    }
-    if (!may_have_lost_quorum()) {
-      write();
-    }
-    check(false);
-    cluster_.end_checks(nullptr);
+    return provers <= Provers::restart;
   }
 
- private:
-  enum class Provers : std::uint8_t { stay_up, restart, crash, pause };
+  bool roll_back_amid_faults() {
+    cluster_.trace({"sim.rollback_amid_faults"});
+    const std::vector<Server*> intact = intact_servers();
+    Server* prover = intact.empty() ? nullptr : intact.begin()[pick(intact.size())];
+    if (random_.chance(1, 2)) {
+      reorganize_products();
+    }
+    Server* const deposed = random_.chance(2, 3) ? change_voters(/*cuts_off_leader=*/true) : nullptr;
+    prover = deposed != nullptr && !copies_.contains(deposed->number()) ? deposed : prover;
+    inject_faults(random_.between(0, 3));
+    cluster_.run_for(random_.chance(2, 3) ? 4 * timeout() + time_to_store() : Duration());
+    cluster_.network().heal_all();
+
+    for (Server* server : all_) {
+      if (server != prover && (copies_.contains(server->number()) || random_.chance(2, 3))) {
+        take_down(*server);
+      }
+    }
+    if (prover != nullptr) {
+      cluster_.start(*prover);
+    }
+    put_copies_back(Provers::stay_up);
+    // Only a start that the copy lacks is certain to be on the prover's disk.
+    const bool is_witnessed = prover != nullptr && were_stopped_;
+    if (is_witnessed) {
+      await_verdicts();
+    }
+    cluster_.run_for(timeout() * (2 + pick(8)));
+    inject_faults(random_.between(0, 3));
+    cluster_.network().heal_all();
+    // Ranges move by themselves, and each move adds a voter.
+    const bool has_ranges = any_replica([](GroupId group, const auto&) { return group::is_range(group); });
+    has_added_voter_ |= has_ranges;
+    has_changed_voters_ |= has_ranges;
+    return is_witnessed;
+  }
+
+  void inject_faults(std::uint64_t count) {
+    for (; count > 0 && !cluster_.has_failed(); --count) {
+      Server& victim = *all_.begin()[pick(all_.size())];
+      switch (random_.between(0, 4)) {
+        case 0: take_down(victim); break;
+        case 1: cluster_.start(victim); break;
+        case 2: cut_off(victim); break;
+        case 3: cluster_.network().heal_all(); break;
+        default: (void)change_voters(random_.chance(1, 2));
+      }
+      write();
+    }
+  }
+
+  void take_down(Server& server) {
+    if (server.is_running()) {
+      cluster_.log_event(server.name() + " crashes");
+      crash(server);
+    }
+  }
+
+  void cut_off(const Server& server) {
+    cluster_.log_event(server.name() + " is cut off");
+    entries_.note_unproven(server.id(), cluster_.now() - timeout());
+    for (const Server* other : all_) {
+      if (other != &server) {
+        cluster_.network().block(server.number(), other->number());
+        cluster_.network().block(other->number(), server.number());
+      }
+    }
+  }
+
+  /// Adds or removes a voter. If the leader is cut off first, only its own log gets the change, and it then crashes.
+  /// Returns that leader, if there is one.
+  Server* change_voters(bool cuts_off_leader) {
+    if (members_ == nullptr || members_->groups().empty()) {
+      return nullptr;
+    }
+    const GroupId group = members_->groups().front();
+    Server* const leader = cluster_.leader_of(group);
+    const Server& member = *all_.begin()[pick(all_.size())];
+    if (leader == nullptr) {
+      return nullptr;
+    }
+    const consensus::Membership voters = leader->host().status(group).membership;
+    const bool is_added = !voters.is_voter(member.id());
+    if (!is_added && voters.voters.size() <= 2) {
+      return nullptr;
+    }
+    if (cuts_off_leader) {
+      cut_off(*leader);
+    }
+    cluster_.log_event(leader->name() + " is asked to make " + member.name() + (is_added ? " a voter" : " a learner"));
+    members_->toggle_vote(*leader, member.id());
+    has_changed_voters_ = true;
+    has_added_voter_ |= is_added;
+    cluster_.run_for(timeout() / 2);
+    if (cuts_off_leader) {
+      take_down(*leader);
+    }
+    return leader;
+  }
+
+  void reorganize_products() {
+    for (ClusterObserver* product : cluster_.observers) {
+      product->reorganize(3 * timeout());
+    }
+  }
 
   void on_trace(const TraceEvent& event) override { verdicts_ += event.name == "group.rolled_back" ? 1U : 0U; }
 
+  [[nodiscard]] std::vector<Server*> intact_servers() const {
+    return cluster_.servers([this](const Server& one) { return !copies_.contains(one.number()); });
+  }
   [[nodiscard]] Duration timeout() const { return cluster_.election_timeout(); }
   [[nodiscard]] std::ptrdiff_t pick(std::size_t count) {
     return static_cast<std::ptrdiff_t>(random_.between(0, count - 1));
@@ -200,7 +317,12 @@ class Rollback final : ClusterObserver {
     return server.is_member() && server.host().history().quarantine;
   }
   [[nodiscard]] static bool is_voter(const Server& server) {
-    return server.host().status(server.host().groups().front()).membership.is_voter(server.id());
+    return std::ranges::all_of(permanent_groups(server), [&server](GroupId group) {
+      return server.host().status(group).membership.is_voter(server.id());
+    });
+  }
+  [[nodiscard]] static bool serves(const Server& server) {
+    return server.is_member() && server.node().is_ready() && server.host().history().diverged_peers.empty();
   }
   /// True if `holds` is true for the id and the voters of any replica.
   [[nodiscard]] bool any_replica(const std::function<bool(GroupId, const std::vector<NodeId>&)>& holds) const {
@@ -277,7 +399,7 @@ class Rollback final : ClusterObserver {
       }
     }
     cluster_.start_all();
-    await_repair("after the copies were taken");
+    require_repair("after the copies were taken");
   }
 
   void put_copies_back(Provers provers) {
@@ -314,8 +436,15 @@ class Rollback final : ClusterObserver {
     }
   }
 
-  /// Waits until each server is quarantined, or is ready and has a link to all that are not.
-  void await_repair(const std::string& when) {
+  void require_repair(const std::string& when) {
+    if (const std::string wrong = await_repair(); !wrong.empty() && !may_have_lost_quorum()) {
+      cluster_.fail_always("I-24: " + when + ": " + wrong + cluster_.describe());
+    }
+  }
+
+  /// Waits until each server is quarantined, or is ready and has a link to all that are not. Returns what is still
+  /// wrong after a long time.
+  [[nodiscard]] std::string await_repair() {
     const auto is_settled = [this](const Server* one) {
       const auto is_linked = [one](const Server* other) {
         return other == one || is_quarantined(*other) || one->is_linked_to(*other);
@@ -343,12 +472,10 @@ class Rollback final : ClusterObserver {
         }
       }
       if (wrong.empty()) {
-        return;
+        break;
       }
     }
-    if (!may_have_lost_quorum()) {
-      cluster_.fail_always("I-24: " + when + ": " + wrong + cluster_.describe());
-    }
+    return wrong;
   }
 
   /// If all replicas of a range were rolled back, they may elect a leader, which commits a no-op. A prover that once
@@ -373,51 +500,128 @@ class Rollback final : ClusterObserver {
     }
   }
 
-  void check(bool was_prover_reachable) {
+  /// Unless `is_settled`, members may wait with different entries.
+  void check(bool was_prover_reachable, bool is_settled) {
     cluster_.run_for(4 * timeout());
     await_deletion_of_outdated_replicas();
     for (const Server* one : all_) {
-      const bool is_outvoted = is_quarantined(*one) && was_prover_reachable && (is_voter(*one) || were_stopped_);
+      const bool is_outvoted =
+          is_quarantined(*one) && was_prover_reachable && (is_voter(*one) || (were_stopped_ && !has_changed_voters_));
       if (is_outvoted && !copies_.contains(one->number())) {
         cluster_.fail_always("I-24: the prover " + one->name() + " was outvoted" + cluster_.describe());
       }
       for (const Server* other : all_) {
-        if (!is_quarantined(*one) && !is_quarantined(*other)) {
+        if (!is_quarantined(*one) && !is_quarantined(*other) && (is_settled || (serves(*one) && serves(*other)))) {
           entries_.compare(one->id(), other->id());
         }
       }
     }
   }
 
-  void rejoin() {
-    for (Server* server : cluster_.servers(is_quarantined)) {
-      cluster_.log_event("the operator lets " + server->name() + " rejoin");
-      cluster_.trace({"sim.rejoined"});
-      cluster_.end(*server, false);
-      server->end_quarantine();
-      entries_.forget_disk(server->id());
-      cluster_.start(*server);
+  /// Runs the command that `quorate doctor` names. Returns true if the cluster is then expected to heal.
+  bool follow_doctor(const std::string& wrong) {
+    std::vector<Server*> giving_up = cluster_.servers(is_quarantined);
+    if (wrong.empty() && giving_up.empty()) {
+      return false;
     }
-    await_repair("after the rejoin");
-    check(false);
+    std::vector<health::NodeReport> reports;
+    for (const Server* server : cluster_.members()) {
+      reports.push_back(server->node().health().report());
+    }
+    const std::vector<health::Finding> findings = health::evaluate(health::ClusterSummary(std::move(reports)));
+    for (const health::Finding& finding : findings) {
+      cluster_.log_event("doctor says: " + finding.headline);
+    }
+    if (const auto newest = std::ranges::find(findings, health::kNewestDiskFinding, &health::Finding::kind);
+        newest != findings.end()) {
+      force_new_cluster(*cluster_.find_member(newest->member));
+      return false;
+    }
+    if (may_have_lost_quorum()) {
+      return false;
+    }
+    const auto fork = std::ranges::find(findings, health::kForkFinding, &health::Finding::kind);
+    if (giving_up.empty() && fork != findings.end()) {
+      giving_up.push_back(&give_up_fork_with(fork->member));
+    }
+    if (giving_up.empty()) {
+      cluster_.fail_always("I-24: doctor names no command: " + wrong + cluster_.describe());
+    }
+    std::ranges::for_each(giving_up, [this](Server* server) { rejoin(*server); });
+    return true;
+  }
+
+  Server& give_up_fork_with(NodeId peer) {
+    for (Server* server : cluster_.members()) {
+      for (const auto& [other, refusal] : server->host().history().diverged_peers) {
+        if (other == peer) {
+          cluster_.log_event("the operator gives up the history of " + server->name());
+          server->host().quarantine(refusal.divergence);
+          cluster_.run_for(4 * timeout());
+          return *server;
+        }
+      }
+    }
+    return cluster_.server(peer);
+  }
+
+  void rejoin(Server& server) {
+    cluster_.log_event("the operator lets " + server.name() + " rejoin");
+    cluster_.trace({"sim.rejoined"});
+    cluster_.end(server, false);
+    server.end_quarantine();
+    entries_.forget_disk(server.id());
+    cluster_.start(server);
+  }
+
+  /// With flexible quorums, the command is to restore a backup. Other tests cover that, and the recovery of ranges.
+  void force_new_cluster(Server& newest) {
+    is_forced_ = true;
+    if (!cluster_.settings().core.quorum_sizes.are_majorities()) {
+      return;
+    }
+    cluster_.log_event("the operator stops all servers, and forces a new cluster on " + newest.name());
+    cluster_.trace({"sim.new_cluster_forced"});
+    for (Server* server : all_) {
+      server == &newest ? cluster_.end(*server, false) : cluster_.lose(*server);
+    }
+    newest.is_forced = true;
+    cluster_.start(newest);
+    const auto leads_alone = [&newest](GroupId group) {
+      const consensus::CoreStatus status = newest.host().status(group);
+      return status.role == consensus::Role::leader && status.commit == status.last;
+    };
+    const auto continues = [&] {
+      return newest.is_member() && !is_quarantined(newest) &&
+             std::ranges::all_of(permanent_groups(newest), leads_alone);
+    };
+    if (!cluster_.run_until(kElectionTimeoutsForRepair * timeout(), continues)) {
+      cluster_.fail_always("I-24: the cluster does not continue from the newest disk" + cluster_.describe());
+    }
   }
 
   Cluster& cluster_;
   Random random_;
+  Random faults_random_ = Random(random_).split("faults");  ///< so that runs without other faults are not affected
   const std::vector<TryAccess>& products_;
+  MembershipOperator* const members_;
   const std::vector<Server*> all_;
   CommittedEntries entries_{cluster_};
   std::map<std::uint32_t, std::function<void()>> copies_;  ///< by host; each puts its copy back
   bool is_rolled_back_ = false;
+  bool has_changed_voters_ = false;  ///< since the copies were taken
+  bool has_added_voter_ = false;
+  bool is_forced_ = false;
   bool were_stopped_ = false;  ///< when the copies were taken
   std::size_t verdicts_ = 0;   ///< how often a server has accepted the proof of a prover
 };
 
 }  // namespace
 
-void roll_back_disks(Cluster& cluster, Random random, const std::vector<TryAccess>& products, bool may_lose_writes) {
+void roll_back_disks(Cluster& cluster, Random random, const std::vector<TryAccess>& products, bool may_lose_writes,
+                     MembershipOperator* members) {
   if (cluster.servers().size() > 1 && !cluster.has_failed()) {
-    Rollback(cluster, random, products).carry_out(may_lose_writes);
+    Rollback(cluster, random, products, members).carry_out(may_lose_writes);
   }
 }
 
