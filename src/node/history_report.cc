@@ -78,6 +78,27 @@ health::Finding rollback_finding(const Node& node, NodeId prover) {
           .member = node.identity().self};
 }
 
+/// True if the recovery from a damaged last write has links, but lacks one. With all links it ends at once.
+bool damaged_tail_waits(const Node& node) {
+  const group::Host& host = node.host();
+  if (!host.recovery().uncertain_tail) {
+    return false;
+  }
+  const std::size_t absent = unlinked_peers_of(node).size();
+  const auto is_uncertain = [&host](GroupId group) { return host.status(group).uncertain_tail; };
+  return absent > 0 && absent < host.links().size() && std::ranges::any_of(host.groups(), is_uncertain);
+}
+
+health::Finding damaged_tail_finding(const Node& node) {
+  return {
+      .urgency = health::Urgency::now,
+      .kind = std::string(health::kRollbackFinding),
+      .headline = "the last log write of member " + node.name_of(node.identity().self) + " is damaged",
+      .impact = "that write may have held a vote, so it neither votes nor serves until it has heard from all voters",
+      .advice = "start " + join(unlinked_peers_of(node), ", ") + ". " + node.options().advice_for_lost_voter,
+      .member = node.identity().self};
+}
+
 }  // namespace
 
 std::vector<health::Finding> history_findings(const Node& node) {
@@ -89,6 +110,8 @@ std::vector<health::Finding> history_findings(const Node& node) {
     findings.push_back(rejoin_finding(node));
   } else if (!status.provers.empty()) {
     findings.push_back(rollback_finding(node, status.provers.front()));
+  } else if (damaged_tail_waits(node)) {
+    findings.push_back(damaged_tail_finding(node));
   }
   for (const auto& [peer, refusal] : status.diverged_peers) {
     findings.push_back(refusal.code == peer::RefusalCode::forked ? fork_finding(node, peer, refusal.divergence)

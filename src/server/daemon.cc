@@ -92,6 +92,17 @@ Result<bool> ignores_force_flag(const ServerOptions& options, NodeResources& res
   return *is_repeated || (is_forced && !had_data);
 }
 
+/// A fork in a group of which this member knows no leader. A side with a leader is never given up.
+std::optional<peer::Divergence> fork_to_give_up(const group::Host& host) {
+  for (const auto& [peer, refusal] : host.history().diverged_peers) {
+    const GroupId group = refusal.divergence.group;
+    if (refusal.code == peer::RefusalCode::forked && (!host.has_group(group) || host.status(group).leader.is_none())) {
+      return refusal.divergence;
+    }
+  }
+  return std::nullopt;
+}
+
 /// How an operator makes this member's data the cluster's, when a rollback or a fork has left it without a leader.
 std::string advice_to_continue(const MemberOptions& member, const ClusterIdentity& identity,
                                std::uint64_t data_dir_id) {
@@ -104,7 +115,9 @@ std::string advice_to_continue(const MemberOptions& member, const ClusterIdentit
     return "stop all members, keep their directories, and start " + member.name + " with --force-new-cluster" + guide;
   }
   const std::string value = member.name + "/" + hex(node::unconditional_recovery_id_of(identity.cluster, data_dir_id));
-  return "add the line `force-new-cluster " + value + "` to its members file, and restart it. With the Helm chart: " +
+  return "this splits a cluster that has a leader again, so act only while this finding lasts, and stop the others "
+         "afterwards. Add the line `force-new-cluster " +
+         value + "` to its members file, and restart it. With the Helm chart: " +
          "helm upgrade RELEASE CHART --reuse-values --set forceNewCluster=" + value + " && kubectl delete pod " +
          member.name + guide;
 }
@@ -660,13 +673,14 @@ std::string Daemon::metrics_text() const {
 /// Polls the flag that the signal handler sets, since a handler cannot safely do more.
 void Daemon::watch_for_stop(std::uint64_t) {
   record_cluster_version();  // also if the engine never asks, so that an older program always leaves all files alone
-  const group::HistoryStatus history = node_->host().history();
-  const auto fork = std::ranges::find(history.diverged_peers, peer::RefusalCode::forked,
-                                      [](const auto& one) { return one.second.code; });
-  if (history.quarantine && is_rejoin_requested(options_.member.data_dir)) {
-    next_action_ = NextAction::reopen;
-  } else if (fork != history.diverged_peers.end() && is_rejoin_requested(options_.member.data_dir)) {
-    node_->host().quarantine(fork->second.divergence);  // the operator gives up this side of the fork
+  if (is_rejoin_requested(options_.member.data_dir)) {
+    if (node_->host().history().quarantine) {
+      next_action_ = NextAction::reopen;
+    } else if (const std::optional<peer::Divergence> fork = fork_to_give_up(node_->host())) {
+      node_->host().quarantine(*fork);
+    } else if (rejoin(options_.member.data_dir, *resources_.files)) {  // without a quarantine, this drops the request
+      log_.warn("this member does not rejoin, because it is not quarantined and has no fork without a leader");
+    }
   }
   if (stop_requested_ || is_removed_ || next_action_ != NextAction::exit) {
     begin_graceful_stop();

@@ -157,8 +157,8 @@ void check_endpoint(const MembershipView& view, const std::vector<NodeResponse>&
          .headline = first.endpoint + " and " + response.endpoint + " are two processes that both claim to be member " +
                      view.label(response.view->node.id()),
          .impact = "one is running on a copy, or each bootstrapped its own cluster. Their clients see different data",
-         .advice = "keep the one with the correct data. Add the other as a new member, with an empty data directory "
-                   "and its own --name and --initial-advertise-peer-urls: `quorate member add`"});
+         .advice = "keep the one with the correct data. Move the other's directory aside, and add it as a new member "
+                   "with its own --name and --initial-advertise-peer-urls: `quorate member add`"});
   }
 }
 

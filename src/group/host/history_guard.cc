@@ -401,7 +401,13 @@ std::optional<peer::QuorumClaim> HistoryGuard::quorum_claim_for(NodeId peer) con
 
 void HistoryGuard::on_quorum_claim(NodeId peer, peer::QuorumClaim claim) {
   const auto found = diverged_.find(peer);
-  if (found != diverged_.end() && must_give_way(quorum_claim_for(peer), claim)) {
+  if (found == diverged_.end()) {
+    return;
+  }
+  // Release 0.6, which sets `voters`, claims a leader of the first group, wherever the fork is.
+  const bool is_about_fork =
+      claim.voters == 0 || found->second.refusal.divergence.group == groups_.all().begin()->first;
+  if (is_about_fork && must_give_way(quorum_claim_for(peer), claim)) {
     outvoted_at_ = found->second.refusal.divergence;
     tick_timer_.arm_no_later_than(node_.clock.now());  // the mesh is still handling the hello
   }

@@ -393,6 +393,8 @@ TEST_F(HistoryGuardTest, AForkedPeerWithALeaderQuarantinesTheNode) {
   refuse_as_forked(kN2, kSecond);
   refuse_as_forked(kN3, kSecond);
   EXPECT_EQ(after(kHeartbeat), sound) << "they have claimed no leader since the fork was found";
+  guard_->on_quorum_claim(kN2, {.voters = 7});
+  EXPECT_EQ(after(kHeartbeat), sound) << "release 0.6 speaks only of the first group";
 
   guard_->on_quorum_claim(kN2, {});
   EXPECT_EQ(after(kHeartbeat), quarantined);

@@ -84,6 +84,7 @@ void add_history_findings(const ClusterSummary& summary, std::vector<Finding>& f
     return is_symptom && std::ranges::count(causes, finding.member, &Finding::member) != 0;
   });
   if (std::optional<Finding> newest = causes.empty() ? std::nullopt : find_newest_disk(summary)) {
+    std::erase_if(findings, [](const Finding& finding) { return finding.kind == "no_leader"; });
     causes.push_back(std::move(*newest));
   }
   findings.insert(findings.begin(), causes.begin(), causes.end());

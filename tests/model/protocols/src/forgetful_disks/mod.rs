@@ -14,7 +14,7 @@ use state::{Budget, Disk, Entry, Log, Node, Observer, Set, State, Trust};
 
 const KEEPS_WRITES: &str = "no acknowledged write is lost";
 const KEEPS_COMMITS: &str = "no member overwrites what it knows to be committed";
-const ONE_SERVES: &str = "two histories that have met do not both serve";
+const ONE_SERVES: &str = "two leaders that meet do not both go on";
 const HEALS: &str = "with unchanged voters, a rollback heals once all members run";
 
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -71,6 +71,9 @@ impl Group {
             Action::AskTerms { member, leader } => self.ask_terms(&mut state, member, leader)?,
             Action::Meet(one, other) => self.meet(&mut state, one, other)?,
         }
+        let keeps_commit = |one: Member| state.nodes[one].disk.log.starts_with(&before.nodes[one].disk.committed());
+        let is_fault = matches!(action, Action::Fail(..));
+        state.observer.has_overwritten_commit |= !is_fault && !self.all().members().all(keeps_commit);
         (state != *before).then_some(state)
     }
 
@@ -156,7 +159,6 @@ impl Group {
                 node.trust = Trust::Quarantined;
                 return Some(());
             }
-            state.observer.has_overwritten_commit = true;
             node.disk.commit = 0;
         }
         node.disk = Disk { commit: sent.commit.max(node.disk.commit), ..sent };
