@@ -178,10 +178,14 @@ def test_a_repair_waits_for_a_voter_whose_removal_is_uncommitted(tmp_path):
         (holder,) = (node for node in others if node is not remover)
         leaving = id_of(cluster, holder)
         wait_for(lambda: remover.get("/can-stop", 10)[0] == 200, 60, "steady links")
-        for node in (rolled_back, holder):  # the leader's read round passes, but its entry does not
-            run(*network.inside(node.name), "nft", f"add rule inet cut arriving ip saddr {remover.peer_host} ip length > 180 drop")
-        says("member", f"--endpoints={remover.endpoint}", "--command-timeout=3s", "remove", leaving)
-        remover.kill()
+        for node in (rolled_back, holder):  # the leader's read round passes, but no entry does
+            for source, target in ((remover, node), (node, remover)):
+                run(*network.inside(target.name), "nft", f"add rule inet cut arriving ip saddr {source.peer_host} ip length > 180 drop")
+        before = len(remover.log())
+        with subprocess.Popen(["etcdctl", f"--endpoints={remover.endpoint}", "member", "remove", leaving]) as request:
+            wait_for(lambda: "membership in use" in remover.log()[before:] or request.poll() is not None, 60, "the entry")
+            remover.kill()
+            request.kill()
         network.heal()
         put(holder, "acknowledged")
         holder.kill()
