@@ -6,7 +6,8 @@
 // 1. A rollback is durable before the link to its prover comes up. Until it is repaired, every replica without a
 //    leader recovers from it, including those that are added later.
 //    A replica whose last write is damaged recovers in the same way.
-// 2. Nodes with different histories have no link. Each stores the fork until one of them is quarantined.
+// 2. Nodes with different histories have no link. Each stores the fork until one of them is quarantined, or
+//    they have a link again and do not find it any more.
 // 3. A quarantined node has no link, and runs no replica.
 // Owned by the host, on the node's loop.
 

@@ -130,7 +130,7 @@ impl Disk {
     }
 }
 
-/// What a member knows about its own disk.
+/// A member's knowledge of its own disk.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq)]
 pub enum Trust {
     #[default]
@@ -176,7 +176,7 @@ pub struct Budget {
     pub faults: u8,
 }
 
-/// What the invariants read. No rule of the protocol does.
+/// Only the invariants read this, and no rule of the protocol.
 #[derive(Clone, Copy, Default, Hash, PartialEq)]
 pub struct Observer {
     /// The acknowledged writes, as far as one of their voters still has them.
