@@ -182,6 +182,8 @@ quorate_pending* quorate_node_move_progress(quorate_node* node, uint32_t group);
 /// The result's `data` is the description, and its `number` is the `plan` for the next function.
 quorate_pending* quorate_node_plan_recovery(quorate_node* node, uint32_t group);
 quorate_pending* quorate_node_recover_group(quorate_node* node, uint32_t group, uint64_t plan);
+quorate_pending* quorate_node_backup_set_aside(quorate_node* node, uint32_t group, const char* file);
+quorate_pending* quorate_node_delete_set_aside(quorate_node* node, uint32_t group);
 
 // ---- Groups
 

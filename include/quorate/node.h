@@ -92,6 +92,15 @@ class Node {
   /// Errors: `refused`, `not_done`, `unknown`, `stopped`.
   Pending<void> delete_group(GroupNumber number) const;
 
+  /// Writes a replica that this member has set aside to a new backup file, for Node::restore. A member sets a replica
+  /// aside, and logs that, if the group has left it and may lack some of its commands. The backup includes its whole
+  /// log. The result is the Step::index of the last command. Open the group first. Errors: `refused` if there is no
+  /// such replica, `io`, `not_done`, `stopped`.
+  Pending<std::uint64_t> backup_set_aside(GroupNumber number, Path file) const;
+  /// Deletes a replica that this member has set aside. **It may have the only copy of acknowledged commands.**
+  /// Errors: `refused` if there is no such replica, `not_done`, `stopped`.
+  Pending<void> delete_set_aside(GroupNumber number) const;
+
   /// Adds a member to the cluster. After this call, start the new member with Options::join. It becomes a voter once it
   /// has caught up. The call succeeds even if the member already exists.
   /// Errors: `refused`, `not_done`, `unknown`, `stopped`.

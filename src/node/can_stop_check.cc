@@ -201,7 +201,8 @@ bool CanStopCheck::evaluate(Evaluation& evaluation) const {
       return false;
     }
     const GroupId group = evaluation.unseen.back();
-    if (!host.has_group(group)) {
+    const auto has_set_aside = [group](const auto& service) { return service->is_set_aside(group); };
+    if (!host.has_group(group) || std::ranges::any_of(node_.services(), has_set_aside)) {
       continue;
     }
     const consensus::CoreStatus status = host.status(group);

@@ -30,6 +30,8 @@ class MemberGroup final : public Service,
   static constexpr Version kPlacementVersion = 3;
   /// Needed for MemberTable::replacing(), GroupPlacement::before and query().
   static constexpr Version kReplacementVersion = 4;
+  /// Needed for GroupPlacement::end.
+  static constexpr Version kEndVersion = 6;
 
   explicit MemberGroup(Node& node);
 

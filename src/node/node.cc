@@ -451,6 +451,10 @@ bool Node::has_all_groups() const {
   return waits_for_ == 0 && std::ranges::all_of(services_, &Service::has_all_groups);
 }
 
+bool Node::is_set_aside(GroupId group) const {
+  return std::ranges::any_of(services_, [group](const auto& service) { return service->is_set_aside(group); });
+}
+
 void Node::on_link_event(NodeId peer, peer::LinkEvent event) {
   if (event == peer::LinkEvent::established) {
     cloned_disk_guard_.on_link_up();

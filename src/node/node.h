@@ -241,6 +241,7 @@ class Node final : public NodeView, private group::HostEvents {
   void on_refusal(NodeId peer, const peer::Refusal& refusal, bool is_ours) override;
   void on_history_event(group::HistoryEvent event, NodeId prover) override;
   [[nodiscard]] bool has_all_groups() const override;
+  [[nodiscard]] bool is_set_aside(GroupId group) const override;
   [[nodiscard]] group::ProgressReport report_progress() override { return serving_.report_progress(); }
   void on_link_event(NodeId peer, peer::LinkEvent event) override;
   void on_leader_moved(GroupId group, NodeId to, std::string_view reason) override;

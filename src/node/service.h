@@ -45,6 +45,9 @@ class Service {
   /// Starts a read on each state machine that can stop while the node keeps running. Used by CanStopCheck.
   [[nodiscard]] virtual StateMachineProbes probe_state_machines() { return {}; }
 
+  /// True if this node's replica of `group` is kept only for an operator (replicas/README.md).
+  [[nodiscard]] virtual bool is_set_aside(GroupId /*group*/) const { return false; }
+
   /// False while the service may still start a group that has existed before. Called only after it is ready.
   [[nodiscard]] virtual bool has_all_groups() const { return true; }
 

@@ -193,6 +193,7 @@ def test_recovery_keeps_the_keys_of_a_missed_merge_and_the_writes_in_the_log(tmp
         assert all("merge that this copy has missed" in one["may_be_lost"] for one in plan)
         cluster.range("recover", "--lost", "n4,n5", "--accept-data-loss")
         assert [client.everything() for client in clients] == [pairs, pairs]
+        wait_for(lambda: "transactions_may_be_torn" in findings(cluster), 60, "the finding")
 
 
 def test_keys_without_any_copy_get_an_empty_range(tmp_path):

@@ -122,6 +122,19 @@ Result<std::string> RangeClient::call(Access access, std::string_view name, std:
   return response;
 }
 
+Result<std::string> RangeClient::call_node(NodeId node, std::string_view name, std::string_view request) {
+  for (std::size_t tried = 0; tried < cluster_.endpoints().size(); ++tried) {
+    const std::size_t before = current_;
+    Result<std::string> response = call_this_member(Access::root, name, request);
+    if (!response && response.error().code == ErrorCode::foreign) {
+      choose_next_endpoint();
+    } else if (current_ == before || response || response.error().code != ErrorCode::busy) {
+      return response;
+    }
+  }
+  return fail(ErrorCode::busy, name_of(node) + " does not respond at any known endpoint; add its own to --endpoints");
+}
+
 Status RangeClient::repeat(const std::function<Status()>& attempt) const {
   // The timeout starts at the first failure, because one attempt may take long.
   std::optional<std::chrono::steady_clock::time_point> deadline;

@@ -38,6 +38,8 @@ class RangeClient {
 
   /// Sends the call once, without retrying. After ErrorCode::busy, a retry may succeed.
   [[nodiscard]] Result<std::string> call(Access access, std::string_view name, std::string_view request);
+  /// Like call() with Access::root, for a call that only `node` serves. Tries each endpoint until it finds that node.
+  [[nodiscard]] Result<std::string> call_node(NodeId node, std::string_view name, std::string_view request);
   /// Retries `attempt` while it fails with ErrorCode::busy.
   [[nodiscard]] Status repeat(const std::function<Status()>& attempt) const;
   /// Sends the call once to each endpoint, with an empty request, and returns the responses. A member may respond

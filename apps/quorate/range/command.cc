@@ -88,6 +88,17 @@ void add_repairs(CLI::App& app, Options& options) {
       ->required();
 }
 
+void add_rollback_commands(CLI::App& app, Options& options) {
+  app.add_subcommand("list-set-aside", "list the replicas that nodes keep because the cluster may lack their writes");
+  for (CLI::App* verb :
+       {app.add_subcommand("read-set-aside", "print the keys and values of a replica that is set aside"),
+        app.add_subcommand("delete-set-aside", "permanently delete a replica that is set aside")}) {
+    add_range_id(*verb, options)->description("range ID, as shown by `quorate range list-set-aside`")->required();
+    verb->add_option("--node", options.node, "node that has the replica")->type_name("NODE")->required();
+  }
+  app.add_subcommand("acknowledge-rollback", "end the finding that rolled-back disks may have torn transactions");
+}
+
 /// Returns an error message if the command lacks required arguments; otherwise an empty string.
 std::string_view missing_arguments(const CLI::App& command, const Options& options) {
   const std::string& name = command.get_name();
@@ -115,7 +126,8 @@ Status choose_key_space(const std::string& command, const std::string& flag, Opt
   if ((command == "drain" || command == "undrain") && options.key_space) {
     return fail(ErrorCode::invalid, "a node is drained in all key spaces; omit --key-space");
   }
-  if (command == "show-transactions" || command == "release-safe-point" || command == "gc") {
+  if (command == "show-transactions" || command == "release-safe-point" || command == "gc" ||
+      command == "acknowledge-rollback") {
     if (options.key_space == ranges::KeySpaceKind::raw) {
       return fail(ErrorCode::invalid, "the raw key space has no transactions; omit --key-space");
     }
@@ -138,12 +150,22 @@ Status run_command(const std::string& name, RangeClient& client, const Options& 
     return fail(ErrorCode::invalid, "the cluster has two key spaces: add --key-space raw or --key-space txn");
   }
   const std::map<std::string, Status (*)(RangeClient&, const Options&)> commands = {
-      {"list", list_ranges},       {"show", show_range},
-      {"list-nodes", list_nodes},  {"split", split_ranges},
-      {"merge", merge_range},      {"move", move_range},
-      {"drain", drain_node},       {"undrain", undrain_node},
-      {"recover", recover_ranges}, {"show-transactions", show_transactions},
-      {"gc", collect_garbage},     {"release-safe-point", release_safe_point}};
+      {"list", list_ranges},
+      {"show", show_range},
+      {"list-nodes", list_nodes},
+      {"split", split_ranges},
+      {"merge", merge_range},
+      {"move", move_range},
+      {"drain", drain_node},
+      {"undrain", undrain_node},
+      {"recover", recover_ranges},
+      {"show-transactions", show_transactions},
+      {"gc", collect_garbage},
+      {"release-safe-point", release_safe_point},
+      {"list-set-aside", list_set_aside},
+      {"read-set-aside", read_set_aside},
+      {"delete-set-aside", delete_set_aside},
+      {"acknowledge-rollback", acknowledge_rollback}};
   return commands.at(name)(client, options);
 }
 
@@ -167,6 +189,7 @@ int range_main(std::span<const std::string> arguments) {
   add_views(app, options);
   add_changes(app, options);
   add_repairs(app, options);
+  add_rollback_commands(app, options);
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;
   }

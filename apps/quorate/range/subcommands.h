@@ -25,8 +25,8 @@ struct Options {
   std::string from;
   std::string to;
   std::string leader;
-  std::string node;  ///< this field, `removes` and `returns_at_once` are options of `drain`
-  bool removes = false;
+  std::string node;      ///< for `drain`, and for a replica that is set aside
+  bool removes = false;  ///< this field and the next are options of `drain`
   bool returns_at_once = false;
   std::vector<std::uint64_t> ranges;  ///< `ranges`, `lost` and `accepts_loss` are for the `recover` command
   std::string lost;
@@ -57,7 +57,13 @@ struct Options {
 [[nodiscard]] Status undrain_node(RangeClient& client, const Options& options);
 [[nodiscard]] Status recover_ranges(RangeClient& client, const Options& options);
 
+// set_aside.cc
+[[nodiscard]] Status list_set_aside(RangeClient& client, const Options& options);
+[[nodiscard]] Status read_set_aside(RangeClient& client, const Options& options);
+[[nodiscard]] Status delete_set_aside(RangeClient& client, const Options& options);
+
 // transactions.cc
+[[nodiscard]] Status acknowledge_rollback(RangeClient& client, const Options& options);
 [[nodiscard]] Status show_transactions(RangeClient& client, const Options& options);
 [[nodiscard]] Status release_safe_point(RangeClient& client, const Options& options);
 [[nodiscard]] Status collect_garbage(RangeClient& client, const Options& options);

@@ -14,6 +14,7 @@
 #include "range/subcommands.h"
 #include "ranges/admin/key_text.h"
 #include "ranges/admin/transaction_messages.h"
+#include "server/command_line/output.h"
 
 namespace quorate::range_cli {
 namespace {
@@ -162,6 +163,13 @@ Status release_safe_point(RangeClient& client, const Options& options) {
     return {};
   });
   return released ? show_transactions(client, options) : released;
+}
+
+Status acknowledge_rollback(RangeClient& client, const Options& options) {
+  QUORATE_TRY(client.run_admin_command(ranges::AcknowledgeRollbackCommand()));
+  print_line(options.is_json() ? json::Object().text("state", "acknowledged").done()
+                               : "the rollback is acknowledged; no data was changed");
+  return {};
 }
 
 Status collect_garbage(RangeClient& client, const Options& options) {

@@ -110,7 +110,7 @@ void begin_after_snapshot(wal::RecoveredGroup& group, const consensus::SnapshotR
 
 GroupRecovery::GroupRecovery(const HostConfig& config, wal::Recovery found, HostContext& node,
                              const HostedGroups& groups, GroupRemovals& removals, MemberLinks& members,
-                             MessageRouter& router)
+                             MessageRouter& router, const HostEvents& events)
     : config_(config),
       logged_(std::move(found)),
       node_(node),
@@ -118,6 +118,7 @@ GroupRecovery::GroupRecovery(const HostConfig& config, wal::Recovery found, Host
       removals_(removals),
       members_(members),
       router_(router),
+      events_(events),
       payload_repair_({config.mesh.heartbeat_interval, config.mesh.silence_limit}, node, *this),
       is_tail_open_(logged_.found().uncertain_tail),
       is_damage_open_(!logged_.found().damage.empty()) {}
@@ -478,7 +479,7 @@ consensus::Loss GroupRecovery::loss_of_absent(GroupId group) {
 std::size_t GroupRecovery::groups_in_repair() const {
   return static_cast<std::size_t>(std::ranges::count_if(watched_, [this](GroupId group) {
     const HostedGroups::Hosted* hosted = groups_.find(group);
-    return hosted != nullptr && hosted->runtime->has_loss();
+    return hosted != nullptr && hosted->runtime->has_loss() && !events_.is_set_aside(group);
   }));
 }
 
@@ -494,7 +495,7 @@ void GroupRecovery::check_recovered(std::uint64_t) {
     CoreDriver& replica = *hosted->runtime;
     replica.report_loss_repaired();
     const bool is_uncertain = is_tail_open_ && replica.core().status().uncertain_tail;
-    any_uncertain |= is_uncertain;
+    any_uncertain |= is_uncertain && !events_.is_set_aside(group);
     any_unrecorded |= !replica.has_recorded_loss();
     any_loss |= replica.has_loss();
     return !is_uncertain && replica.has_recorded_loss() && !replica.has_loss();

@@ -34,7 +34,7 @@ class GroupRecovery final : private PayloadRepairOwner {
  public:
   /// `found`: the result of the log's recovery.
   GroupRecovery(const HostConfig& config, wal::Recovery found, HostContext& node, const HostedGroups& groups,
-                GroupRemovals& removals, MemberLinks& members, MessageRouter& router);
+                GroupRemovals& removals, MemberLinks& members, MessageRouter& router, const HostEvents& events);
 
   /// Checks the group's log and records, and determines the initial state of its state machine and core.
   /// `state_machine`: null for a group without a log, which has no records.
@@ -113,6 +113,7 @@ class GroupRecovery final : private PayloadRepairOwner {
   GroupRemovals& removals_;
   MemberLinks& members_;
   MessageRouter& router_;
+  const HostEvents& events_;
   PayloadRepair payload_repair_;
   std::map<GroupId, Repairing> repairing_;
   /// Groups that check_recovered() polls: at least all with lost data or an uncertain tail.

@@ -240,6 +240,9 @@ bool HistoryGuard::awaits_prover(const ReplicaImpl& replica) const {
 bool HistoryGuard::continue_recoveries() {
   bool have_all_recovered = true;
   for (const auto& [group, hosted] : groups_.all()) {
+    if (events_.is_set_aside(group)) {
+      continue;
+    }
     const bool must_wait = hosted.replica != nullptr && awaits_prover(*hosted.replica);
     if (!must_wait && hosted.runtime->continue_rollback_recovery()) {
       continue;

@@ -245,7 +245,7 @@ HostImpl::HostImpl(HostConfig config, Environment environment, HostEvents& event
       history_(config_, node_, groups_, *incarnations_, events,
                [this] { return logged().absent().empty() && groups_in_repair() == 0 && events_.has_all_groups(); }),
       router_(*incarnations_, history_, node_, groups_, members_, events),
-      recovery_(config_, std::move(recovery), node_, groups_, removals_, members_, router_),
+      recovery_(config_, std::move(recovery), node_, groups_, removals_, members_, router_, events),
       conditions_(config_, node_, environment.files) {
   node_.conditions = &conditions_;
   log_->set_events(this);

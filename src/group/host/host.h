@@ -108,6 +108,8 @@ class HostEvents {
   virtual void on_history_event(HistoryEvent /*event*/, NodeId /*prover*/) {}
   /// False while the node may still add a group that it had before its log lost data.
   [[nodiscard]] virtual bool has_all_groups() const { return true; }
+  /// True for a replica that is only kept for its data. It has no group to recover from, so no repair waits for it.
+  [[nodiscard]] virtual bool is_set_aside(GroupId /*group*/) const { return false; }
   virtual void on_link_event(NodeId /*node*/, peer::LinkEvent /*event*/) {}
   /// Called once per election timeout. The host adds the result to its gossip.
   [[nodiscard]] virtual ProgressReport report_progress() { return {}; }

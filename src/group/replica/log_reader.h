@@ -20,6 +20,12 @@ struct SlotTerms {
   std::vector<consensus::AcceptedRun> uncommitted{};
 };
 
+/// Which entries a replica has, and how many of them it knows to be committed.
+struct LogHistory {
+  Lineage lineage{};     ///< includes the uncommitted entries, up to the first gap
+  LogIndex committed{};  ///< may be after the lineage's end, if the log is damaged
+};
+
 class LogReader {
  public:
   virtual ~LogReader() = default;
@@ -30,6 +36,7 @@ class LogReader {
   /// Describes a log in which any uncommitted slot may be stale. Empty if the last entry
   /// identifies the whole log.
   [[nodiscard]] virtual SlotTerms slot_terms() = 0;
+  [[nodiscard]] virtual LogHistory history() = 0;
   [[nodiscard]] virtual LogIndex last_discarded() const = 0;
   /// The lineage of the applied entries; empty unless the replica is running.
   [[nodiscard]] virtual Lineage applied_lineage() = 0;

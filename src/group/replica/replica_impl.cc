@@ -438,6 +438,10 @@ SlotTerms ReplicaImpl::slot_terms() {
   return {lineage_.summarize(core_->status().last).lineage, lineage_.committed(), core_->uncommitted_slots()};
 }
 
+LogHistory ReplicaImpl::history() {
+  return {lineage_.summarize(core_->status().last).lineage, std::max(lineage_.committed(), applier_.committed())};
+}
+
 bool ReplicaImpl::read_entries(LogIndex first, LogIndex last, std::vector<Entry>& out, Callback<Status> ready) {
   std::vector<wal::LogEntry> slice;
   last = std::min(last, LogIndex(first.value() + limits_.slice_entries));

@@ -150,6 +150,7 @@ class ReplicaImpl final : public CoreDriver,
   // LogReader
   [[nodiscard]] EntryId last_entry() const override;
   [[nodiscard]] SlotTerms slot_terms() override;
+  [[nodiscard]] LogHistory history() override;
   [[nodiscard]] LogIndex last_discarded() const override { return discarded_.index; }
   [[nodiscard]] Lineage applied_lineage() override;
   void hold_log(const BackupProgress& progress) override { node_.owner.hold_log(group_, progress); }

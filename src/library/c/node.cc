@@ -172,6 +172,14 @@ quorate_pending* quorate_node_recover_group(quorate_node* node, uint32_t group, 
   return make_handle([&] { return node->node.recover_group({group, plan}); });
 }
 
+quorate_pending* quorate_node_backup_set_aside(quorate_node* node, uint32_t group, const char* file) {
+  return make_handle([&] { return node->node.backup_set_aside(group, file); });
+}
+
+quorate_pending* quorate_node_delete_set_aside(quorate_node* node, uint32_t group) {
+  return make_handle([&] { return node->node.delete_set_aside(group); });
+}
+
 quorate_code quorate_node_metrics(quorate_node* node, quorate_result* result) try {
   return give(result, QUORATE_OK, node->node.metrics(), QUORATE_IO);
 } catch (const std::exception& exception) {

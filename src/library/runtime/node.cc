@@ -140,6 +140,16 @@ Pending<void> Node::delete_group(GroupNumber number) const {
       [=](library::Member& own, library::Done<void> done) { own.groups().admin().remove(number, std::move(done)); });
 }
 
+Pending<std::uint64_t> Node::backup_set_aside(GroupNumber number, Path file) const {
+  return runtime_->call<std::uint64_t>(
+      [=](library::Member& own, auto done) { own.groups().backup_set_aside(number, file, std::move(done)); });
+}
+
+Pending<void> Node::delete_set_aside(GroupNumber number) const {
+  return runtime_->call(
+      [=](library::Member& own, library::Done<void> done) { done(own.groups().delete_set_aside(number)); });
+}
+
 Pending<void> Node::add_member(Member member) const {
   return runtime_->call(
       [=](library::Member& own, library::Done<void> done) { own.changes().add(member, std::move(done)); });

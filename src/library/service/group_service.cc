@@ -81,6 +81,7 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
     return apply_queue_.replay_log(group::LogReader::of(*context_.replica));
   }
   void seed(GroupId successor, Done<std::uint64_t> done) override;
+  void backup_copy(v1::Path file, Done<std::uint64_t> done) override;
   void close_state_machine() override { apply_queue_.close_state_machine(); }
   void stop_serving(const v1::Error& reason) override;
   void erase(std::function<void()> done) override { apply_queue_.erase(std::move(done)); }
@@ -247,6 +248,14 @@ void GroupServiceImpl::backup(v1::Path file, Done<std::uint64_t> done) {
     });
   };
   calls_.query(std::make_unique<Barrier>(std::move(begin)), ReadKind::linearizable);
+}
+
+void GroupServiceImpl::backup_copy(v1::Path file, Done<std::uint64_t> done) {
+  Snapshots& snapshots = apply_queue_.snapshots();
+  snapshots.begin_backup(snapshots.add_backup(std::move(done)),
+                         [file = std::move(file)](SnapshotReader& state, const GroupFiles& own) {
+                           return write_backup(state, file, own);
+                         });
 }
 
 void GroupServiceImpl::seed(GroupId successor, Done<std::uint64_t> done) {

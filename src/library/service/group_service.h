@@ -130,6 +130,8 @@ class GroupService : public service::ReplicatedService {
   [[nodiscard]] virtual std::optional<LogIndex> replay_log() = 0;
   /// After replay_log(): writes the state as the first state of `successor`. `done` runs on the loop.
   virtual void seed(GroupId successor, Done<std::uint64_t> done) = 0;
+  /// After replay_log(): like backup(), but without asking a leader.
+  virtual void backup_copy(v1::Path file, Done<std::uint64_t> done) = 0;
   /// After seed(): destroys the state machine before the successor's is created. It can be opened again.
   virtual void close_state_machine() = 0;
 

@@ -157,6 +157,15 @@ v1::Placement Operator::draw_placement(const Server* left_out) {
   return placement;
 }
 
+/// A replica may lack proof after damage to its log, or after a recovery. Until it is deleted, the group cannot return.
+void Operator::delete_set_aside(v1::GroupNumber group) {
+  for (Server* server : cluster_.servers<Server>(&Server::is_running)) {
+    if (server->is_member() && server->member()->groups().delete_set_aside(group)) {
+      cluster_.log_event("the operator deletes the replica that " + server->name() + " has set aside");
+    }
+  }
+}
+
 void Operator::place(v1::GroupNumber group, const v1::Placement& placement, bool must_succeed) {
   placed_.insert(group);
   for (Server* server : cluster_.servers<Server>()) {
@@ -165,7 +174,10 @@ void Operator::place(v1::GroupNumber group, const v1::Placement& placement, bool
   retry_until_success(
       "place group " + std::to_string(group) + " on " + join(placement.voters, ",") + " with the learners " +
           join(placement.learners, ","),
-      [&](Member& member, Done<void> done) { member.groups().admin().place(group, placement, std::move(done)); },
+      [&](Member& member, Done<void> done) {
+        delete_set_aside(group);
+        member.groups().admin().place(group, placement, std::move(done));
+      },
       must_succeed ? INT_MAX : 1);
   cluster_.trace({"sim.group_placed"});
 }
@@ -221,6 +233,7 @@ void Operator::delete_group(v1::GroupNumber group) {
   for (Server* server : cluster_.servers<Server>()) {
     const std::string folder = "group-" + std::to_string(group);
     await(server->name() + " has deleted the group", [&] {
+      delete_set_aside(group);
       if (!server->is_member() || std::ranges::count(server->host().groups(), group, number_of) != 0) {
         return false;
       }

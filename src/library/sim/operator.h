@@ -50,6 +50,7 @@ class Operator {
  private:
   [[nodiscard]] v1::Placement draw_placement(const Server* left_out);
   void restart_with(Server& server, std::size_t kind);
+  void delete_set_aside(v1::GroupNumber group);
   void request_deletion(v1::GroupNumber group);
   /// Asks one random member whether `leaving` may stop, without retrying.
   [[nodiscard]] bool can_stop(const Server& leaving);

@@ -57,7 +57,7 @@ std::string GroupPlacement::encode() const {
   add(7, leaving);
   add(8, before.voters);
   add(9, before.learners);
-  return out.number_if_set(10, origin.value()).number_if_set(12, origin_end.value()).take();
+  return out.number_if_set(10, origin.value()).number_if_set(12, origin_end.value()).bytes_if_set(13, end).take();
 }
 
 GroupPlacement GroupPlacement::decode(ByteView message) {
@@ -77,6 +77,8 @@ GroupPlacement GroupPlacement::decode(ByteView message) {
       placement.origin = GroupId(in.value());
     } else if (in.is_varint(12)) {
       placement.origin_end = LogIndex(in.value());
+    } else if (in.is_bytes(13)) {
+      placement.end = in.bytes();
     }
   }
   return placement;

@@ -30,6 +30,9 @@ struct GroupPlacement {
   /// The deleted group from whose copy this one begins, until it has settled. Such copies are kept meanwhile.
   GroupId origin{};
   LogIndex origin_end{};  ///< the origin's copy must reach this index
+  /// If a recovery has replaced this deleted group: the history of the copy that it chose, as an encoded HeldHistory.
+  /// Empty before version 6.
+  std::string end{};
 
   [[nodiscard]] bool is_deleted() const { return wanted.voters.empty(); }
   /// True if the group waits for an operator to choose a copy of `origin`.

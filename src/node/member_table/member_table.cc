@@ -240,6 +240,9 @@ void MemberTable::replace(GroupId group, GroupId successor, const GroupPlacement
                               .is_settled = is_new || step.is_deleted(),
                               .origin = step.origin,
                               .origin_end = step.origin_end};
+    if (!step.end.empty()) {
+      placements_[step.origin].end = step.end;
+    }
   }
 }
 

@@ -44,7 +44,7 @@ class MemberTable {
   [[nodiscard]] static Buffer settling(GroupId group, std::uint64_t epoch);
   [[nodiscard]] static Buffer releasing(GroupId group, std::uint64_t epoch, NodeId node);
   /// Deletes `group`, and lists `successor` with the members and the origin of `first`. With an origin, it
-  /// has no initial members: its only voter starts it from its copy.
+  /// has no initial members: its only voter starts it from its copy. `first.end` is stored with the origin.
   [[nodiscard]] static Buffer replacing(GroupId group, std::uint64_t epoch, GroupId successor, GroupPlacement first);
 
   void apply(ByteView command);

@@ -7,7 +7,13 @@ ReplicaAction reconcile(ReplicaStage stage, const ReplicaFacts& facts) {
   using enum ReplicaStage;
   using enum ReplicaFacts::Placement;
   using enum ReplicaFacts::Source;
-  const auto erase = [&facts](ReplicaAction how) { return facts.is_needed ? wait : how; };
+  const auto on_proof = [&facts](ReplicaAction action) {
+    if (facts.proof == Proof::unknown) {
+      return ask_for_proof;
+    }
+    return facts.proof == Proof::given ? action : set_aside;
+  };
+  const auto erase = [&](ReplicaAction how) { return facts.is_needed ? wait : on_proof(how); };
   const bool is_in_transition = stage == creating || stage == retiring || stage == removing;
   if (is_in_transition || facts.placement == unknown) {
     return none;
@@ -17,6 +23,9 @@ ReplicaAction reconcile(ReplicaStage stage, const ReplicaFacts& facts) {
   }
   if (facts.placement == elsewhere) {
     return stage == absent || stage == tombstone ? none : erase(retire);
+  }
+  if (stage == running && facts.is_set_aside) {
+    return on_proof(take_back);  // a snapshot would erase it too
   }
   if (stage == running) {
     return facts.source == parent ? erase(retire) : none;  // an empty replica makes way for the parent's copy

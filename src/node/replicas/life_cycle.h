@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <optional>
 
+#include "node/replicas/erasure_proof.h"
+
 namespace quorate::node {
 
 /// The tag of a replica's state (replica_set.h).
@@ -37,6 +39,9 @@ struct ReplicaFacts {
   Source source = Source::leader;
   /// A quorum, a recovery or another group may still need this copy. The product must rule that out.
   bool is_needed = true;
+  /// Whether a current group has all that this replica has committed.
+  Proof proof = Proof::unknown;
+  bool is_set_aside = false;
 };
 
 enum class ReplicaAction : std::uint8_t {
@@ -46,6 +51,9 @@ enum class ReplicaAction : std::uint8_t {
   start,
   retire,
   remove,
+  ask_for_proof,
+  set_aside,
+  take_back,  ///< the replica is no longer set aside
 };
 
 /// The next step that brings a replica in line with its placement.

@@ -13,7 +13,7 @@ constexpr int kStages = 7;
 
 /// The action at each stage: absent, logged, tombstone, creating, running, retiring, removing.
 std::string actions_for(const ReplicaFacts& facts) {
-  constexpr std::array kNames = {"-", "wait", "create", "start", "retire", "remove"};
+  constexpr std::array kNames = {"-", "wait", "create", "start", "retire", "remove", "ask", "aside", "back"};
   std::string row;
   for (int stage = 0; stage < kStages; ++stage) {
     row += row.empty() ? "" : " ";
@@ -25,7 +25,7 @@ std::string actions_for(const ReplicaFacts& facts) {
 using Placement = ReplicaFacts::Placement;
 using Source = ReplicaFacts::Source;
 
-/// Every input of reconcile().
+/// The inputs of reconcile() with a proof.
 constexpr struct {
   Placement placement;
   Source source;
@@ -49,9 +49,25 @@ constexpr struct {
 TEST(LifeCycle, EachStageHasOneActionForItsFacts) {
   for (const auto& row : kActions) {
     SCOPED_TRACE(&row - kActions);
-    EXPECT_EQ(actions_for({row.placement, row.source, false}), row.if_spare);
-    EXPECT_EQ(actions_for({row.placement, row.source, true}), row.if_needed);
+    EXPECT_EQ(actions_for({row.placement, row.source, false, Proof::given}), row.if_spare);
+    EXPECT_EQ(actions_for({row.placement, row.source, true, Proof::given}), row.if_needed);
   }
+}
+
+TEST(LifeCycle, WithoutProofAReplicaIsSetAsideInsteadOfErased) {
+  EXPECT_EQ(actions_for({Placement::elsewhere, Source::leader, false, Proof::unknown}), "- ask - - ask - -");
+  EXPECT_EQ(actions_for({Placement::elsewhere, Source::leader, false, Proof::lacking}), "- aside - - aside - -");
+  EXPECT_EQ(actions_for({Placement::gone, Source::leader, false, Proof::lacking}), "- aside aside - aside - -");
+  EXPECT_EQ(actions_for({Placement::gone, Source::leader, true, Proof::lacking}), "- wait wait - wait - -");
+}
+
+TEST(LifeCycle, AGroupReturnsToAReplicaThatIsSetAsideOnlyOnProof) {
+  const auto returned = [](Proof proof) {
+    return actions_for({.placement = Placement::here, .proof = proof, .is_set_aside = true});
+  };
+  EXPECT_EQ(returned(Proof::unknown), "start start start - ask - -");
+  EXPECT_EQ(returned(Proof::lacking), "start start start - aside - -");
+  EXPECT_EQ(returned(Proof::given), "start start start - back - -");
 }
 
 TEST(LifeCycle, OnlyASpareCopyIsErasedAndOnlyAGoneGroupLeavesNoTombstone) {
@@ -62,8 +78,8 @@ TEST(LifeCycle, OnlyASpareCopyIsErasedAndOnlyAGoneGroupLeavesNoTombstone) {
       const auto stage = static_cast<ReplicaStage>(number);
       std::string action;
       actions >> action;
-      EXPECT_FALSE(erasing_stage(stage, {row.placement, row.source, true}));
-      const std::optional<ReplicaStage> next = erasing_stage(stage, {row.placement, row.source, false});
+      EXPECT_FALSE(erasing_stage(stage, {row.placement, row.source, true, Proof::given}));
+      const std::optional<ReplicaStage> next = erasing_stage(stage, {row.placement, row.source, false, Proof::given});
       EXPECT_EQ(next.has_value(), action == "retire" || action == "remove");
       if (next) {
         EXPECT_EQ(*next, row.placement == Placement::gone ? ReplicaStage::removing : ReplicaStage::retiring);

@@ -26,8 +26,12 @@ struct MoveFacts {
   bool is_reported = false;
 };
 
-struct MoveWaits {};
-struct MoveIsDone {};
+struct MoveWaits {
+  friend bool operator==(MoveWaits, MoveWaits) = default;
+};
+struct MoveIsDone {
+  friend bool operator==(MoveIsDone, MoveIsDone) = default;
+};
 /// The next action of a replica move: wait, finish, propose the Membership, or transfer leadership to the NodeId.
 using MoveStage = std::variant<MoveWaits, MoveIsDone, consensus::Membership, NodeId>;
 

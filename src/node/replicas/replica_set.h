@@ -6,15 +6,13 @@
 // Invariants:
 //   1. Each change of a state is a legal transition (life_cycle.h).
 //   2. A replica is erased only here, as reconcile() says, and never while its copy is needed.
-//   3. No replica is erased while the node knows of a fork. It may have the only copy of its side's writes, and a link
-//      shows only the first group that has forked. The exception is an empty replica that blocks a split.
-//   4. The node is quarantined if the other side of a fork has moved the forked group away from it. The voters that its
-//      replica knows might never outvote it, because they may have left the group too.
+//   3. A replica is erased only on proof (erasure_proof.h). An operator's deletion counts as one.
 // Owned by the product's service, on the loop.
 
 #include <algorithm>
 #include <functional>
 #include <memory>
+#include <set>
 #include <unordered_map>
 #include <utility>
 #include <variant>
@@ -24,6 +22,7 @@
 #include "base/match.h"
 #include "node/node.h"
 #include "node/replicas/life_cycle.h"
+#include "node/replicas/set_aside_list.h"
 
 namespace quorate::node {
 
@@ -33,7 +32,7 @@ class ReplicaSet {
   explicit ReplicaSet(Node& node) : node_(node) {}
 
   /// Notes the logs and tombstones that the node has found of the product's groups. Call it in Service::open().
-  void open(const std::function<bool(GroupId)>& is_own) {
+  [[nodiscard]] Status open(const std::function<bool(GroupId)>& is_own) {
     for (const GroupId group : node_.host().absent_groups()) {
       states_[group] = Logged();
     }
@@ -41,6 +40,13 @@ class ReplicaSet {
       states_[group] = Tombstone();
     }
     std::erase_if(states_, [&is_own](const auto& one) { return !is_own(one.first); });
+    QUORATE_TRY(set_aside_.open(is_own));
+    for (const GroupId group : std::set(set_aside_.groups())) {
+      if (stage_of(group) != ReplicaStage::logged) {
+        set_aside_.remove(group);  // a crash has interrupted its erasure, or an older version has erased it
+      }
+    }
+    return {};
   }
 
   /// All groups that are not absent, in ascending order.
@@ -79,28 +85,18 @@ class ReplicaSet {
     });
   }
 
-  /// Tells whether the product's table places a group on a node.
-  using IsHost = std::function<bool(NodeId)>;
-  /// Returns the next step that brings the replica in line with `facts`. May quarantine the node (invariant 4).
-  [[nodiscard]] ReplicaAction decide(GroupId group, const ReplicaFacts& facts, const IsHost& is_host) {
-    const ReplicaAction action = reconcile(stage_of(group), facts);
-    if (action == ReplicaAction::none || facts.placement == ReplicaFacts::Placement::here) {
-      return action;
-    }
-    const group::HistoryStatus history = node_.host().history();
-    bool knows_fork = history.quarantine.has_value();
-    for (const auto& [other, refusal] : history.diverged_peers) {
-      if (refusal.code != peer::RefusalCode::forked) {
-        continue;
-      }
-      knows_fork = true;
-      if (refusal.divergence.group == group && is_host(other) && is_voter_by_own_log(group)) {
-        node_.host().quarantine(refusal.divergence);
-        break;
-      }
-    }
-    return knows_fork ? ReplicaAction::wait : action;
+  /// Returns the next step that brings the replica in line with `facts`.
+  [[nodiscard]] ReplicaAction decide(GroupId group, const ReplicaFacts& facts) const {
+    return reconcile(stage_of(group), facts);
   }
+
+  // ---- replicas without proof
+  /// False if the node keeps no lineage, and so cannot tell histories apart.
+  [[nodiscard]] bool needs_proofs() const { return node_.options().host.mesh.checks_history; }
+  [[nodiscard]] const std::set<GroupId>& set_aside_groups() const { return set_aside_.groups(); }
+  [[nodiscard]] bool is_set_aside(GroupId group) const { return set_aside_.groups().contains(group); }
+  void set_aside(GroupId group) { set_aside_.add(group); }
+  void take_back(GroupId group) { set_aside_.remove(group); }
 
   // ---- transitions
   void on_creating(GroupId group, Creation creation = {}) { advance(group, Creating{creation}); }
@@ -111,6 +107,7 @@ class ReplicaSet {
   [[nodiscard]] Status erase(GroupId group, const ReplicaFacts& facts, Callback<> erased) {
     const std::optional<ReplicaStage> next = erasing_stage(stage_of(group), facts);
     QUORATE_ASSERT(!facts.is_needed, "a copy is erased only when enough others have its data", group);
+    QUORATE_ASSERT(facts.proof == Proof::given, "a copy is erased only on proof", group);
     QUORATE_ASSERT(next.has_value(), "the replica is due", group);
     const bool leaves_tombstone = next == ReplicaStage::retiring;
     if (leaves_tombstone) {
@@ -125,6 +122,7 @@ class ReplicaSet {
   }
   /// Destroys the product's object.
   void on_erased(GroupId group) {
+    set_aside_.remove(group);
     stage_of(group) == ReplicaStage::removing ? advance(group, Absent()) : advance(group, Tombstone());
   }
 
@@ -144,12 +142,6 @@ class ReplicaSet {
   using Removing = Tagged<ReplicaStage::removing, std::unique_ptr<Replica>>;
   using State = std::variant<Absent, Logged, Tombstone, Creating, Running, Retiring, Removing>;
 
-  /// True if the replica's log has no sign of its removal. A voter that its own side removes usually has that entry,
-  /// because a quorum without the forked peer needs it.
-  [[nodiscard]] bool is_voter_by_own_log(GroupId group) const {
-    return stage_of(group) == ReplicaStage::running &&
-           node_.host().status(group).has_committed_vote(node_.identity().self);
-  }
   [[nodiscard]] const State& state_of(GroupId group) const {
     const auto found = states_.find(group);
     return found == states_.end() ? absent_ : found->second;
@@ -166,6 +158,7 @@ class ReplicaSet {
   }
 
   Node& node_;
+  SetAsideList set_aside_{node_};
   const State absent_{};
   std::unordered_map<GroupId, State> states_;
 };

@@ -15,7 +15,7 @@ class OneReplica : public ::testing::Test, public ScriptedNode {
     replicas_.emplace(server()).on_started(kGroup, std::make_unique<int>(7));
   }
   void erase(ReplicaFacts::Placement placement) {
-    EXPECT_TRUE(replicas_->erase(kGroup, {.placement = placement, .is_needed = false},
+    EXPECT_TRUE(replicas_->erase(kGroup, {.placement = placement, .is_needed = false, .proof = Proof::given},
                                  Callback<>::to<&OneReplica::on_erased>(this)));
     EXPECT_TRUE(replicas_->is_being_erased(kGroup));
   }
@@ -40,6 +40,20 @@ TEST_F(OneReplica, KeepsItsObjectUntilTheErasureHasEnded) {
   EXPECT_FALSE(has_object(8));
   finish_erasure();
   EXPECT_FALSE(has_object(7));
+}
+
+TEST_F(OneReplica, StaysSetAsideUntilItIsErased) {
+  const auto stored = [this](bool is_own) {
+    SetAsideList list(server());
+    EXPECT_TRUE(list.open([is_own](GroupId) { return is_own; }));
+    return list.groups();
+  };
+  replicas_->set_aside(kGroup);
+  EXPECT_EQ(stored(true), std::set{kGroup});
+  EXPECT_TRUE(stored(false).empty());
+  erase(ReplicaFacts::Placement::elsewhere);
+  finish_erasure();
+  EXPECT_TRUE(stored(true).empty());
 }
 
 TEST_F(OneReplica, LeavesATombstoneUntilItsGroupIsGone) {

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/text.h"
+#include "ranges/admin/key_spaces.h"
 #include "ranges/admin/key_text.h"
 
 namespace quorate::ranges {
@@ -171,6 +172,35 @@ std::vector<Finding> diagnose_ranges(const RangeStatistics& statistics, const Pl
       finding.headline += " in the transactional key space";
       finding.resolved_message += " in the transactional key space";
     }
+  }
+  return findings;
+}
+
+std::vector<Finding> diagnose_histories(const RangeTable& range_table, const std::string& node,
+                                        std::span<const RangeState> set_aside) {
+  std::vector<Finding> findings;
+  if (!set_aside.empty()) {
+    const RangeId first = set_aside.front().descriptor.id;
+    const std::string arguments = " " + std::to_string(first.value()) + " --node " + node + "`";
+    findings.push_back(
+        {.kind = "replica_set_aside",
+         .headline = "node " + node + " has set aside its replica of range " + std::to_string(first.value()) +
+                     (set_aside.size() == 1 ? "" : " and " + std::to_string(set_aside.size() - 1) + " more"),
+         .impact = "it may have acknowledged writes that the cluster lacks, so it is kept. It serves nothing",
+         .advice = "read it with `quorate range read-set-aside" + arguments +
+                   ", and write back the keys that you need. Only then run `quorate range delete-set-aside" + arguments,
+         .resolved_message =
+             "node " + node + " has no " + std::string(adjective_of(kind_of(first))) + " replica set aside any more"});
+  }
+  if (std::ranges::any_of(range_table.nodes, [](const auto& one) { return one.second.has_seen_rollback; })) {
+    findings.push_back(
+        {.urgency = Urgency::now,
+         .kind = "transactions_may_be_torn",
+         .headline = "after a rollback or a recovery, the transactional ranges may have gone back to different moments",
+         .impact = "a transaction may be committed in one range and missing in another",
+         .advice = "restore a backup from `quorate backup`, which has all ranges at one timestamp. Or check your data, "
+                   "and run `quorate range acknowledge-rollback`; see docs/operating/one-history.md#transactions",
+         .resolved_message = "the rollback of the transactional ranges is acknowledged"});
   }
   return findings;
 }

@@ -62,6 +62,13 @@ constexpr auto kRangeListFields = [](auto& field, auto& list) {
   field(1, list.ranges, kRangeReportFields);
   field(2, list.next);
 };
+constexpr auto kSetAsideListFields = [](auto& field, auto& list) {
+  field(1, list.node);
+  field(2, list.ranges, kRangeReportFields);
+};
+constexpr auto kSetAsideQueryFields = [](auto& field, auto& query) {
+  field.in_order(query.node, query.range, query.from);
+};
 constexpr auto kMapQueryFields = [](auto& field, auto& query) {
   field.in_order(query.first, query.count, query.columns);
 };
@@ -78,12 +85,20 @@ constexpr auto kRecoveryPlanFields = [](auto& field, auto& recovery) {
 
 }  // namespace
 
+std::string encode_call(const SetAsideList& list) { return codec::encode_message(list, kSetAsideListFields); }
+std::string encode_call(const SetAsideQuery& query) { return codec::encode_message(query, kSetAsideQueryFields); }
 std::string encode_call(const NodeList& list) { return codec::encode_message(list, kNodeListFields); }
 std::string encode_call(const ListQuery& query) { return codec::encode_message(query, kListQueryFields); }
 std::string encode_call(const RangeList& list) { return codec::encode_message(list, kRangeListFields); }
 std::string encode_call(const MapQuery& query) { return codec::encode_message(query, kMapQueryFields); }
 std::string encode_call(const RecoveryPlan& plan) { return codec::encode_message(plan, kRecoveryPlanFields); }
 
+std::optional<SetAsideList> decode_set_aside_list(ByteView bytes) {
+  return codec::decode_message<SetAsideList>(bytes, kSetAsideListFields);
+}
+std::optional<SetAsideQuery> decode_set_aside_query(ByteView bytes) {
+  return codec::decode_message<SetAsideQuery>(bytes, kSetAsideQueryFields);
+}
 std::optional<NodeList> decode_node_list(ByteView bytes) {
   return codec::decode_message<NodeList>(bytes, kNodeListFields);
 }
@@ -106,7 +121,8 @@ std::string encode_call(const AdminCommand& command) {
       std::visit(Match{[](const SplitCommand& one) { return codec::encode_message(one, kSplitCommandFields); },
                        [](const StepCommand& one) { return encode_operator_step(one.step); },
                        [](const DrainCommand& one) { return codec::encode_message(one, kDrainCommandFields); },
-                       [](const RecoverCommand& one) { return codec::encode_message(one, kRecoverCommandFields); }},
+                       [](const RecoverCommand& one) { return codec::encode_message(one, kRecoverCommandFields); },
+                       [](const AcknowledgeRollbackCommand&) { return std::string(); }},
                  command);
   return codec::FieldWriter().bytes(static_cast<std::uint32_t>(command.index() + 1), nested).take();
 }
@@ -136,6 +152,7 @@ std::optional<AdminCommand> decode_admin_command(ByteView bytes) {
       sort_unique(recover->lost);
       return AdminCommand(std::move(*recover));
     }
+    case 5: return AcknowledgeRollbackCommand();
     default: return std::nullopt;
   }
 }

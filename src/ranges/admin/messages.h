@@ -20,13 +20,17 @@
 namespace quorate::ranges {
 
 // Any user may make these calls.
-inline constexpr std::string_view kNodesCall = "nodes";  ///< response: NodeList
-inline constexpr std::string_view kListCall = "list";    ///< request: ListQuery; response: RangeList
-inline constexpr std::string_view kMapCall = "map";      ///< request: MapQuery; response: JSON
+inline constexpr std::string_view kNodesCall = "nodes";         ///< response: NodeList
+inline constexpr std::string_view kListCall = "list";           ///< request: ListQuery; response: RangeList
+inline constexpr std::string_view kMapCall = "map";             ///< request: MapQuery; response: JSON
+inline constexpr std::string_view kSetAsideCall = "set-aside";  ///< response: SetAsideList
 // The following calls require the root role. They may be retried after ErrorCode::busy.
 inline constexpr std::string_view kAdminCommandCall = "order";  ///< request: AdminCommand
 inline constexpr std::string_view kPlanCall = "plan";           ///< request: RecoverCommand; response: RecoveryPlan
 inline constexpr std::string_view kDumpCall = "dump";           ///< raw only; request: Dump; response: Reply
+/// These two have a SetAsideQuery as their request, and fail with ErrorCode::foreign on any other node than it names.
+inline constexpr std::string_view kReadSetAsideCall = "read-set-aside";  ///< response: Reply
+inline constexpr std::string_view kDeleteSetAsideCall = "delete-set-aside";
 
 /// The name under which a member serves one of the calls above.
 [[nodiscard]] inline std::string call_name(KeySpaceKind kind, std::string_view call) {
@@ -71,12 +75,28 @@ struct MapQuery {
   std::uint64_t columns = 0;
 };
 
+/// The replicas that the responding node has set aside. Only the descriptor and the size of each are set.
+struct SetAsideList {
+  NodeId node{};
+  std::vector<RangeReport> ranges{};
+};
+
+struct SetAsideQuery {
+  NodeId node{};
+  RangeId range{};
+  std::string from{};  ///< for a read: the first key of the page
+};
+
+[[nodiscard]] std::string encode_call(const SetAsideList& list);
+[[nodiscard]] std::string encode_call(const SetAsideQuery& query);
 [[nodiscard]] std::string encode_call(const NodeList& list);
 [[nodiscard]] std::string encode_call(const ListQuery& query);
 [[nodiscard]] std::string encode_call(const RangeList& list);
 [[nodiscard]] std::string encode_call(const MapQuery& query);
 [[nodiscard]] std::string encode_call(const AdminCommand& command);
 [[nodiscard]] std::string encode_call(const RecoveryPlan& plan);
+[[nodiscard]] std::optional<SetAsideList> decode_set_aside_list(ByteView bytes);
+[[nodiscard]] std::optional<SetAsideQuery> decode_set_aside_query(ByteView bytes);
 [[nodiscard]] std::optional<NodeList> decode_node_list(ByteView bytes);
 [[nodiscard]] std::optional<ListQuery> decode_list_query(ByteView bytes);
 [[nodiscard]] std::optional<RangeList> decode_range_list(ByteView bytes);

@@ -46,6 +46,10 @@ void AdminRpcHandlers::add_to(service::OperatorCalls& calls) {
   add(kMapCall, false, &AdminRpcHandlers::serve_map);
   add(kAdminCommandCall, true, &AdminRpcHandlers::serve_admin_command);
   add(kPlanCall, true, &AdminRpcHandlers::serve_plan);
+  add(kSetAsideCall, false, &AdminRpcHandlers::serve_set_aside);
+  add(kReadSetAsideCall, true, &AdminRpcHandlers::serve_read_set_aside);
+  calls[call_name(kind(), kReadSetAsideCall)].is_polled = true;
+  add(kDeleteSetAsideCall, true, &AdminRpcHandlers::serve_delete_set_aside);
   if (transactions_ == nullptr) {
     add(kDumpCall, true, &AdminRpcHandlers::serve_dump);
     calls[call_name(kind(), kDumpCall)].is_polled = true;
@@ -135,6 +139,39 @@ void AdminRpcHandlers::serve_list(const Buffer& request, Done done) {
 void AdminRpcHandlers::serve_map(const Buffer& request, Done done) {
   const std::optional<MapQuery> query = decode_map_query(request.view());
   done(query ? Result<std::string>(draw_map(*query, list_nodes(), space_.ranges(), space_.steps())) : malformed());
+}
+
+// ---- replicas that are set aside ------------------------------------------------------------------------
+
+Result<SetAsideQuery> AdminRpcHandlers::own_set_aside_query(const Buffer& request) const {
+  std::optional<SetAsideQuery> query = decode_set_aside_query(request.view());
+  if (!query) {
+    return malformed();
+  }
+  if (query->node != self_) {
+    return fail(ErrorCode::foreign, "the call is for another node");
+  }
+  return std::move(*query);
+}
+
+void AdminRpcHandlers::serve_set_aside(const Buffer& /*request*/, Done done) {
+  SetAsideList list{.node = self_};
+  for (const RangeState& state : space_.set_aside()) {
+    list.ranges.push_back({.descriptor = with_user_keys(state.descriptor), .size_bytes = state.size_bytes});
+  }
+  done(encode_call(list));
+}
+
+void AdminRpcHandlers::serve_read_set_aside(const Buffer& request, Done done) {
+  const Result<SetAsideQuery> query = own_set_aside_query(request);
+  const Result<Reply> page = query ? space_.read_set_aside(query->range, query->from) : std::unexpected(query.error());
+  done(page ? Result<std::string>(encode_reply(*page).view()) : std::unexpected(page.error()));
+}
+
+void AdminRpcHandlers::serve_delete_set_aside(const Buffer& request, Done done) {
+  const Result<SetAsideQuery> query = own_set_aside_query(request);
+  const Status deleted = query ? space_.delete_set_aside(query->range) : std::unexpected(query.error());
+  done(deleted ? Result<std::string>() : std::unexpected(deleted.error()));
 }
 
 // ---- calls that wait for the key space ------------------------------------------------------------------

@@ -68,6 +68,10 @@ class AdminRpcHandlers {
   void serve_admin_command(const Buffer& request, Done done);
   void serve_plan(const Buffer& request, Done done);
   void serve_dump(const Buffer& request, Done done);
+  [[nodiscard]] Result<SetAsideQuery> own_set_aside_query(const Buffer& request) const;
+  void serve_set_aside(const Buffer& request, Done done);
+  void serve_read_set_aside(const Buffer& request, Done done);
+  void serve_delete_set_aside(const Buffer& request, Done done);
 
   [[nodiscard]] Waiting& wait(Done done) {
     return waiting_.at(waiting_.add({}, Instant::max(), std::move(done)).ticket);

@@ -84,6 +84,9 @@ health::ServiceReport RangesService::health() const {
       std::ranges::move(diagnose_transactions(known), std::back_inserter(report.alarms));
     }
   }
+  std::ranges::move(
+      diagnose_histories(key_space_.range_table(), context_.node.options().published.name, key_space_.set_aside()),
+      std::back_inserter(report.alarms));
   return report;
 }
 

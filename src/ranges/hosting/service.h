@@ -31,6 +31,7 @@ class RangesService final : public server::HostedService {
   [[nodiscard]] Status open() override;
   void start(const std::function<void()>& ready) override { key_space_.start(ready); }
   [[nodiscard]] bool has_all_groups() const override { return key_space_.has_all_groups(); }
+  [[nodiscard]] bool is_set_aside(GroupId group) const override { return key_space_.is_set_aside(group); }
   [[nodiscard]] std::optional<std::string> needs(NodeId member) const override { return key_space_.needs(member); }
   [[nodiscard]] health::ServiceReport health() const override;
   [[nodiscard]] bool has_pending_requests() const override;

@@ -1,6 +1,7 @@
 // Decides whether a node may leave the cluster now. See needs() in placement.h.
 
 #include <algorithm>
+#include <utility>
 
 #include "ranges/placement/placement.h"
 #include "ranges/placement/projected_cluster.h"
@@ -20,6 +21,16 @@ bool depends_on(const Range& range, const Node& node) {
   // Do this check even if `node` is down: it may just be restarting, and the range would then need it for a majority.
   const std::size_t others_up = range.copies_up - (node.is_up() && !range.view->is_pending(node.view->id) ? 1 : 0);
   return descriptor.is_joint || others_up < majority_of(descriptor.voters.size());
+}
+
+/// True if the range may lose its quorum without `node`, once it has the voters that its leader has announced.
+bool will_depend_on(const RangeView& range, std::span<const NodeView> nodes, NodeId node) {
+  const auto remains = [&](NodeId voter) {
+    const auto found = std::ranges::find(nodes, voter, &NodeView::id);
+    return voter != node && found != nodes.end() && found->health == NodeView::Health::up && !range.is_pending(voter);
+  };
+  return std::ranges::count(range.next_voters, node) != 0 &&
+         std::cmp_less(std::ranges::count_if(range.next_voters, remains), majority_of(range.next_voters.size()));
 }
 
 /// Returns a reason why the range may depend on `node` although its descriptor does not show it, or nullopt.
@@ -71,6 +82,10 @@ std::optional<std::string> needs(std::span<const NodeView> nodes, std::span<cons
     for (const placement::Range& range : layout.ranges()) {
       if (std::optional<std::string> doubt = placement::doubt_about(range, *leaving)) {
         return doubt;
+      }
+      if (range.view->is_stale || placement::will_depend_on(*range.view, nodes, node)) {
+        return "range " + std::to_string(range.descriptor().id.value()) + " may be moving, and may then need " +
+               leaving->name() + "; try again";
       }
     }
     return std::nullopt;

@@ -7,6 +7,7 @@ namespace {
 
 const std::vector<NodeId> kFirstNode = node_ids({1});
 const std::vector<NodeId> kThirdNode = node_ids({3});
+const std::vector<NodeId> kNextVoters = node_ids({1, 3, 4});
 
 void as_it_is(ModelCluster&) {}
 void add_learner_4(ModelCluster& c) { c.range(1).descriptor.learners = node_ids({4}); }
@@ -33,6 +34,20 @@ TEST(NodeRemoval, IsRefusedWhileARangeMayNeedTheNode) {
       {"a joint change", "uuuu", 1, "for a majority", [](ModelCluster& c) { c.range(1).descriptor.is_joint = true; }},
       {"the node has no replica", "uudu", 4, kAllowed},
       {"a learner may have been promoted", "uuud", 4, "for a majority", add_learner_4},
+      {"the next voters need it", "uudu", 4, "may be moving",
+       [](ModelCluster& c) { c.range(1).view.next_voters = kNextVoters; }},
+      {"the next voters can spare it", "uuuu", 4, kAllowed,
+       [](ModelCluster& c) { c.range(1).view.next_voters = kNextVoters; }},
+      {"it is not among the next voters", "uuud", 2, kAllowed,
+       [](ModelCluster& c) { c.range(1).view.next_voters = kFirstNode; }},
+      {"another next voter lags", "uuuu", 4, "may be moving",
+       [](ModelCluster& c) {
+         c.range(1).view.next_voters = kNextVoters;
+         c.range(1).view.pending = kThirdNode;
+       }},
+      {"it will be the only voter", "uuuu", 1, "may be moving",
+       [](ModelCluster& c) { c.range(1).view.next_voters = kFirstNode; }},
+      {"the view is stale", "uuuu", 4, "may be moving", [](ModelCluster& c) { c.range(1).view.is_stale = true; }},
       {"a dead learner", "uuux", 4, kAllowed, add_learner_4},
       {"no leader", "dudu", 4, "has no leader", [](ModelCluster& c) { c.range(1).view.leader = NodeId(); }},
       {"another voter awaits a copy", "uuuu", 1, "waits for the copy", await_copy_on_3},

@@ -54,6 +54,7 @@ struct NodeView {
   std::int64_t room_bytes = INT64_MAX / 2;  ///< the disk space that balancing may fill; may be negative
   std::int64_t excess_bytes = 0;            ///< if positive, replicas of this size should leave before the disk is full
   bool is_up_for_others = false;            ///< the node that made this view has no link to it, but another node has
+  std::vector<RangeId> set_aside{};  ///< the ranges that the node cannot take, because it keeps an earlier replica
 };
 
 struct RangeView {
@@ -66,6 +67,10 @@ struct RangeView {
   /// Voters that are not caught up: they lack the range's data, or lag by more than an election timeout. They do not
   /// count as copies of the range.
   std::span<const NodeId> pending{};
+  /// The voters that the range may already have, although the descriptor does not show them yet. Usually empty.
+  std::span<const NodeId> next_voters{};
+  /// The leader may know of a change of voters that neither the descriptor nor `next_voters` shows.
+  bool is_stale = false;
 
   [[nodiscard]] bool is_pending(NodeId voter) const { return std::ranges::find(pending, voter) != pending.end(); }
 };

@@ -57,6 +57,16 @@ TEST(Placement, TheVotersOfTheHighestRankShareTheLeaders) {
   EXPECT_EQ(cluster.shares(&Share::leaders), (std::vector<std::int64_t>{0, 6, 6}));
 }
 
+TEST(Placement, ARangeAvoidsANodeThatHasSetItsReplicaAside) {
+  for (const std::uint64_t keeper : {4U, 5U}) {
+    ModelCluster cluster(5);
+    cluster.add_range(node_ids({1, 2, 3}), 1000);
+    cluster.node(3).health = NodeView::Health::dead;
+    cluster.node(keeper).set_aside = {RangeId(1)};
+    EXPECT_EQ(cluster.plan().at(0).voters, node_ids({1, 2, 9 - keeper}));
+  }
+}
+
 TEST(Placement, ReplicasLeaveADiskThatFillsUpForOneWithRoom) {
   ModelCluster cluster(5);
   for (int i = 0; i < 12; ++i) {

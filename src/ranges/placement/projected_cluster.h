@@ -100,10 +100,12 @@ class ProjectedCluster {
     return node.incoming_replicas < options_.moves_per_node &&
            node.incoming_bytes / kFullRanges < options_.range_max_bytes;
   }
-  /// True if the node's disk has room for the range, even if that grows by a full range's size.
+  /// True if the node's disk has room for the range, even if that grows by a full range's size. A replica that
+  /// is set aside takes the range's place.
   [[nodiscard]] bool has_room(const Node& node, const Range& range) const {
     const std::int64_t added = static_cast<std::int64_t>(node.incoming_bytes) + range.size_bytes();
-    return 2 * added + static_cast<std::int64_t>(options_.range_max_bytes) <= node.view->room_bytes;
+    return 2 * added + static_cast<std::int64_t>(options_.range_max_bytes) <= node.view->room_bytes &&
+           std::ranges::count(node.view->set_aside, range.descriptor().id) == 0;
   }
   [[nodiscard]] bool may_transfer() const { return transfers_ < options_.max_transfers; }
   [[nodiscard]] bool may_merge() const { return merges_ < options_.max_merges; }

@@ -19,7 +19,9 @@ enum CommandField : std::uint32_t {
   kAllocateIds,
   kReplaceRange,
   kFillGap,
-  kOfTransactions
+  kOfTransactions,
+  kRecordEnd,
+  kNoteRollback
 };
 
 std::optional<RangeTableCommand> decode_bootstrap_first_range(ByteView bytes) {
@@ -77,14 +79,15 @@ std::vector<Replacement> read_further_replacements(ByteView bytes) {
 std::string encode_node(const NodeEntry& node) {
   codec::FieldWriter out;
   out.number(1, node.id.value()).bytes(2, node.name).bytes(3, node.address).bytes_if_set(4, node.zone);
-  return out.bytes_if_set(5, node.host).number_if_set(6, node.is_draining).number_if_set(7, node.is_new).take();
+  out.bytes_if_set(5, node.host).number_if_set(6, node.is_draining).number_if_set(7, node.is_new);
+  return out.number_if_set(8, node.has_seen_rollback).take();
 }
 
 std::optional<NodeEntry> decode_node(ByteView bytes) {
   NodeEntry node;
   std::uint64_t id = 0;
-  if (!codec::read_fields<1, 2, 3, 4, 5, 6, 7>(bytes, id, node.name, node.address, node.zone, node.host,
-                                               node.is_draining, node.is_new) ||
+  if (!codec::read_fields<1, 2, 3, 4, 5, 6, 7, 8>(bytes, id, node.name, node.address, node.zone, node.host,
+                                                  node.is_draining, node.is_new, node.has_seen_rollback) ||
       id == 0) {
     return std::nullopt;
   }
@@ -111,7 +114,9 @@ Buffer encode_range_table_command(const RangeTableCommand& command) {
             [&](const AllocateIds& one) { out.number(1, one.count); },
             [&](const ReplaceRange& one) { write_replacements(one.lost, one.survivor, one.further, out); },
             [&](const FillGap& one) { write_replacements(one.left, one.node, one.further, out); },
-            [&](const TransactionCommand& one) { out.bytes(1, encode_transaction_command(one)); }},
+            [&](const TransactionCommand& one) { out.bytes(1, encode_transaction_command(one)); },
+            [&](const RecordEnd& one) { out.bytes(1, one.history).number(2, one.range.value()); },
+            [&](const NoteRollback& one) { out.number(1, one.node.value()); }},
       command);
   return codec::FieldWriter().bytes(static_cast<std::uint32_t>(command.index() + 1), out.take()).take_buffer();
 }
@@ -150,6 +155,8 @@ std::optional<RangeTableCommand> decode_range_table_command(ByteView bytes) {
         return RangeTableCommand(std::move(*one));
       }
       return std::nullopt;
+    case kRecordEnd: return RecordEnd{RangeId(second), std::string(nested)};
+    case kNoteRollback: return NoteRollback{NodeId(first)};
     default: return std::nullopt;
   }
 }

@@ -7,11 +7,12 @@
 #include <variant>
 #include <vector>
 
+#include "base/version.h"
 #include "ranges/range_table/range_table.h"
 
 namespace quorate::ranges {
 
-/// A node registers its name, address and labels on every start. NodeEntry::is_draining is preserved.
+/// A node registers its name, address and labels on every start. The flags of its NodeEntry are preserved.
 struct RegisterNode {
   NodeEntry node{};
   bool has_joined = false;  ///< clears NodeEntry::is_new
@@ -52,8 +53,19 @@ struct FillGap {
   NodeId node{};
   std::vector<Replacement> further{};  ///< more ranges to create, if the keys survive on several nodes; in key order
 };
+/// Adds `history` to RangeTable::ends. Needs the cluster version kVersion.
+struct RecordEnd {
+  static constexpr Version kVersion = 6;
+  RangeId range{};
+  std::string history{};
+};
+/// Sets NodeEntry::has_seen_rollback of `node`. If `node` is none, clears it for all nodes. It needs no cluster
+/// version: an older version skips the command, and the records of nodes may differ between replicas.
+struct NoteRollback {
+  NodeId node{};
+};
 using RangeTableCommand = std::variant<RegisterNode, SetDraining, BootstrapFirstRange, ReportDescriptors, AllocateIds,
-                                       ReplaceRange, FillGap, TransactionCommand>;
+                                       ReplaceRange, FillGap, TransactionCommand, RecordEnd, NoteRollback>;
 
 [[nodiscard]] Buffer encode_range_table_command(const RangeTableCommand& command);
 /// Returns nullopt if the bytes are malformed.

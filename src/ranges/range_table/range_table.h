@@ -23,6 +23,10 @@
 
 namespace quorate::ranges {
 
+/// Added to the version of a range that replaces a lost one. The lost range may have split without telling the range
+/// table, and the new version must exceed the versions of those parts.
+inline constexpr std::uint64_t kVersionsOfLostRange = 1U << 20;
+
 struct NodeEntry {
   NodeId id{};
   std::string name{};
@@ -31,6 +35,8 @@ struct NodeEntry {
   std::string host{};
   bool is_draining = false;
   bool is_new = false;  ///< added after ranges existed, and has not yet reported that it has joined
+  /// The node has seen a rollback of disks that may have torn transactions, and no operator has acknowledged that.
+  bool has_seen_rollback = false;
   friend bool operator==(const NodeEntry&, const NodeEntry&) = default;
 };
 
@@ -53,6 +59,9 @@ struct RangeTable {
   std::map<RangeId, const RangeEntry*> by_id;
   std::set<RangeId> gone;      ///< ranges that no longer exist: merged into a neighbour, or replaced
   std::set<RangeId> replaced;  ///< gone ranges that had lost their majority
+  /// The histories of a range from which a merge or a recovery has copied its keys. Each is an encoded
+  /// node::HeldHistory. They prove that its replicas may be erased once it is gone.
+  std::map<RangeId, std::vector<std::string>> ends;
   std::map<NodeId, NodeEntry> nodes;
   RangeId next_id{};  ///< none until the first id is allocated
   /// A random number that is chosen with the first range. 0 if that happened before cluster version 4.

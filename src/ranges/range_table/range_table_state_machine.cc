@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "base/match.h"
+#include "codec/field_list.h"
 #include "codec/field_writer.h"
 #include "codec/proto_fields.h"
 #include "codec/reader.h"
@@ -13,14 +14,13 @@ namespace quorate::ranges {
 namespace {
 
 constexpr char kAppliedRecord = 'a';
+constexpr char kEndsRecord = 'e';
 constexpr char kNextIdRecord = 'i';
 constexpr char kNodeRecord = 'n';
 constexpr char kRangeRecord = 'r';
 constexpr char kTransactionsRecord = 't';
 
-/// Added to the version of a range that replaces a lost one. The lost range may have split without telling the range
-/// table, and the new version must exceed the versions of those parts.
-constexpr std::uint64_t kVersionsOfLostRange = 1U << 20;
+constexpr auto kEndsFields = [](auto& field, auto& histories) { field(2, histories); };
 
 std::string encode_entry(const RangeEntry& entry) {
   codec::FieldWriter out;
@@ -79,39 +79,42 @@ group::WorkStatus RangeTableStateMachine::apply(const EntryId& id, const Buffer&
 RangeId RangeTableStateMachine::apply_command(RangeTableCommand& command) {
   const RangeTable& range_table = live_.range_table;
   RangeId result;
-  std::visit(Match{[&](RegisterNode& one) {
-                     const auto known = range_table.nodes.find(one.node.id);
-                     one.node.is_draining = known != range_table.nodes.end() && known->second.is_draining;
-                     one.node.is_new = known == range_table.nodes.end() ? !range_table.ranges.empty()
-                                                                        : known->second.is_new && !one.has_joined;
-                     set_node(std::move(one.node));
-                   },
-                   [&](SetDraining& one) {
-                     if (const auto known = range_table.nodes.find(one.node); known != range_table.nodes.end()) {
-                       NodeEntry node = known->second;
-                       node.is_draining = one.is_draining;
-                       set_node(std::move(node));
-                     }
-                   },
-                   [&](BootstrapFirstRange& one) {
-                     if (range_table.ranges.empty()) {
-                       live_.range_table.founding_id = one.founding_id;  // allocate_ids() saves it
-                       set_entry({.descriptor = {.id = allocate_ids(1),
-                                                 .version = 1,
-                                                 .voters = std::move(one.voters),
-                                                 .members_index = LogIndex(1)},
-                                  .is_bootstrapped = true});
-                     }
-                   },
-                   [&](ReportDescriptors& one) {
-                     for (Descriptor& range : one.ranges) {
-                       report(std::move(range));
-                     }
-                   },
-                   [&](AllocateIds& one) { result = allocate_ids(one.count); },
-                   [&](ReplaceRange& one) { result = replace(one); }, [&](FillGap& one) { result = fill_gap(one); },
-                   [&](TransactionCommand& one) { apply_command(one, live_.range_table.transactions); }},
-             command);
+  std::visit(
+      Match{[&](RegisterNode& one) {
+              const auto known = range_table.nodes.find(one.node.id);
+              one.node.is_draining = known != range_table.nodes.end() && known->second.is_draining;
+              one.node.is_new = known == range_table.nodes.end() ? !range_table.ranges.empty()
+                                                                 : known->second.is_new && !one.has_joined;
+              one.node.has_seen_rollback = known != range_table.nodes.end() && known->second.has_seen_rollback;
+              set_node(std::move(one.node));
+            },
+            [&](SetDraining& one) {
+              if (const auto known = range_table.nodes.find(one.node); known != range_table.nodes.end()) {
+                NodeEntry node = known->second;
+                node.is_draining = one.is_draining;
+                set_node(std::move(node));
+              }
+            },
+            [&](BootstrapFirstRange& one) {
+              if (range_table.ranges.empty()) {
+                live_.range_table.founding_id = one.founding_id;  // allocate_ids() saves it
+                set_entry({.descriptor = {.id = allocate_ids(1),
+                                          .version = 1,
+                                          .voters = std::move(one.voters),
+                                          .members_index = LogIndex(1)},
+                           .is_bootstrapped = true});
+              }
+            },
+            [&](ReportDescriptors& one) {
+              for (Descriptor& range : one.ranges) {
+                report(std::move(range));
+              }
+            },
+            [&](AllocateIds& one) { result = allocate_ids(one.count); },
+            [&](ReplaceRange& one) { result = replace(one); }, [&](FillGap& one) { result = fill_gap(one); },
+            [&](TransactionCommand& one) { apply_command(one, live_.range_table.transactions); },
+            [&](RecordEnd& one) { record_end(std::move(one)); }, [&](NoteRollback& one) { note_rollback(one.node); }},
+      command);
   return result;
 }
 
@@ -126,6 +129,24 @@ void RangeTableStateMachine::set_node(NodeEntry node) {
   const NodeId id = node.id;
   live_.range_table.nodes[id] = std::move(node);
   observer_.on_nodes_changed();
+}
+
+void RangeTableStateMachine::note_rollback(NodeId node) {
+  for (const auto& [id, entry] : live_.range_table.nodes) {
+    if (node.is_none() ? entry.has_seen_rollback : id == node) {
+      NodeEntry changed = entry;
+      changed.has_seen_rollback = !node.is_none();
+      set_node(std::move(changed));
+    }
+  }
+}
+
+void RangeTableStateMachine::record_end(RecordEnd end) {
+  std::vector<std::string>& histories = live_.range_table.ends[end.range];
+  if (std::ranges::count(histories, end.history) == 0) {
+    histories.push_back(std::move(end.history));
+    save(kEndsRecord, end.range.value(), codec::encode_message(histories, kEndsFields));
+  }
 }
 
 /// Updates the table with the reported descriptor `range`. A range's first key never changes, so a range has ceased to
@@ -272,6 +293,8 @@ Status RangeTableStateMachine::load(ByteView key, ByteView value, State& state) 
     is_valid = is_valid && codec::read_fields<2>(value, state.range_table.founding_id);
   } else if (kind == kRangeRecord) {
     is_valid = is_valid && load_range(RangeId(id), value, state.range_table);
+  } else if (kind == kEndsRecord) {
+    is_valid = is_valid && codec::ListDecoder::decode(value, nullptr, state.range_table.ends[RangeId(id)], kEndsFields);
   } else if (kind == kTransactionsRecord) {
     std::optional<TransactionState> transactions = decode_transaction_state(value);
     is_valid = is_valid && transactions.has_value();
@@ -311,6 +334,7 @@ void RangeTableStateMachine::open_view(const std::shared_ptr<group::StateView>& 
     switch (key.front()) {
       case kNextIdRecord: return "the next range id";
       case kRangeRecord: return "the entry of range " + std::to_string(codec::Reader(key.substr(1)).u64());
+      case kEndsRecord: return "the last history of range " + std::to_string(codec::Reader(key.substr(1)).u64());
       case kTransactionsRecord: return "the timestamps and safe points";
       default: return {};
     }
@@ -328,6 +352,9 @@ void RangeTableStateMachine::hash_into(Hasher& hasher) const {
   }
   for (const RangeId range : range_table.gone) {
     hasher.add(range);
+  }
+  for (const auto& [range, histories] : range_table.ends) {
+    hasher.add(codec::encode_message(histories, kEndsFields));
   }
   for (const auto& [id, node] : range_table.nodes) {
     hasher.add(encode_node(node));

@@ -74,6 +74,8 @@ class RangeTableStateMachine final : public group::StateMachine {
   [[nodiscard]] RangeId apply_command(RangeTableCommand& command);
   void apply_command(const TransactionCommand& command, TransactionState& state);
   void set_node(NodeEntry node);
+  void note_rollback(NodeId node);
+  void record_end(RecordEnd end);
   void report(Descriptor range);
   [[nodiscard]] RangeId replace(const ReplaceRange& command);
   [[nodiscard]] RangeId fill_gap(const FillGap& command);

@@ -105,6 +105,10 @@ TEST(RangeTable, RecordsHaveExactlyTheCollectedCommands) {
   range_table.apply(RegisterNode{{.id = NodeId(1), .name = "n1", .zone = "b"}});
   EXPECT_TRUE(range_table.state_machine.table().nodes.at(NodeId(1)).is_draining);
   range_table.apply(ReportDescriptors{{range(1, "", "m", 2), range(2, "m", "", 2)}});
+  for (const char* const history : {"one", "other", "one"}) {
+    range_table.apply(RecordEnd{RangeId(2), history});
+  }
+  range_table.apply(NoteRollback{NodeId(1)});
   range_table.apply(ReplaceRange{range(2, "m", "", 2), NodeId(1)});
   const LogIndex durable = range_table.state_machine.applied();
   Hasher before;
@@ -119,6 +123,8 @@ TEST(RangeTable, RecordsHaveExactlyTheCollectedCommands) {
   range_table.state_machine.hash_into(after);
   EXPECT_EQ(after.value(), before.value());
   EXPECT_EQ(range_table.state_machine.table().replaced, std::set{RangeId(2)});
+  EXPECT_EQ(range_table.state_machine.table().ends.at(RangeId(2)), (std::vector<std::string>{"one", "other"}));
+  EXPECT_TRUE(range_table.state_machine.table().nodes.at(NodeId(1)).has_seen_rollback);
 }
 
 }  // namespace

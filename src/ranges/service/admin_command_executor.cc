@@ -101,6 +101,12 @@ AdminCommandExecutor::End AdminCommandExecutor::advance(Table::Call& running, St
     if (!range.has_voter(node) && context_.node.is_unlisted(node)) {
       return fail(ErrorCode::invalid, context_.node.name_of(node) + " is not in the members file, and will be removed");
     }
+    if (!range.has_voter(node) && !context_.node.member_sync().members().status().membership.contains(node)) {
+      return fail(ErrorCode::invalid, context_.node.name_of(node) + " was removed from the cluster");
+    }
+    if (!range.has_voter(node) && !has_begun && std::ranges::count(cluster_.set_aside_on(node), range.id) > 0) {
+      return fail(ErrorCode::invalid, context_.node.name_of(node) + " has set an earlier replica of the range aside");
+    }
   }
   if (command.step.kind == Step::Kind::move && range.is_steady()) {
     const auto is_expected = [&](NodeId voter) {
@@ -173,6 +179,14 @@ AdminCommandExecutor::End AdminCommandExecutor::advance(Table::Call& running, Dr
   }
   if (!range_table_.table().nodes.contains(command.node)) {
     return fail(ErrorCode::not_found, context_.node.name_of(command.node) + " has never served ranges");
+  }
+  return Status();
+}
+
+AdminCommandExecutor::End AdminCommandExecutor::advance(Table::Call& running, AcknowledgeRollbackCommand& /*command*/) {
+  if (!running.has_written) {
+    write(running, NoteRollback{});
+    return std::nullopt;
   }
   return Status();
 }

@@ -38,6 +38,7 @@ class AdminCommandExecutor {
   [[nodiscard]] End advance(Table::Call& running, SplitCommand& command);
   [[nodiscard]] End advance(Table::Call& running, StepCommand& command);
   [[nodiscard]] End advance(Table::Call& running, DrainCommand& command);
+  [[nodiscard]] End advance(Table::Call& running, AcknowledgeRollbackCommand& command);
   [[nodiscard]] static End advance(Table::Call&, RecoverCommand&) { QUORATE_UNREACHABLE("see add()"); }
   [[nodiscard]] Status check(const Step& step) const;
   [[nodiscard]] Status check_is_up(NodeId node) const;

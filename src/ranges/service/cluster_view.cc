@@ -89,7 +89,11 @@ void ClusterView::send_to(NodeId node, Peer& peer) {
   NodeHeartbeat heartbeat{.incarnation = context_.incarnation,
                           .is_resync = !peer.has_all,
                           .is_serving = is_serving_,
-                          .has_uninitialized_replicas = !uninitialized_.empty()};
+                          .has_uninitialized_replicas = !uninitialized_.empty(),
+                          .membership_term = membership_term(),
+                          .is_sound = is_sound(),
+                          .set_aside = set_aside_on(context_.self)};
+  heartbeat.first_seen = heartbeat.is_sound ? peer.first_seen_here : Incarnation();
   const bool are_steps_due = are_steps_unsent_ || heartbeat.is_resync || steps_.empty();
   if (range_table_.is_leader() && are_steps_due) {
     heartbeat.steps = steps_;
@@ -117,6 +121,15 @@ void ClusterView::send_to(NodeId node, Peer& peer) {
   } while (peer.has_all && !rest.empty());
 }
 
+std::optional<std::uint64_t> ClusterView::heartbeat_about(RangeId range, NodeId node) const {
+  if (node == context_.self) {
+    return 0;
+  }
+  const auto peer = peers_.find(node);
+  const bool is_sent = peer != peers_.end() && peer->second.has_all && !unsent_.contains(range);
+  return is_sent ? std::optional(peer->second.sent) : std::nullopt;
+}
+
 void ClusterView::on_resync_request(NodeId from) {
   peers_[from].has_all = false;
   timer_.arm_no_later_than(context_.now() + context_.election_timeout / kNodeHeartbeatsPerElectionTimeout);
@@ -141,6 +154,12 @@ void ClusterView::on_node_heartbeat(NodeId from, const NodeHeartbeat& heartbeat)
   peer.incarnation = heartbeat.incarnation;
   liveness_.on_heartbeat(from, context_.now(), heartbeat.is_serving);
   peer.has_uninitialized_replicas = heartbeat.has_uninitialized_replicas;
+  peer.membership_term = heartbeat.membership_term;
+  peer.first_seen_there = heartbeat.first_seen;
+  context_.changes += std::exchange(peer.set_aside, heartbeat.set_aside) == heartbeat.set_aside ? 0U : 1U;
+  if (peer.first_seen_here.is_none() && heartbeat.is_serving && heartbeat.is_sound && is_sound()) {
+    peer.first_seen_here = heartbeat.incarnation;
+  }
   const NodeView::Health health = health_of(from);
   context_.changes += std::exchange(peer.health, health) == health ? 0U : 1U;
   if (heartbeat.is_resync) {
@@ -232,9 +251,22 @@ std::vector<NodeView> ClusterView::nodes() const {
       nodes.push_back({id, node.name, node.zone, node.host, health_of(id), node.is_draining || is_unlisted,
                        has_uninitialized, is_unlisted});
       add_condition(nodes.back());
+      nodes.back().set_aside = set_aside_on(id);
     }
   }
   return nodes;
+}
+
+std::vector<RangeId> ClusterView::set_aside_on(NodeId node) const {
+  if (node != context_.self) {
+    const auto peer = peers_.find(node);
+    return peer == peers_.end() ? std::vector<RangeId>() : peer->second.set_aside;
+  }
+  std::vector<RangeId> ids;
+  for (const LocalRange* const range : ranges_.set_aside()) {
+    ids.push_back(range->id);
+  }
+  return ids;
 }
 
 /// Balancing fills a disk until 1.75 times the reserve is free, and replicas leave at 1.25 times. The gap keeps them
@@ -310,6 +342,25 @@ bool ClusterView::has_committed(RangeId range) const {
   return reported != reported_.end() && reported->second.range_heartbeat.has_committed;
 }
 
+bool ClusterView::has_received(NodeId from, Incarnation incarnation, std::uint64_t heartbeat) const {
+  const auto peer = peers_.find(from);
+  return from == context_.self ||
+         (peer != peers_.end() && peer->second.incarnation == incarnation && peer->second.received >= heartbeat);
+}
+
+bool ClusterView::is_of_older_version(NodeId node) const {
+  const auto peer = peers_.find(node);
+  return peer != peers_.end() && !peer->second.incarnation.is_none() && peer->second.membership_term.is_none();
+}
+
+std::optional<bool> ClusterView::has_outlived_this_node(NodeId node) const {
+  const auto peer = peers_.find(node);
+  if (peer == peers_.end() || peer->second.incarnation.is_none()) {
+    return std::nullopt;
+  }
+  return !peer->second.first_seen_there.is_none() && peer->second.first_seen_there != context_.incarnation;
+}
+
 std::size_t ClusterView::count_lacking_here() const {
   const auto votes = [this](RangeId range) {
     const RangeEntry* entry = range_table_.table().find(range);
@@ -335,7 +386,8 @@ RangeView ClusterView::view_of(const Descriptor& listed) const {
           .load = range_heartbeat.load,
           .is_cold = range_heartbeat.is_cold,
           .is_merging = range_heartbeat.is_merging,
-          .pending = range_heartbeat.pending};
+          .pending = range_heartbeat.pending,
+          .next_voters = range_heartbeat.next_voters};
 }
 
 std::vector<RangeView> ClusterView::ranges() const {
@@ -343,6 +395,23 @@ std::vector<RangeView> ClusterView::ranges() const {
   views.reserve(range_table_.table().ranges.size());
   for (const auto& [start, entry] : range_table_.table().ranges) {
     views.push_back(view_of(entry.descriptor));
+  }
+  return views;
+}
+
+/// An earlier leader of the membership group may have approved a change. Its announcement has arrived here once the
+/// range's leader has sent a heartbeat in the present term.
+std::vector<RangeView> ClusterView::ranges_for_removal() const {
+  const Term term = membership_term();
+  std::vector<RangeView> views = ranges();
+  for (RangeView& view : views) {
+    const auto reported = reported_.find(view.descriptor->id);
+    const auto peer = peers_.find(view.leader);
+    const bool lacks_report =
+        reported != reported_.end() && reported->second.range_heartbeat.listed_index > view.descriptor->members_index;
+    const bool lacks_heartbeat = peer != peers_.end() && !is_of_older_version(view.leader) &&
+                                 (peer->second.membership_term < term || peer->second.received == 0);
+    view.is_stale = lacks_report || lacks_heartbeat;
   }
   return views;
 }

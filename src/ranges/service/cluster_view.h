@@ -33,6 +33,10 @@ class ClusterView {
   /// Sends the steps in progress to all nodes. Call it only on the range table's leader.
   void publish(std::vector<Step> steps);
 
+  /// The sequence number of a heartbeat with which `node` knows all that was published about `range`; nullopt if no
+  /// such heartbeat has been sent yet.
+  [[nodiscard]] std::optional<std::uint64_t> heartbeat_about(RangeId range, NodeId node) const;
+
   // ---- receiving
   void on_node_heartbeat(NodeId from, const NodeHeartbeat& heartbeat);
   void on_resync_request(NodeId from);
@@ -47,12 +51,23 @@ class ClusterView {
   [[nodiscard]] std::vector<NodeView> nodes() const;
   /// All ranges of the range table, by key.
   [[nodiscard]] std::vector<RangeView> ranges() const;
+  /// Like ranges(), but also sets RangeView::is_stale. For the leader of the membership group.
+  [[nodiscard]] std::vector<RangeView> ranges_for_removal() const;
+  /// See NodeView::set_aside.
+  [[nodiscard]] std::vector<RangeId> set_aside_on(NodeId node) const;
   [[nodiscard]] const std::vector<Step>& steps() const { return steps_; }
   /// The range's leader; none if unknown.
   [[nodiscard]] NodeId leader_of(RangeId range) const;
   [[nodiscard]] NodeView::Health health_of(NodeId node) const;
   /// True if a leader of the range has reported a committed entry after the range's creation.
   [[nodiscard]] bool has_committed(RangeId range) const;
+  /// True if this view includes the heartbeat with that sequence number, and all earlier ones.
+  [[nodiscard]] bool has_received(NodeId from, Incarnation incarnation, std::uint64_t heartbeat) const;
+  /// True if the node's heartbeats come from version 5, which knows no MembersRequest.
+  [[nodiscard]] bool is_of_older_version(NodeId node) const;
+  /// Whether the process of `node` has been running since an earlier incarnation of this node served. Its disk has then
+  /// not been rolled back since. Returns nullopt until it has sent a heartbeat.
+  [[nodiscard]] std::optional<bool> has_outlived_this_node(NodeId node) const;
   /// The number of ranges in which this node is a voter but lacks the data: its replica is uninitialized, or the leader
   /// reports it as lagging (policy/pending_voters.h).
   [[nodiscard]] std::size_t count_lacking_here() const;
@@ -69,12 +84,18 @@ class ClusterView {
     bool has_all = false;  ///< the peer has been sent the full list of ranges that this node leads
     bool has_uninitialized_replicas = false;
     NodeView::Health health = NodeView::Health::down;  ///< last computed health, to detect changes
+    Term membership_term;                              ///< in its last heartbeat
+    Incarnation first_seen_here;                       ///< NodeHeartbeat::first_seen, for the peer
+    Incarnation first_seen_there;                      ///< NodeHeartbeat::first_seen, from the peer
+    std::vector<RangeId> set_aside;
   };
 
   /// Fills in what the node's condition says about leaders, replicas and space.
   void add_condition(NodeView& view) const;
   /// Counts a change if any node's condition has changed in a way that matters for placement.
   void note_conditions();
+  [[nodiscard]] bool is_sound() const { return context_.node.host().history().provers.empty(); }
+  [[nodiscard]] Term membership_term() const { return context_.node.member_sync().members().status().term; }
   /// Returns true if `node` had reported that it leads a range.
   bool forget_leaderships_of(NodeId node);
   void take(NodeId from, const RangeHeartbeat& range_heartbeat);

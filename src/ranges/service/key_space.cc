@@ -7,9 +7,11 @@
 #include "ranges/service/descriptor_reporter.h"
 #include "ranges/service/key_space_extension.h"
 #include "ranges/service/leader_task_scheduler.h"
+#include "ranges/service/local/set_aside_reader.h"
 #include "ranges/service/membership_voter_changer.h"
 #include "ranges/service/placement_coordinator.h"
 #include "ranges/service/readiness.h"
+#include "ranges/service/rollback_watch.h"
 #include "ranges/service/unsafe_recovery.h"
 
 namespace quorate::ranges {
@@ -45,6 +47,10 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
 
   // RangeEvents
   void on_command_applied(LocalRange& range, const group::RequestOrigin& origin, Reply reply) override {
+    if (range.state().is_sealed() && reply.code == ReplyCode::done && range.replica != nullptr) {  // see Seal
+      const group::Lineage committed = node::committed_part_of(group::LogReader::of(*range.replica).history());
+      reply.records = Buffer::adopt(node::encode_held_history({committed, /*is_sealed=*/true}));
+    }
     requests.on_command_applied(origin, std::move(reply));
     if (range.is_leader) {
       leader_tasks.on_command_applied(range);
@@ -95,6 +101,23 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
     return !leader.is_none() && cluster.health_of(leader) == NodeView::Health::up;
   }
   bool has_committed(RangeId range) const override { return cluster.has_committed(range); }
+  void ask_for_proof(RangeId range, RangeId asker) override {
+    range_table.send(cluster.leader_of(range), ProofRequest{context.incarnation, range, asker});
+  }
+
+  void testify(NodeId to, const ProofRequest& request) {
+    const LocalRange* const range = ranges.find(request.range);
+    std::string history = range != nullptr && range->is_leader ? node::testimony_of(*range->replica) : "";
+    if (!history.empty()) {
+      range_table.send(to, ProofResponse{request, std::move(history)});
+    }
+  }
+  void on_testimony(NodeId from, ProofResponse response) {
+    if (response.request.incarnation == context.incarnation) {
+      ranges.proofs().on_testimony(from, response.request.range, response.request.asker, std::move(response.history));
+      ranges.reconcile_soon(response.request.asker);
+    }
+  }
 
   // RangeTableEvents
   void on_entry_changed(RangeId range) override {
@@ -124,6 +147,11 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
                 }
               },
               [&](CopiesResponse& one) { unsafe_recovery.on_copies(from, std::move(one)); },
+              [&](const ProofRequest& one) { testify(from, one); },
+              [&](ProofResponse& one) { on_testimony(from, std::move(one)); },
+              [&](RangeEnded& one) { ranges.proofs().on_ended(one.range, std::move(one.history)); },
+              [&](const MembersRequest& one) { approvals.on_request(from, one); },
+              [&](const MembersResponse& one) { approvals.on_response(one); },
               [&](const ExtensionMessage& one) { notify_extension(&KeySpaceExtension::on_message, from, one.bytes); }},
         message);
   }
@@ -159,6 +187,9 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
       is_registering = true;
       register_node(/*has_joined=*/true);
     }
+    if (is_registered) {
+      rollback_watch.tick();
+    }
     const bool has_ranges = !range_table.table().ranges.empty();
     if (is_registered && has_ranges && context.options.chooses_voters) {
       voters->tick(cluster.nodes());
@@ -187,10 +218,13 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
   RequestHandler requests{context, range_table.table(), ranges, cluster, reader};
   RequestRouter router{context, range_table, cluster, requests};
   Splitter splitter{context, range_table, router};
-  LeaderTaskScheduler leader_tasks{context, {range_table, cluster, requests, router, splitter, reader}};
+  VoterChangeApprovals approvals{context, range_table, cluster};
+  LeaderTaskScheduler leader_tasks{context, {range_table, cluster, requests, router, splitter, reader, approvals}};
   PlacementCoordinator coordinator{context, range_table, cluster};
   AdminCommandExecutor admin_commands{context, range_table, cluster, splitter};
   UnsafeRecovery unsafe_recovery{context, range_table, cluster};
+  SetAsideReader set_aside_reader{context, ranges};
+  RollbackWatch rollback_watch{context, range_table, cluster};
   std::optional<MembershipVoterChanger> voters{context.node};
   std::function<void()> ready;  ///< the callback passed to start(); cleared when it is called
   Instant waits_for_ranges_until;
@@ -238,10 +272,14 @@ std::optional<std::string> KeySpace::needs(NodeId member) const {
     return "the leader does not know the current ranges: it has just started, or the range table has no leader; try "
            "again";
   }
-  return ranges::needs(parts_->cluster.nodes(), parts_->cluster.ranges(), member);
+  return ranges::needs(parts_->cluster.nodes(), parts_->cluster.ranges_for_removal(), member);
 }
 
-bool KeySpace::has_all_groups() const { return parts_->ranges.has_all_replicas(); }
+bool KeySpace::has_all_groups() const {
+  return parts_->ranges.has_all_replicas() && parts_->rollback_watch.has_judged_rollback();
+}
+
+bool KeySpace::is_set_aside(GroupId group) const { return parts_->ranges.is_set_aside(range_of(group)); }
 
 void KeySpace::begin_graceful_stop() {
   parts_->context.is_stopping = true;
@@ -290,6 +328,21 @@ Ticket KeySpace::plan_recovery(RecoverCommand command, Instant deadline, Callbac
 }
 
 void KeySpace::abandon(Ticket ticket) { parts_->context.pending_calls.abandon(ticket); }
+
+std::vector<RangeState> KeySpace::set_aside() const {
+  std::vector<RangeState> states;
+  for (const LocalRange* range : parts_->ranges.set_aside()) {
+    states.push_back(range->state());
+    states.back().descriptor.id = range->id;  // damage may have left the replica uninitialized
+  }
+  return states;
+}
+
+Result<Reply> KeySpace::read_set_aside(RangeId range, ByteView from) {
+  return parts_->set_aside_reader.read_page(range, from);
+}
+
+Status KeySpace::delete_set_aside(RangeId range) { return parts_->ranges.delete_set_aside(range); }
 
 const KeySpaceOptions& KeySpace::options() const { return parts_->context.options; }
 const RangeTable& KeySpace::range_table() const { return parts_->range_table.table(); }

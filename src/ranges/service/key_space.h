@@ -57,7 +57,9 @@ struct RecoveryPlan {
   RangeId range{};             ///< the range to recover; none if its split was never recorded in the range table
   std::vector<Copy> copies{};  ///< the copies to recover from, in key order; empty if nothing needs recovery
 };
-using AdminCommand = std::variant<SplitCommand, StepCommand, DrainCommand, RecoverCommand>;
+/// Ends the finding that a rollback of disks may have torn transactions.
+struct AcknowledgeRollbackCommand {};
+using AdminCommand = std::variant<SplitCommand, StepCommand, DrainCommand, RecoverCommand, AcknowledgeRollbackCommand>;
 
 class KeySpace {
  public:
@@ -77,6 +79,7 @@ class KeySpace {
   void start(const std::function<void()>& ready);
   [[nodiscard]] health::ServiceReport health() const;
   [[nodiscard]] bool has_all_groups() const;
+  [[nodiscard]] bool is_set_aside(GroupId group) const;
   [[nodiscard]] std::optional<std::string> needs(NodeId member) const;
   /// Transfers this node's leaderships to other nodes. has_pending_requests() is true until that is done.
   void begin_graceful_stop();
@@ -105,6 +108,14 @@ class KeySpace {
   Ticket plan_recovery(RecoverCommand command, Instant deadline, Callback<const Result<RecoveryPlan>&> to);
   /// Call it when the client of `ticket` has disconnected. The request's callback will not be called.
   void abandon(Ticket ticket);
+
+  // ---- replicas that this node has set aside (node/replicas/README.md). ErrorCode::not_found: it has no such replica.
+  /// Their states, in ascending order of the range ids.
+  [[nodiscard]] std::vector<RangeState> set_aside() const;
+  /// See SetAsideReader::read_page().
+  [[nodiscard]] Result<Reply> read_set_aside(RangeId range, ByteView from);
+  /// See LocalRanges::delete_set_aside().
+  [[nodiscard]] Status delete_set_aside(RangeId range);
 
   // ---- this node's view. Pointers are valid until control returns to the loop.
   [[nodiscard]] const KeySpaceOptions& options() const;

@@ -18,7 +18,8 @@ LeaderTaskScheduler::LeaderTaskScheduler(Context& context, Dependencies dependen
       dependencies_(dependencies),
       scanner_(context, dependencies.reader, dependencies.requests, dependencies.splitter,
                Callback<RangeId, Instant>::to<&LeaderTaskScheduler::on_scanned>(this)),
-      steps_(context, dependencies.range_table, dependencies.cluster, dependencies.requests, dependencies.router),
+      steps_(context, dependencies.range_table, dependencies.cluster, dependencies.requests, dependencies.router,
+             dependencies.approvals),
       timer_(context.loop, Callback<>::to<&LeaderTaskScheduler::run_due_checks>(this)),
       node_timer_(context.loop, Callback<>::to<&LeaderTaskScheduler::check_reconnected_nodes>(this)) {}
 
@@ -194,6 +195,11 @@ void LeaderTaskScheduler::send_heartbeat(LedRange& led) {
   if (context_.now() < cold_at) {
     schedule_check(led, cold_at);
   }
+  const RangeEntry* const listed = dependencies_.range_table.table().find(led.range->id);
+  std::vector<NodeId> next_voters = dependencies_.approvals.next_voters_of(*led.range);
+  if (!next_voters.empty()) {
+    schedule_check(led, context_.now() + context_.election_timeout / kVoterChecksPerElectionTimeout);
+  }
   dependencies_.cluster.publish(
       RangeHeartbeat{.range = led.range->id,
                      .term = led.range->term,
@@ -202,7 +208,9 @@ void LeaderTaskScheduler::send_heartbeat(LedRange& led) {
                      .is_cold = context_.now() >= cold_at && state.changed_bytes <= state.size_bytes / 8,
                      .is_merging = state.merge.has_value(),
                      .has_committed = led.range->replica->committed() > LogIndex(1),
-                     .pending = led.pending.voters()});
+                     .pending = led.pending.voters(),
+                     .next_voters = std::move(next_voters),
+                     .listed_index = listed == nullptr ? LogIndex() : listed->descriptor.members_index});
 }
 
 }  // namespace quorate::ranges

@@ -30,6 +30,7 @@ class LeaderTaskScheduler {
     RequestRouter& router;
     Splitter& splitter;
     RangeReader& reader;
+    VoterChangeApprovals& approvals;
   };
   LeaderTaskScheduler(Context& context, Dependencies dependencies);
 

@@ -4,7 +4,7 @@
 
 namespace quorate::ranges {
 
-Merger::Merger(Context& context, const RangeTable& range_table, RequestHandler& requests, RequestRouter& router,
+Merger::Merger(Context& context, RangeTableService& range_table, RequestHandler& requests, RequestRouter& router,
                const LocalRange& target)
     : context_(context),
       range_table_(range_table),
@@ -19,7 +19,7 @@ Merger::Merger(Context& context, const RangeTable& range_table, RequestHandler& 
 /// Seals the source range. If the source no longer exists, releases the target's reservation instead. That is harmless
 /// if the source is gone because this merge completed: the target is then no longer reserved.
 void Merger::begin(std::uint64_t) {
-  if (range_table_.gone.contains(merge_.source)) {
+  if (range_table_.table().gone.contains(merge_.source)) {
     write(Release{merge_});
     return;
   }
@@ -31,10 +31,23 @@ void Merger::begin(std::uint64_t) {
 
 void Merger::on_sealed(std::uint64_t, const Reply& reply) {
   if (reply.code == ReplyCode::done) {
-    export_from(Buffer::copy_of(target_.state().absorbed_to));
+    recording_ = range_table_.record_end(merge_.source, std::string(reply.records.view()),
+                                         service::ResponseCallback::to<&Merger::on_recorded>(this));
+    if (!recording_) {
+      export_from(Buffer::copy_of(target_.state().absorbed_to));
+    }
   } else if (reply.code == ReplyCode::mismatch || reply.code == ReplyCode::version_mismatch) {
     context_.trace("ranges.seal_refused", merge_.source);
     write(Release{merge_});
+  } else {
+    restart_merge();
+  }
+}
+
+void Merger::on_recorded(std::uint64_t, const service::Response& response) {
+  recording_.reset();
+  if (response.outcome == service::Outcome::ok) {
+    export_from(Buffer::copy_of(target_.state().absorbed_to));
   } else {
     restart_merge();
   }
@@ -77,6 +90,9 @@ void Merger::restart_merge() {
 
 void Merger::abandon_all() {
   context_.pending_calls.abandon(call_);
+  if (recording_) {
+    range_table_.abandon(*std::exchange(recording_, std::nullopt));
+  }
   for (const Ticket ticket : std::exchange(writes_, {})) {
     context_.pending_calls.abandon(ticket);
   }

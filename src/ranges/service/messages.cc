@@ -23,7 +23,12 @@ enum MessageKind : unsigned char {
   kRoutedReply,
   kCopiesRequest,
   kCopiesResponse,
-  kExtensionMessage
+  kExtensionMessage,
+  kProofRequest,
+  kProofResponse,
+  kRangeEnded,
+  kMembersRequest,
+  kMembersResponse
 };
 
 constexpr auto kStepFields = [](auto& field, auto& step) {
@@ -42,6 +47,24 @@ constexpr auto kRangeHeartbeatFields = [](auto& field, auto& range_heartbeat) {
   field.if_set(6, range_heartbeat.is_merging);
   field.if_set(7, range_heartbeat.has_committed);
   field(8, range_heartbeat.pending);
+  field(9, range_heartbeat.next_voters);
+  field.if_set(10, range_heartbeat.listed_index);
+};
+constexpr auto kProofRequestFields = [](auto& field, auto& request) {
+  field.in_order(request.incarnation, request.range, request.asker);
+};
+constexpr auto kProofResponseFields = [](auto& field, auto& response) {
+  kProofRequestFields(field, response.request);
+  field(4, response.history);
+};
+constexpr auto kRangeEndedFields = [](auto& field, auto& ended) { field.in_order(ended.range, ended.history); };
+constexpr auto kMembersRequestFields = [](auto& field, auto& request) {
+  field.in_order(request.incarnation, request.heartbeat, request.range, request.number);
+};
+constexpr auto kMembersResponseFields = [](auto& field, auto& response) {
+  kMembersRequestFields(field, response.request);
+  field(5, response.term);
+  field(6, response.members);
 };
 
 std::string encode_step(const Step& step) { return codec::encode_message(step, kStepFields); }
@@ -61,7 +84,11 @@ std::optional<Step> decode_step(ByteView bytes) {
 void write_node_heartbeat(const NodeHeartbeat& heartbeat, codec::FieldWriter& out) {
   out.number(1, heartbeat.incarnation.value()).number(2, heartbeat.sequence).number_if_set(3, heartbeat.is_resync);
   out.number_if_set(4, heartbeat.is_serving).number_if_set(5, heartbeat.steps.has_value());
-  out.number_if_set(8, heartbeat.has_uninitialized_replicas);
+  out.number_if_set(8, heartbeat.has_uninitialized_replicas).number_if_set(9, heartbeat.membership_term.value());
+  out.number_if_set(10, heartbeat.is_sound).number_if_set(11, heartbeat.first_seen.value());
+  for (const RangeId range : heartbeat.set_aside) {
+    out.number(12, range.value());
+  }
   for (const RangeHeartbeat& range_heartbeat : heartbeat.ranges) {
     out.bytes(6, codec::encode_message(range_heartbeat, kRangeHeartbeatFields));
   }
@@ -75,10 +102,14 @@ void write_node_heartbeat(const NodeHeartbeat& heartbeat, codec::FieldWriter& ou
 std::optional<Message> decode_node_heartbeat(ByteView bytes) {
   NodeHeartbeat heartbeat;
   std::uint64_t incarnation = 0;
+  std::uint64_t membership_term = 0;
+  std::uint64_t first_seen = 0;
   bool has_steps = false;
-  bool is_valid =
-      codec::read_fields<1, 2, 3, 4, 5, 8>(bytes, incarnation, heartbeat.sequence, heartbeat.is_resync,
-                                           heartbeat.is_serving, has_steps, heartbeat.has_uninitialized_replicas);
+  bool is_valid = codec::read_fields<1, 2, 3, 4, 5, 8, 9, 10, 11>(
+      bytes, incarnation, heartbeat.sequence, heartbeat.is_resync, heartbeat.is_serving, has_steps,
+      heartbeat.has_uninitialized_replicas, membership_term, heartbeat.is_sound, first_seen);
+  heartbeat.membership_term = Term(membership_term);
+  heartbeat.first_seen = Incarnation(first_seen);
   heartbeat.incarnation = Incarnation(incarnation);
   if (has_steps) {
     heartbeat.steps.emplace();
@@ -87,6 +118,8 @@ std::optional<Message> decode_node_heartbeat(ByteView bytes) {
     if (field.is_bytes(6)) {
       is_valid =
           codec::ListDecoder::decode(field.bytes(), nullptr, heartbeat.ranges.emplace_back(), kRangeHeartbeatFields);
+    } else if (field.is_varint(12)) {
+      heartbeat.set_aside.emplace_back(field.value());
     } else if (field.is_bytes(7) && has_steps) {
       if (std::optional<Step> step = decode_step(field.bytes())) {
         heartbeat.steps->push_back(std::move(*step));
@@ -104,6 +137,7 @@ bool is_key_space_message(ByteView bytes) {
 
 Buffer encode_key_space_message(const Message& message) {
   codec::FieldWriter out;
+  std::string listed;  // the fields of a message that has a field list
   std::visit(Match{[&](const NodeHeartbeat& one) { write_node_heartbeat(one, out); }, [](const ResyncRequest&) {},
                    [&](const CopiesRequest& one) {
                      out.number(1, one.incarnation.value()).number(4, one.number).bytes(3, one.start).bytes(5, one.end);
@@ -111,6 +145,11 @@ Buffer encode_key_space_message(const Message& message) {
                    [&](const CopiesResponse& one) {
                      out.number(1, one.incarnation.value()).number(4, one.number).bytes(3, encode_copies(one.copies));
                    },
+                   [&](const ProofRequest& one) { listed = codec::encode_message(one, kProofRequestFields); },
+                   [&](const ProofResponse& one) { listed = codec::encode_message(one, kProofResponseFields); },
+                   [&](const RangeEnded& one) { listed = codec::encode_message(one, kRangeEndedFields); },
+                   [&](const MembersRequest& one) { listed = codec::encode_message(one, kMembersRequestFields); },
+                   [&](const MembersResponse& one) { listed = codec::encode_message(one, kMembersResponseFields); },
                    [&](const ExtensionMessage& one) { out.bytes(3, one.bytes.view()); },
                    [&](const ExecuteStep& one) { out.bytes(3, encode_step(one.step)); },
                    [&](const AdoptStep& one) { out.bytes(3, encode_step(one.step)); },
@@ -121,14 +160,20 @@ Buffer encode_key_space_message(const Message& message) {
                      out.number(1, one.incarnation.value()).number(2, one.number).bytes(3, one.reply.view());
                    }},
              message);
-  return Buffer::adopt(static_cast<char>(kFirstMessageKind + message.index()) + out.take());
+  return Buffer::adopt(static_cast<char>(kFirstMessageKind + message.index()) + out.take() + listed);
 }
 
 std::optional<Message> decode_key_space_message(const Buffer& bytes) {
   const auto kind = static_cast<unsigned char>(bytes.view().front());
   const ByteView fields = bytes.view().substr(1);
-  if (kind == kNodeHeartbeat) {
-    return decode_node_heartbeat(fields);
+  switch (kind) {
+    case kNodeHeartbeat: return decode_node_heartbeat(fields);
+    case kProofRequest: return codec::decode_message<ProofRequest>(fields, kProofRequestFields);
+    case kProofResponse: return codec::decode_message<ProofResponse>(fields, kProofResponseFields);
+    case kRangeEnded: return codec::decode_message<RangeEnded>(fields, kRangeEndedFields);
+    case kMembersRequest: return codec::decode_message<MembersRequest>(fields, kMembersRequestFields);
+    case kMembersResponse: return codec::decode_message<MembersResponse>(fields, kMembersResponseFields);
+    default: break;
   }
   std::uint64_t first = 0;
   std::uint64_t second = 0;

@@ -22,8 +22,10 @@ struct RangeHeartbeat {
   std::uint32_t load = 0;
   bool is_cold = false;
   bool is_merging = false;
-  bool has_committed = false;     ///< the range has committed an entry since its creation
-  std::vector<NodeId> pending{};  ///< the voters that are not caught up; see RangeView::pending
+  bool has_committed = false;         ///< the range has committed an entry since its creation
+  std::vector<NodeId> pending{};      ///< the voters that are not caught up; see RangeView::pending
+  std::vector<NodeId> next_voters{};  ///< see RangeView::next_voters
+  LogIndex listed_index{};            ///< Descriptor::members_index in the sender's range table
   friend bool operator==(const RangeHeartbeat&, const RangeHeartbeat&) = default;
 };
 
@@ -36,6 +38,11 @@ struct NodeHeartbeat {
   bool has_uninitialized_replicas = false;
   std::vector<RangeHeartbeat> ranges{};
   std::optional<std::vector<Step>> steps{};  ///< from the range table's leader: all steps in progress
+  Term membership_term{};                    ///< the sender's term in the membership group; none from version 5
+  bool is_sound = false;                     ///< the sender knows of no unrepaired rollback of its disk
+  /// The first incarnation of the receiver that the sender's process has seen serving, while both were sound.
+  Incarnation first_seen{};
+  std::vector<RangeId> set_aside{};  ///< see NodeView::set_aside
 };
 /// The sender has missed one of the receiver's heartbeats, and asks it to report again all the ranges that it leads.
 struct ResyncRequest {};
@@ -75,8 +82,36 @@ struct CopiesResponse {
 struct ExtensionMessage {
   Buffer bytes{};
 };
+/// Asks the leader of `range` which entries it has committed. The sender wants to erase its replica of `asker`.
+struct ProofRequest {
+  Incarnation incarnation{};  ///< the sender's
+  RangeId range{};
+  RangeId asker{};
+};
+struct ProofResponse {
+  ProofRequest request{};
+  std::string history{};  ///< an encoded node::HeldHistory
+};
+/// Takes the place of RecordEnd while the cluster version does not allow that command.
+struct RangeEnded {
+  RangeId range{};
+  std::string history{};
+};
+/// A range's leader asks the membership group's leader for the members, before it changes the range's voters.
+struct MembersRequest {
+  Incarnation incarnation{};    ///< the sender's
+  std::uint64_t heartbeat = 0;  ///< the NodeHeartbeat::sequence that has announced the change
+  RangeId range{};
+  std::uint64_t number = 0;  ///< identifies the announcement
+};
+struct MembersResponse {
+  MembersRequest request{};
+  Term term{};  ///< in which the sender leads the membership group
+  std::vector<NodeId> members{};
+};
 using Message = std::variant<NodeHeartbeat, ResyncRequest, ExecuteStep, AdoptStep, RoutedRequest, RoutedReply,
-                             CopiesRequest, CopiesResponse, ExtensionMessage>;
+                             CopiesRequest, CopiesResponse, ExtensionMessage, ProofRequest, ProofResponse, RangeEnded,
+                             MembersRequest, MembersResponse>;
 
 /// True for a key space message; false for a message of the request engine, which uses the same channel.
 [[nodiscard]] bool is_key_space_message(ByteView bytes);

@@ -1,11 +1,20 @@
 #include "ranges/service/range_table_service.h"
 
+#include <algorithm>
 #include <utility>
+
+#include "node/replicas/erasure_proof.h"
 
 namespace quorate::ranges {
 namespace {
 
 constexpr std::uint8_t kRangeTableCommand = 1;
+
+/// Each repeated Seal adds an entry to the history of a sealed range, but changes no key.
+bool is_same_end(const node::HeldHistory& one, const node::HeldHistory& other) {
+  return one == other ||
+         (one.is_sealed && other.is_sealed && node::has_all(one, {other.lineage, other.lineage.last().index}));
+}
 
 }  // namespace
 
@@ -22,6 +31,24 @@ Ticket RangeTableService::propose(const RangeTableCommand& command, service::Res
 
 Ticket RangeTableService::propose(Buffer command, Instant deadline, service::ResponseCallback to) {
   return engine_.write(kRangeTableCommand, std::move(command), deadline, to, /*while_behind=*/true);
+}
+
+std::optional<Ticket> RangeTableService::record_end(RangeId range, const std::string& history,
+                                                    service::ResponseCallback to) {
+  const node::HeldHistory held = node::decode_held_history(history);
+  const auto is_same = [&held](const std::string& one) { return is_same_end(node::decode_held_history(one), held); };
+  const auto recorded = table().ends.find(range);
+  const bool is_recorded = recorded != table().ends.end() && std::ranges::any_of(recorded->second, is_same);
+  if (is_recorded || held.lineage.runs.empty()) {  // a node of version 5 reports no history
+    return std::nullopt;
+  }
+  if (cluster_version() >= RecordEnd::kVersion) {
+    return propose(RecordEnd{range, history}, to);
+  }
+  for (const auto& [node, entry] : table().nodes) {
+    send(node, RangeEnded{range, history});
+  }
+  return std::nullopt;
 }
 
 RangeId RangeTableService::result_of(const service::Response& response) {

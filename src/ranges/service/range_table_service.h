@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "ranges/range_table/range_table_state_machine.h"
 #include "ranges/service/key_space.h"
@@ -49,6 +50,10 @@ class RangeTableService final : public service::ReplicatedService,
   /// Proposes `command` from any node. On success this node has applied the command; result_of() gives its result.
   Ticket propose(const RangeTableCommand& command, service::ResponseCallback to);
   [[nodiscard]] static RangeId result_of(const service::Response& response);
+  /// Makes known that the keys of `range` are about to be copied from this history (RangeTable::ends). Returns nullopt
+  /// if nothing must be awaited, and otherwise the ticket of a proposal.
+  [[nodiscard]] std::optional<Ticket> record_end(RangeId range, const std::string& history,
+                                                 service::ResponseCallback to);
   /// Sends `message`; returns false if it was definitely not sent. A message to this node is handled synchronously.
   bool send(NodeId to, const Message& message);
 

@@ -6,7 +6,6 @@
 
 #include "base/match.h"
 #include "group/conditions/condition_monitor.h"
-#include "node/replicas/move_stages.h"
 
 namespace quorate::ranges {
 namespace {
@@ -43,6 +42,7 @@ void StepExecutor::begin(const LocalRange& range, const Step& step) {
 
 void StepExecutor::cancel(RangeId range) {
   moves_.erase(range);
+  approvals_.withdraw(range);
   mergers_.erase(range);
 }
 
@@ -50,6 +50,7 @@ Instant StepExecutor::advance_move(const LocalRange& range) {
   const auto move = moves_.find(range.id);
   if (move == moves_.end() || context_.now() >= move->second.expires_at) {
     moves_.erase(range.id);
+    approvals_.withdraw(range.id);
     return Instant::max();
   }
   Duration pause = context_.election_timeout / kMoveChecksPerElectionTimeout;
@@ -67,7 +68,7 @@ Instant StepExecutor::advance_move(const LocalRange& range) {
   };
   std::erase_if(facts.ready, is_leaving);
   std::erase_if(facts.in_repair, is_leaving);
-  node::MoveStage stage = node::next_stage(facts, {.voters = target, .outgoing_voters = {}, .learners = {}});
+  node::MoveStage stage = approved_stage(range.id, facts, target);
   std::visit(Match{[](node::MoveWaits) {}, [&](node::MoveIsDone) { moves_.erase(move); },
                    [&](consensus::Membership& next) {
                      if (next.voters == target && next.voters != facts.status.membership.voters) {
@@ -82,6 +83,25 @@ Instant StepExecutor::advance_move(const LocalRange& range) {
                    }},
              stage);
   return moves_.contains(range.id) ? context_.now() + pause : Instant::max();
+}
+
+/// Like node::next_stage(), but a change of the voters waits until no removal of a member can undermine it.
+node::MoveStage StepExecutor::approved_stage(RangeId range, node::MoveFacts facts, const std::vector<NodeId>& target) {
+  const consensus::Membership wanted{.voters = target, .outgoing_voters = {}, .learners = {}};
+  node::MoveStage stage = node::next_stage(facts, wanted);
+  const auto* const next = std::get_if<consensus::Membership>(&stage);
+  if (next == nullptr || next->voters == facts.status.membership.voters) {
+    approvals_.withdraw(range);
+    return stage;
+  }
+  const std::optional<std::vector<NodeId>> members = approvals_.confirm(range, next->voters);
+  if (!members) {
+    return node::MoveWaits{};
+  }
+  const auto is_removed = [&members](NodeId node) { return std::ranges::count(*members, node) == 0; };
+  std::erase_if(facts.ready, is_removed);
+  std::erase_if(facts.in_repair, is_removed);
+  return node::next_stage(facts, wanted) == stage ? stage : node::MoveWaits{};
 }
 
 void StepExecutor::reserve(const LocalRange& target, RangeId source) {
@@ -104,7 +124,7 @@ Instant StepExecutor::advance_merge(const LocalRange& range) {
   }
   const RangeTable& range_table = range_table_.table();
   if (state.is_reserved()) {
-    mergers_.try_emplace(range.id, context_, range_table, requests_, router_, range);
+    mergers_.try_emplace(range.id, context_, range_table_, requests_, router_, range);
   }
   if (!state.is_sealed()) {
     return Instant::max();

@@ -9,15 +9,22 @@
 #include <map>
 #include <vector>
 
+#include "node/replicas/move_stages.h"
 #include "ranges/service/merger.h"
+#include "ranges/service/voter_change_approvals.h"
 
 namespace quorate::ranges {
 
 class StepExecutor {
  public:
   StepExecutor(Context& context, RangeTableService& range_table, const ClusterView& cluster, RequestHandler& requests,
-               RequestRouter& router)
-      : context_(context), range_table_(range_table), cluster_(cluster), requests_(requests), router_(router) {}
+               RequestRouter& router, VoterChangeApprovals& approvals)
+      : context_(context),
+        range_table_(range_table),
+        cluster_(cluster),
+        requests_(requests),
+        router_(router),
+        approvals_(approvals) {}
 
   /// Starts `step` on `range`, which this node must lead. A move starts with the next advance_move().
   void begin(const LocalRange& range, const Step& step);
@@ -34,6 +41,7 @@ class StepExecutor {
     Instant expires_at;  ///< the move is dropped then, unless the range table's leader has resent the step
   };
 
+  [[nodiscard]] node::MoveStage approved_stage(RangeId range, node::MoveFacts facts, const std::vector<NodeId>& target);
   void reserve(const LocalRange& target, RangeId source);
   void ignore_reply(std::uint64_t, const Reply&) {}
   void ignore_response(std::uint64_t, const service::Response&) {}
@@ -43,6 +51,7 @@ class StepExecutor {
   const ClusterView& cluster_;
   RequestHandler& requests_;
   RequestRouter& router_;
+  VoterChangeApprovals& approvals_;
   std::map<RangeId, Move> moves_;
   std::map<RangeId, Merger> mergers_;  ///< keyed by the target range
 };

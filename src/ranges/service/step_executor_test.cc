@@ -18,6 +18,15 @@ class Leader final : public ServiceNode {
   }
 
   void move_to(ByteView voters) { steps.begin(range, {.voters = nodes_of(voters)}); }
+  /// Advances the move. If that announces other voters, the membership group's leader responds with `members`.
+  Instant advance_move(ByteView members = "12345") {
+    const Instant next = steps.advance_move(range);
+    if (!log.changes.empty() || next == Instant::max()) {
+      return next;
+    }
+    approvals.on_response({{context.incarnation, 0, range.id, context.new_ticket() - 1}, Term(9), nodes_of(members)});
+    return steps.advance_move(range);
+  }
   void begin_merge() { steps.begin(range, {.kind = Step::Kind::merge, .source = kRight.id}); }
   /// Advances the merge. Returns the requests since the last call: first those to the own log, then the routed ones.
   std::string requests() {
@@ -75,7 +84,8 @@ class Leader final : public ServiceNode {
  public:
   LocalRange& range;
   StubReplica& log;
-  StepExecutor steps{context, range_table, cluster, handler_, router_};
+  VoterChangeApprovals approvals{context, range_table, cluster};
+  StepExecutor steps{context, range_table, cluster, handler_, router_, approvals};
 };
 
 // ---- moves --------------------------------------------------------------------------------------------------
@@ -97,7 +107,7 @@ TEST(StepExecutor, PromotesALearnerOnlyOnceTheRangeTableListsIt) {
     n.move_to("124");
   };
   const auto observe = [](Leader& n) {
-    std::ignore = n.steps.advance_move(n.range);
+    std::ignore = n.advance_move();
     EXPECT_EQ(n.context.counts.moves, n.log.changes.size());
     return yes_if(n.log.changes == std::vector{membership_of("124")});
   };
@@ -131,22 +141,53 @@ TEST(StepExecutor, DoesNotPromoteANodeThatIsAboutToBeRemoved) {
     n.log.append().change_members("123+4").apply();
     n.list({n.range.descriptor()});
     n.move_to("124");
-    std::ignore = n.steps.advance_move(n.range);
+    std::ignore = n.advance_move();
     EXPECT_EQ(n.log.changes.size(), is_promoted ? 1U : 0U) << listed;
   }
+}
+
+TEST(StepExecutor, ChangesTheVotersOnlyIfAMajorityOfTheNextOnesAreConfirmedMembers) {
+  const auto prepare = [](Leader& n) {
+    n.log.append().change_members("123+4").apply();
+    n.list({n.range.descriptor()});
+    n.move_to("134");
+  };
+  const Table<Leader> table{{{kLeft}}, prepare, [](Leader& n) { return yes_if(!n.log.changes.empty()); }};
+  table.check({
+      {"all are members", "yes", [](Leader& n) { n.advance_move(); }},
+      {"nobody has responded", "no",
+       [](Leader& n) {
+         std::ignore = n.steps.advance_move(n.range);
+         std::ignore = n.steps.advance_move(n.range);
+         EXPECT_EQ(n.approvals.next_voters_of(n.range), nodes_of("134"));
+       }},
+      {"the learner was removed", "no", [](Leader& n) { n.advance_move("1235"); }},
+      {"a voter that stays was removed", "yes", [](Leader& n) { n.advance_move("1245"); }},
+      {"both voters that stay were removed", "no", [](Leader& n) { n.advance_move("245"); }},
+  });
+}
+
+TEST(StepExecutor, AnnouncesLoggedVotersUntilTheRangeTableHasThem) {
+  Leader n({{kLeft}});
+  n.list({kLeft});
+  EXPECT_TRUE(n.approvals.next_voters_of(n.range).empty());
+  n.log.change_members("12").apply();
+  EXPECT_EQ(n.approvals.next_voters_of(n.range), nodes_of("12"));
+  n.list({n.range.descriptor()});
+  EXPECT_TRUE(n.approvals.next_voters_of(n.range).empty());
 }
 
 TEST(StepExecutor, PollsAMoveUntilItIsDoneAndCountsOnlyItsLastChangeOfVoters) {
   Leader n({{kLeft}});
   for (const auto& [target, next] : {std::pair("4", "123+4"), {"123", "123"}, {"4", "123+4"}, {"4", "14"}}) {
     n.move_to(target);
-    EXPECT_NE(n.steps.advance_move(n.range), Instant::max());
+    EXPECT_NE(n.advance_move(), Instant::max());
     EXPECT_EQ(std::exchange(n.log.changes, {}), std::vector{membership_of(next)});
     n.log.change_members(next).apply();
     n.list({n.range.descriptor()});
   }
   n.move_to("14");
-  EXPECT_EQ(n.steps.advance_move(n.range), Instant::max());
+  EXPECT_EQ(n.advance_move(), Instant::max());
   EXPECT_EQ(n.context.counts.moves, 0U);
   EXPECT_TRUE(n.log.transfers.empty());
 }

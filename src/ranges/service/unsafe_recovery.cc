@@ -51,6 +51,19 @@ std::vector<Replacement> further_replacements(const std::vector<Copy>& copies) {
   return replacements;
 }
 
+/// True if `plan` takes every key of the replica that `chosen` is from, and takes it from that replica.
+bool is_wholly_chosen(const Copy& chosen, const std::vector<Copy>& plan, const std::vector<Copy>& copies) {
+  const auto is_same_replica = [&](const Copy& copy) { return copy.node == chosen.node && copy.range == chosen.range; };
+  return std::ranges::all_of(copies, [&](const Copy& own) {
+    const bool is_inside = own.start >= plan.front().start &&
+                           (plan.back().end.empty() || (!own.end.empty() && own.end <= plan.back().end));
+    const auto displaces = [&](const Copy& other) {
+      return other.overlaps(own.start, own.end) && !is_same_replica(other);
+    };
+    return !is_same_replica(own) || (is_inside && std::ranges::none_of(plan, displaces));
+  });
+}
+
 }  // namespace
 
 UnsafeRecovery::UnsafeRecovery(Context& context, RangeTableService& range_table, const ClusterView& cluster)
@@ -136,8 +149,16 @@ UnsafeRecovery::End UnsafeRecovery::advance(Table::Call& running) {
   if ((has_leader || !lacks_majority(listed, is_gone)) && !has_watched(running)) {
     return std::nullopt;
   }
+  if (!has_recorded_ends(running, plan, *copies)) {
+    return std::nullopt;
+  }
   const NodeId first = plan.copies.front().node;
-  if (has_leader) {
+  const auto has_note = [](const auto& node) { return node.second.has_seen_rollback; };
+  const RangeTable& table = range_table_.table();
+  const bool can_note = table.nodes.contains(first) && context_.options.kind == KeySpaceKind::transactional;
+  if (can_note && std::ranges::none_of(table.nodes, has_note)) {
+    write(running, NoteRollback{first});  // the chosen copy may lack a part of a transaction
+  } else if (has_leader) {
     write(running, FillGap{listed, first, further_replacements(plan.copies)});
   } else if (merged != subject) {
     write(running, ReportDescriptors{{merged}});
@@ -271,6 +292,19 @@ bool UnsafeRecovery::has_watched(Running& running) {
   Watch& watch = watches_.try_emplace(running.query.subject.start, Watch{.since = now}).first->second;
   watch.seen_at = now;
   return now >= watch.since + kElectionTimeoutsOfAWatch * context_.election_timeout;
+}
+
+/// Records the histories of the chosen copies, unless their ranges go on. Replicas that have no more are erased after
+/// the recovery. The others are set aside.
+bool UnsafeRecovery::has_recorded_ends(Table::Call& running, const RecoveryPlan& plan,
+                                       const std::vector<Copy>& copies) {
+  const auto written = service::ResponseCallback::to<&UnsafeRecovery::on_written>(this, running.ticket);
+  running.is_writing = std::ranges::any_of(plan.copies, [&](const Copy& copy) {
+    const bool goes_on = copy.range != plan.range && range_table_.table().find(copy.range) != nullptr;
+    return !goes_on && is_wholly_chosen(copy, plan.copies, copies) &&
+           range_table_.record_end(copy.range, copy.history, written).has_value();
+  });
+  return !running.is_writing;
 }
 
 void UnsafeRecovery::write(Table::Call& running, const RangeTableCommand& command) {

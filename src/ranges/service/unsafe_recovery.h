@@ -62,6 +62,7 @@ class UnsafeRecovery {
   [[nodiscard]] RecoveryPlan plan_of(const Descriptor& subject, const std::vector<Copy>& copies) const;
   [[nodiscard]] bool is_left_settled(Running& running, const Descriptor& range) const;
   [[nodiscard]] bool has_watched(Running& running);
+  [[nodiscard]] bool has_recorded_ends(Table::Call& running, const RecoveryPlan& plan, const std::vector<Copy>& copies);
   void write(Table::Call& running, const RangeTableCommand& command);
   void on_written(std::uint64_t ticket, const service::Response& response);
 

@@ -26,6 +26,7 @@ class KeySpaceService final : public sim::Service {
   void start(const std::function<void()>& ready) override { key_space.start(ready); }
   [[nodiscard]] health::ServiceReport health() const override { return key_space.health(); }
   [[nodiscard]] bool has_all_groups() const override { return key_space.has_all_groups(); }
+  [[nodiscard]] bool is_set_aside(GroupId group) const override { return key_space.is_set_aside(group); }
   [[nodiscard]] std::optional<std::string> needs(NodeId member) const override { return key_space.needs(member); }
   [[nodiscard]] bool has_pending_requests() const override { return key_space.has_pending_requests(); }
   void begin_graceful_stop() override { key_space.begin_graceful_stop(); }

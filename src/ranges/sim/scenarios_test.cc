@@ -543,7 +543,7 @@ class RangeScenarioWithLineage : public RangeScenario {
   }
 };
 
-TEST_F(RangeScenarioWithLineage, AProverIsQuarantinedIfTheMajorityHasMovedItsForkedRangeAway) {
+TEST_F(RangeScenarioWithLineage, AProverKeepsItsReplicaIfTheMajorityHasMovedItsForkedRangeAway) {
   fork_from_server_3();
   move("a", {1, 4, 5});  // of the voters that server 3 knows, only server 1 has a replica, and cannot outvote it
   lead("a", 4);
@@ -551,18 +551,18 @@ TEST_F(RangeScenarioWithLineage, AProverIsQuarantinedIfTheMajorityHasMovedItsFor
   const std::uint64_t erasures = traced("ranges.replica_left");
   start(3);
   wait(60);
-  EXPECT_TRUE(is_quarantined(3));
+  EXPECT_TRUE(is_quarantined(3) || !key_space_on(3).set_aside().empty());
   EXPECT_EQ(traced("ranges.replica_left"), erasures);
 }
 
-TEST_F(RangeScenarioWithLineage, AProverIsQuarantinedEvenIfItCannotReachTheLeaderOfTheMovedRange) {
+TEST_F(RangeScenarioWithLineage, AProverKeepsItsReplicaEvenIfItCannotReachTheLeaderOfTheMovedRange) {
   fork_from_server_3();
   move("a", {1, 4, 5});
   lead("a", 1);
   wait(10);
   start(3);
   wait(60);
-  EXPECT_TRUE(is_quarantined(3));
+  EXPECT_TRUE(server(3).host().has_group(group_of(range("a").id)));
 }
 
 TEST_F(RangeScenarioWithLineage, TheMajorityMayMoveAForkedRangeWhileTheProverIsStillAVoter) {

@@ -126,7 +126,8 @@ struct Reserve {
 /// Freezes the source range of a merge. After ReplyCode::done (also returned on a retry), the source never changes
 /// again and serves only Export. ReplyCode::mismatch means that this seal can never succeed. If the source refuses
 /// because it is reserved for another merge or may exceed `max_bytes`, it increments its version, so that a delayed
-/// duplicate of the seal fails too.
+/// duplicate of the seal fails too. With `done`, the key space puts the source's history into Reply::records, as an
+/// encoded node::HeldHistory.
 struct Seal {
   Merge merge{};
   std::uint64_t max_bytes = 0;

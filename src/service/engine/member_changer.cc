@@ -10,6 +10,7 @@ namespace {
 
 /// The most election timeouts that a healthy group needs to elect a leader, or to mirror a cluster membership change.
 constexpr int kElectionTimeoutsToFollow = 3;
+constexpr int kElectionTimeoutsToHearOfNeeds = 2;
 
 /// The result of a change, as a response to another node's service. `text` explains a refusal.
 Buffer encode_outcome(Outcome outcome, std::string_view text = {}) {
@@ -207,7 +208,10 @@ void MemberChanger::plan(Request& request) {
     return;
   }
   MemberPlan next = plan_member_change(*change, view);
-  if (next.is_unsafe_for_other_group &&
+  // A new leader has yet to hear from the other groups' leaders which members they need.
+  const bool is_new_leader = !context_.leadership.is_quiet_since(
+      context_.self, context_.clock.now() - kElectionTimeoutsToHearOfNeeds * context_.config.election_timeout);
+  if ((next.is_unsafe_for_other_group || (next.refusal == Outcome::member_is_needed && is_new_leader)) &&
       context_.clock.now() - request.began < kElectionTimeoutsToFollow * context_.config.election_timeout) {
     wait(request);
     return;

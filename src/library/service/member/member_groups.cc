@@ -16,6 +16,8 @@ using node::ReplicaStage;
 
 namespace {
 
+constexpr int kElectionTimeoutsBetweenSearchesForProof = 10;
+
 /// True if every majority of `voters` shares a member with every majority of `others`.
 bool majorities_intersect(const std::vector<NodeId>& voters, const std::vector<NodeId>& others) {
   const auto shared =
@@ -52,7 +54,7 @@ Status MemberGroups::open() {
     return version ? *version : survey_.respond(query);
   });
   report_problems(0);
-  replicas_.open([](GroupId id) { return id > group_of(0); });
+  QUORATE_TRY(replicas_.open([](GroupId id) { return id > group_of(0); }));
   // A crash may have left files behind: while they were deleted, or while they were written for a recovery.
   std::vector<GroupId> ended = node_.host().retired_groups();
   for (const auto& [id, placed] : table().placements()) {
@@ -84,22 +86,78 @@ node::ReplicaFacts MemberGroups::facts_of(GroupId id) const {
   }
   if (placed->is_host(self)) {
     if (placed->origin.is_none()) {
-      return node::ReplicaFacts{here};
+      // A member is wanted again only after its deletion. If it is set aside, the table has gone back.
+      return {.placement = here, .proof = node::Proof::given, .is_set_aside = is_table_current_ && is_set_aside(id)};
     }
     return node::ReplicaFacts{is_table_current_ ? here : unknown, node::ReplicaFacts::Source::local};
   }
   // A removed member keeps its data, and its votes for as long as it runs.
   return {.placement = is_table_current_ ? elsewhere : unknown,
           .is_needed = running_service(id) != nullptr &&
-                       (!table().published().contains(self) || view_of(number_of(id)).placed->origin == id)};
+                       (!table().published().contains(self) || view_of(number_of(id)).placed->origin == id),
+          .proof = proof_for(id)};
+}
+
+/// For a replica that is placed elsewhere.
+node::Proof MemberGroups::proof_for(GroupId id) const {
+  const Replica* const replica = replicas_.running(id);
+  if (replica == nullptr || !replicas_.needs_proofs()) {
+    return node::Proof::given;
+  }
+  const node::GroupPlacement& placed = *table().placement_of(id);
+  if (placed.is_deleted() && placed.end.empty()) {
+    // An operator has deleted the group, unless the cluster version kept a recovery from storing the end. A recovered
+    // timeline has no first members.
+    const auto successor = table().groups().find(successor_of(id));
+    const auto is_earlier_end = [&](const auto& one) {
+      const node::GroupPlacement* const other = table().placement_of(one.first);
+      return number_of(one.first) == number_of(id) && other != nullptr && !other->end.empty();
+    };
+    const bool is_recovered = successor != table().groups().end() && successor->second.voters.empty() &&
+                              std::none_of(table().groups().begin(), successor, is_earlier_end);
+    return is_set_aside(id) || is_recovered ? node::Proof::lacking : node::Proof::given;
+  }
+  const std::string& held = placed.is_deleted() ? placed.end : replica->testimony;
+  group::LogHistory own = group::LogReader::of(node_.host().replica(id)).history();
+  if (placed.is_deleted()) {
+    own.committed = own.lineage.last().index;  // the lost voters may have committed all of the log
+  }
+  return held.empty() ? node::Proof::unknown : node::judge({&held, 1}, own);
+}
+
+void MemberGroups::ask_for_proof(GroupId id) {
+  const node::NodeContext& context = node_.context();
+  Instant& next = replicas_.running(id)->next_request_for_proof;
+  if (context.clock.now() >= next) {
+    next = context.clock.now() + (is_set_aside(id) ? kElectionTimeoutsBetweenSearchesForProof * context.election_timeout
+                                                   : context.election_timeout);
+    survey_.ask(id, table().placement_of(id)->wanted.voters, [this, id](const ReplicaReports& reports) {
+      for (const auto& [member, report] : reports) {
+        const bool is_from_voter = report.group == id && table().placement_of(id)->wanted.is_voter(member);
+        if (is_from_voter && !report.testimony.empty() && replicas_.running(id) != nullptr) {
+          replicas_.running(id)->testimony = report.testimony;
+          schedule_tick(Duration());
+        }
+      }
+    });
+  }
+  schedule_tick(next - context.clock.now());
 }
 
 Status MemberGroups::reconcile_all() {
   for (const auto& [id, first_members] : table().groups()) {
     const node::ReplicaFacts facts = facts_of(id);
-    const auto is_host = [&](NodeId node) { return table().placement_of(id)->is_host(node); };
-    switch (replicas_.decide(id, facts, is_host)) {
+    if (Replica* const replica = replicas_.running(id)) {
+      replica->testimony.clear();
+    }
+    switch (replicas_.decide(id, facts)) {
       case node::ReplicaAction::none: break;
+      case node::ReplicaAction::ask_for_proof: ask_for_proof(id); break;
+      case node::ReplicaAction::take_back: replicas_.take_back(id); break;
+      case node::ReplicaAction::set_aside:
+        replicas_.set_aside(id);
+        schedule_tick(node_.context().election_timeout);
+        break;
       case node::ReplicaAction::wait: schedule_tick(node_.context().election_timeout); break;
       case node::ReplicaAction::create: seed_replica(id); break;
       case node::ReplicaAction::start: QUORATE_TRY(start_replica(id)); break;
@@ -215,6 +273,76 @@ void MemberGroups::on_retired(std::uint64_t id) {
   });
 }
 
+// ---- replicas that are set aside ------------------------------------------------------------------------
+
+v1::Result<GroupId> MemberGroups::set_aside_timeline_of(v1::GroupNumber number) const {
+  if (is_stopped_) {
+    return stop_reason_;
+  }
+  for (const GroupId id : replicas_.set_aside_groups()) {
+    if (number_of(id) == number && running_service(id) != nullptr) {
+      return id;
+    }
+  }
+  return v1::Error{v1::ErrorCode::refused,
+                   "this member has set no replica of group " + std::to_string(number) + " aside"};
+}
+
+void MemberGroups::backup_set_aside(v1::GroupNumber number, v1::Path file, Done<std::uint64_t> done) {
+  const v1::Result<GroupId> id = set_aside_timeline_of(number);
+  if (!id) {
+    done(id.error());
+  } else if (!groups_.contains(number)) {
+    done(v1::Error{v1::ErrorCode::refused, "open " + group_text(*id) + " with Node::group first"});
+  } else if (view_of(number).is_host(node_.identity().self)) {  // a group has one state machine at a time
+    done(v1::Error{v1::ErrorCode::refused, "move the new timeline of " + group_text(*id) + " off this member first"});
+  } else if (copy_backups_.contains(*id)) {
+    done(v1::Error{v1::ErrorCode::not_done, "an earlier call is still in progress"});
+  } else {
+    running_service(*id)->seal();
+    copy_backups_.emplace(*id, CopyBackup{std::move(file), std::move(done)});
+    schedule_tick(Duration());
+  }
+}
+
+void MemberGroups::advance_copy_backups() {
+  for (auto at = copy_backups_.begin(); at != copy_backups_.end();) {
+    const auto next = std::next(at);
+    const GroupId id = at->first;
+    GroupService* const service = is_stopped_ ? nullptr : running_service(id);
+    if (service == nullptr) {
+      copy_backups_.extract(at).mapped().done(v1::Error{v1::ErrorCode::stopped, "the replica has stopped"});
+    } else if (const auto failure = replica_of(id).failure ? replica_of(id).failure : service->status().stopped) {
+      copy_backups_.extract(at).mapped().done(*failure);
+    } else if (replica_of(id).machine == Replica::Machine::closed) {
+      open_state_machine(id, [](const v1::Result<void>&) {});
+    } else if (service->replay_log()) {
+      CopyBackup backup = std::move(copy_backups_.extract(at).mapped());
+      service->backup_copy(std::move(backup.file), std::move(backup.done));
+    }
+    at = next;
+  }
+  if (!copy_backups_.empty()) {
+    schedule_tick(node_.options().core.heartbeat_interval);
+  }
+}
+
+v1::Result<void> MemberGroups::delete_set_aside(v1::GroupNumber number) {
+  const v1::Result<GroupId> id = set_aside_timeline_of(number);
+  if (!id) {
+    return id.error();
+  }
+  node::ReplicaFacts facts = facts_of(*id);
+  facts.proof = node::Proof::given;
+  if (replicas_.decide(*id, facts) != node::ReplicaAction::retire) {
+    return v1::Error{v1::ErrorCode::not_done, "this member has not caught up, or a recovery may need the replica"};
+  }
+  const Status begun = retire_replica(*id, facts);
+  return begun ? v1::Result<void>() : public_error(begun.error());
+}
+
+// ---- lookups --------------------------------------------------------------------------------------------
+
 const MemberGroups::Replica& MemberGroups::replica_of(GroupId id) const {
   const Replica* const replica = replicas_.started(id);
   return replica == nullptr ? no_replica_ : *replica;
@@ -315,6 +443,7 @@ void MemberGroups::on_tick(std::uint64_t) {
       schedule_tick(node_.options().core.heartbeat_interval);
     }
   }
+  advance_copy_backups();
   held_.sweep();
   mover_.on_changed();
 }
@@ -426,8 +555,8 @@ void MemberGroups::on_changed(GroupId id) {
   if (replica.service != nullptr && !replica.is_following) {
     mover_.on_changed();
   }
-  if (table().groups().contains(successor_of(id))) {
-    schedule_tick(Duration());  // a recovery may wait for this replica
+  if (table().groups().contains(successor_of(id)) || copy_backups_.contains(id)) {
+    schedule_tick(Duration());  // a recovery or a backup may wait for this replica
   }
   if (replica.machine == Replica::Machine::open) {
     report_stop(id);
@@ -446,6 +575,9 @@ void MemberGroups::report_leader(v1::GroupNumber number) {
 // ---- calls ----------------------------------------------------------------------------------------------
 
 bool MemberGroups::is_timeline_confirmed(GroupId id) const {
+  if (is_set_aside(id)) {
+    return false;
+  }
   if (is_table_current_) {
     return !table().groups().contains(successor_of(id));
   }
@@ -473,8 +605,10 @@ GroupService* MemberGroups::serving(v1::GroupNumber number) const {
   const Replica& replica = replica_of(group.id);
   const bool may_be_removed =
       !is_table_current_ && !node_.member_sync().members().status().membership.contains(node_.context().self);
-  const bool serves = replica.machine == Replica::Machine::open && !group.is_recovering() && !may_be_removed &&
-                      is_timeline_confirmed(group.id);
+  const bool has_left = is_table_current_ && !group.is_host(node_.identity().self) &&
+                        table().published().contains(node_.identity().self);  // it may wait for a proof
+  const bool serves = replica.machine == Replica::Machine::open && !has_left && !group.is_recovering() &&
+                      !may_be_removed && is_timeline_confirmed(group.id);
   return serves ? replica.service.get() : nullptr;
 }
 
@@ -535,6 +669,7 @@ bool MemberGroups::has_pending_requests() const {
 
 void MemberGroups::shut_down() {
   close();
+  advance_copy_backups();
   held_.shut_down();
   admin_.shut_down();
   for (const GroupId id : replicas_.groups()) {
@@ -580,7 +715,19 @@ consensus::CoreStatus MemberGroups::core_status(v1::GroupNumber number) const {
 }
 
 health::ServiceReport MemberGroups::health() const {
+  std::vector<health::Finding> findings;
+  for (const GroupId id : replicas_.set_aside_groups()) {
+    const std::string subject =
+        "member " + node_.options().published.name + " has set aside its replica of " + group_text(id);
+    findings.push_back(
+        {.kind = "replica_set_aside",
+         .headline = subject,
+         .impact = "it may have acknowledged commands that the group lacks, so it is kept. It serves nothing",
+         .advice = "on this member, save it with Node::backup_set_aside. Only then call Node::delete_set_aside",
+         .resolved_message = "the replica of " + group_text(id) + " is no longer set aside"});
+  }
   return {.start_hint = "the library",
+          .alarms = std::move(findings),
           .recovery_advice = "create a new cluster from backups, with Node::restore",
           .is_server_advice = false};
 }

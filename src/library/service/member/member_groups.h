@@ -16,6 +16,8 @@
 //      timeline may have been replaced. It stops doing so once the table has a later timeline.
 //   7. The copies of a replaced timeline are kept until the new one has settled. That serves only then, because
 //      another recovery may still start from those copies.
+//   8. A replica is deleted only on proof (node/replicas/erasure_proof.h), or if an operator has deleted its group.
+//      Otherwise it is set aside: it neither serves nor votes.
 // Owned by the node, on its loop.
 
 #include <cstddef>
@@ -57,6 +59,10 @@ class MemberGroups final : public node::Service, private LocalReplicas {
   /// `bytes` is the memory that `call` holds.
   void with_group(v1::GroupNumber number, std::size_t bytes, Done<GroupService*> call);
 
+  /// These two implement the functions of v1::Node with the same names.
+  void backup_set_aside(v1::GroupNumber number, v1::Path file, Done<std::uint64_t> done);
+  [[nodiscard]] v1::Result<void> delete_set_aside(v1::GroupNumber number);
+
   /// Adds `reason` to the error of the calls that fail because the node stops.
   void explain_stop(const std::string& reason) { stop_reason_.text += ": " + reason; }
   [[nodiscard]] GroupMover& mover() { return mover_; }
@@ -80,6 +86,7 @@ class MemberGroups final : public node::Service, private LocalReplicas {
   [[nodiscard]] std::optional<std::string> needs(NodeId member) const override;
   [[nodiscard]] node::StateMachineProbes probe_state_machines() override;
   [[nodiscard]] bool has_all_groups() const override;
+  [[nodiscard]] bool is_set_aside(GroupId id) const override { return replicas_.is_set_aside(id); }
   [[nodiscard]] health::ServiceReport health() const override;
   [[nodiscard]] bool has_pending_requests() const override;
   void shut_down() override;
@@ -105,6 +112,14 @@ class MemberGroups final : public node::Service, private LocalReplicas {
     std::optional<v1::Error> failure{};  ///< why the state machine could not be opened
     bool has_reported_stop = false;
     bool is_fence_required = false;  ///< another host knows that the group is placed
+    Instant next_request_for_proof{};
+    std::string testimony{};  ///< from the group's leader; it counts only for the next decision
+  };
+
+  /// A call of backup_set_aside() that waits for the replay of the replica's log.
+  struct CopyBackup {
+    v1::Path file;
+    Done<std::uint64_t> done;
   };
 
   // LocalReplicas
@@ -118,6 +133,11 @@ class MemberGroups final : public node::Service, private LocalReplicas {
   /// The same for the group's newest timeline.
   [[nodiscard]] const Replica& replica_of(v1::GroupNumber number) const { return replica_of(view_of(number).id); }
   [[nodiscard]] node::ReplicaFacts facts_of(GroupId id) const;
+  [[nodiscard]] node::Proof proof_for(GroupId id) const;
+  void ask_for_proof(GroupId id);
+  /// The oldest timeline of the group that is set aside.
+  [[nodiscard]] v1::Result<GroupId> set_aside_timeline_of(v1::GroupNumber number) const;
+  void advance_copy_backups();
   [[nodiscard]] Status reconcile_all();
   [[nodiscard]] Status start_replica(GroupId id);
   void seed_replica(GroupId id);
@@ -156,6 +176,7 @@ class MemberGroups final : public node::Service, private LocalReplicas {
   std::vector<std::unique_ptr<Replica>> failed_starts_;  ///< the workers may still have their jobs
   std::map<GroupId, std::uint64_t> last_sequences_;      ///< of the erased services
   std::map<GroupId, Instant> next_seedings_;             ///< delays the retry after a failure
+  std::map<GroupId, CopyBackup> copy_backups_;
   ReplicaSurvey survey_{node_, *this};
   GroupMover mover_{node_, *this, survey_};
   GroupAdmin admin_{node_, survey_, config_.timeout};

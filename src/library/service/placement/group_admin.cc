@@ -218,7 +218,11 @@ v1::Result<void> GroupAdmin::advance_recovery(Call& call, const GroupView& group
     return waiting_for("its source was removed during the survey");
   }
   const ReplicaReport& copy = reports->at(source->voters.front());
-  return replace(call, group, {.wanted = *source, .origin = copy.group, .origin_end = copy.last.index});
+  return replace(call, group,
+                 {.wanted = *source,
+                  .origin = copy.group,
+                  .origin_end = copy.last.index,
+                  .end = group.table.version() >= MemberGroup::kEndVersion ? copy.log : ""});
 }
 
 /// Repeats the survey until all connected members have responded, because any of them may have the most recent copy.

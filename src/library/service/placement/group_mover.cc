@@ -157,7 +157,11 @@ void GroupMover::on_table_confirmed(std::uint64_t id, const service::Response& r
   GroupService& service = *replicas_.running_service(group);
   node::MoveFacts facts = node::move_facts_of(node_.host().replica(group), LogIndex());
   facts.is_reported = true;  // a member is not wanted again before it has deleted its earlier replica
-  const auto cannot_serve = [&](NodeId member) { return !can_serve(member, move); };
+  // A removal may follow this placement in the cluster's log, although it was checked without it.
+  const consensus::CoreStatus cluster = node_.member_sync().members().status();
+  const auto cannot_serve = [&](NodeId member) {
+    return !can_serve(member, move) || cluster.is_changing_members || !cluster.membership.contains(member);
+  };
   std::erase_if(facts.ready, cannot_serve);
   std::erase_if(facts.in_repair, cannot_serve);
   const node::MoveStage stage = node::next_stage(facts, placement_of(group).wanted);

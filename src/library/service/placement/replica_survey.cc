@@ -5,6 +5,7 @@
 #include "codec/reader.h"
 #include "codec/writer.h"
 #include "consensus/contract/membership_codec.h"
+#include "node/replicas/erasure_proof.h"
 #include "service/change_safety_checks.h"
 
 namespace quorate::library {
@@ -13,9 +14,7 @@ namespace {
 void write_slots(codec::Writer& out, const group::SlotTerms& slots) {
   group::write_lineage(out, slots.lineage);
   out.u64(slots.committed.value());
-  if (!slots.uncommitted.empty()) {
-    out.varint(slots.uncommitted.size());
-  }
+  out.varint(slots.uncommitted.size());
   for (const consensus::AcceptedRun& run : slots.uncommitted) {
     for (const std::uint64_t field : {run.first.value(), run.last.value(), run.term.value(), run.accepted.value()}) {
       out.varint(field);
@@ -71,6 +70,8 @@ Buffer ReplicaSurvey::respond(ByteView query) const {
       out.u64(state_machine.applied);
       out.sized_bytes(consensus::encode_membership(core.membership).view());
       write_slots(out, group::LogReader::of(replica).slot_terms());
+      out.sized_bytes(node::encode_held_history({group::LogReader::of(replica).history().lineage}));
+      out.sized_bytes(node::testimony_of(replica));
       break;
     }
   }
@@ -87,6 +88,10 @@ void ReplicaSurvey::on_response(std::uint64_t number, const service::Response& r
               in.u64()};
     report.members = consensus::decode_membership(in.sized_bytes()).value_or(consensus::Membership());
     report.slots = read_slots(in);
+    if (!in.at_end()) {
+      report.log = in.sized_bytes();
+      report.testimony = in.sized_bytes();
+    }
   }
   if (response.outcome == service::Outcome::ok && in.ok()) {
     round.reports[member] = std::move(report);

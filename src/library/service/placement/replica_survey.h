@@ -1,5 +1,6 @@
 #pragma once
-// Asks members about their replicas of a group: for the steps of a move, for its progress, and for a recovery.
+// Asks members about their replicas of a group: for the steps of a move, for its progress, for a recovery, and for the
+// proof that allows an erasure.
 //
 // The queries travel in the membership group, so they also reach a replica without a leader or without a state.
 // Format: docs/internals/formats/library.md. Owned by MemberGroups, on the loop.
@@ -7,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <string>
 #include <vector>
 
 #include "group/replica/log_reader.h"
@@ -39,6 +41,9 @@ struct ReplicaReport {
   std::uint64_t applied = 0;  ///< see StateMachineStatus
   consensus::Membership members{};
   group::SlotTerms slots{};
+  /// These two are encoded node::HeldHistory values. Both are empty from version 5.
+  std::string log{};        ///< the whole log, from which a recovery would start
+  std::string testimony{};  ///< see node::testimony_of()
 };
 
 /// The members that have responded.

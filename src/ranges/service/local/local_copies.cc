@@ -23,6 +23,13 @@ bool is_fully_applied(const LocalRange& range, const RangeTable& range_table) {
   return has_nothing_to_apply && !range_table.lacks(range.descriptor());
 }
 
+/// The entries that the copies of a replica contain, as an encoded node::HeldHistory.
+std::string replayed_history_of(const LocalRange& range, const std::vector<Copy>& copies) {
+  group::LogHistory history = group::LogReader::of(*range.replica).history();
+  history.committed = std::ranges::max(copies, {}, &Copy::until).until;
+  return node::encode_held_history({node::committed_part_of(history)});
+}
+
 }  // namespace
 
 LocalCopies::LocalCopies(Context& context, const RangeTable& range_table, LocalRanges& ranges,
@@ -99,7 +106,10 @@ std::optional<std::vector<Copy>> LocalCopies::collect(ByteView start, ByteView e
       return std::nullopt;
     }
     if (std::ranges::any_of(*copies, overlaps)) {
-      std::ranges::copy(*copies, std::back_inserter(all));
+      const std::string history = replayed_history_of(range, *copies);
+      for (const Copy& copy : *copies) {
+        all.emplace_back(copy).history = history;
+      }
     }
   }
   return all;

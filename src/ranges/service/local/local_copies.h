@@ -37,6 +37,8 @@ class LocalCopies {
   /// Returns true once the records that create the range have been added to `batch`, which the caller must then write
   /// at once.
   [[nodiscard]] bool inherit(const Descriptor& replacement, env::RecordBatch& batch);
+  /// The copies of one replica; null if they are not known yet.
+  [[nodiscard]] const std::vector<Copy>* copies_of(const LocalRange& range);
   /// True if an unsafe recovery may still need the data of `range`, a local replica that no longer belongs to any
   /// current range.
   [[nodiscard]] bool is_needed(const LocalRange& range) const;
@@ -56,7 +58,6 @@ class LocalCopies {
   };
 
   [[nodiscard]] std::optional<std::vector<Copy>> collect(ByteView start, ByteView end);
-  [[nodiscard]] const std::vector<Copy>* copies_of(const LocalRange& range);
   [[nodiscard]] LogReplay::Progress advance(LogReplay& replay);
   void work(std::uint64_t);
   void copy_next();

@@ -5,6 +5,7 @@
 // Owned by the replica's state in RangeReplicas, on the loop. It outlives its group::Replica.
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -39,6 +40,8 @@ class RangeEvents {
   /// True if a leader of the range has reported a committed entry after the range's creation. A majority of the voters
   /// then have the keys that the range was created with.
   [[nodiscard]] virtual bool has_committed(RangeId range) const = 0;
+  /// Asks the leader of `range` for its committed entries. The response goes to RangeProofs::on_testimony().
+  virtual void ask_for_proof(RangeId range, RangeId asker) = 0;
 };
 
 /// The last findings on why a replica's data is kept, although it is due for removal or for a snapshot.
@@ -46,6 +49,13 @@ struct Retention {
   bool for_recovery = false;  ///< the range that owns its keys has no leader, so unsafe recovery may need them
   /// The replica has missed a split, and the children do not have enough copies of their keys.
   bool for_children = false;
+  bool for_proof = false;  ///< no current range is known to have all that it has committed
+};
+
+/// Entries of a range that a current range must have, before a replica may be erased.
+struct Claim {
+  RangeId range;
+  group::LogHistory history;
 };
 
 /// A split at which a replica has stopped applying.
@@ -83,6 +93,8 @@ class LocalRange final : public group::GroupEvents, private RangeObserver {
   /// already have been applied once, before the damage.
   std::optional<LogIndex> repaired_at = LogIndex();
   Retention kept;
+  /// The parent's entries up to the split, if that has created this replica in this incarnation.
+  std::shared_ptr<const Claim> parent_claim;
   std::optional<DelayedSplit> delayed_split;
   bool is_counted_without_leader = false;  ///< this range is included in KeySpaceCounts::without_leader
   std::vector<Ticket> held;                ///< requests that wait for a leader; some may have completed
@@ -138,6 +150,7 @@ class LocalRange final : public group::GroupEvents, private RangeObserver {
 struct RangeStart {
   bool is_new = false;  ///< the replica cannot have lost data to earlier log damage; see group::GroupConfig
   bool campaigns = false;
+  std::shared_ptr<const Claim> parent_claim{};
 };
 
 using RangeReplicas = node::ReplicaSet<LocalRange, RangeStart>;

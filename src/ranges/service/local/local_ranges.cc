@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::size_t kReconciliationsPerSlice = 64;
 constexpr int kReconciliationsPerElectionTimeout = 10;
+constexpr int kElectionTimeoutsBetweenSearchesForProof = 10;
 
 /// True if the replica may have applied a split that is not durable yet. It must not be removed then: the host would
 /// keep it running until the split is saved. Meanwhile the range could make it a voter again, and the pending removal,
@@ -37,7 +38,7 @@ Status LocalRanges::open() {
   const auto own_range = [this](GroupId group) {
     return kind_of(range_of(group)) == context_.options.kind ? range_of(group) : RangeId();
   };
-  replicas_.open([&own_range](GroupId group) { return !own_range(group).is_none(); });
+  QUORATE_TRY(replicas_.open([&own_range](GroupId group) { return !own_range(group).is_none(); }));
   env::RecordBatch half_removed;
   for (const GroupId group : context_.node.groups_with_records()) {
     const RangeId range = own_range(group);
@@ -74,19 +75,23 @@ bool LocalRanges::has_all_replicas() const {
   return follows_range_table_ && std::ranges::all_of(range_table_.ranges, [this](const auto& entry) {
            const Descriptor& listed = entry.second.descriptor;
            const LocalRange* local = find(listed.id);
-           return local == nullptr ? !listed.has_member(context_.self) : local->descriptor().version <= listed.version;
+           return local == nullptr ? !listed.has_member(context_.self)
+                                   : local->descriptor().version <= listed.version || is_set_aside(listed.id);
          });
 }
 
 bool LocalRanges::is_outdated(const LocalRange& range) const {
   const RangeEntry* entry = range_table_.find(range.id);
-  return !follows_range_table_ || (entry == nullptr ? range_table_.gone.contains(range.id)
-                                                    : entry->descriptor.is_later_than(range.descriptor()));
+  return !follows_range_table_ || is_set_aside(range.id) ||
+         (entry == nullptr ? range_table_.gone.contains(range.id)
+                           : entry->descriptor.is_later_than(range.descriptor()));
 }
 
+/// The old replicas of a recovered range must not commit an entry after the history that proves their erasure.
 bool LocalRanges::may_campaign(const LocalRange& range) const {
   const RangeEntry* entry = range_table_.find(range.id);
-  return follows_range_table_ && (entry == nullptr || entry->descriptor.members_index <= range.replica->status().last);
+  return follows_range_table_ && !is_set_aside(range.id) && !range_table_.replaced.contains(range.id) &&
+         (entry == nullptr || entry->descriptor.members_index <= range.replica->status().last);
 }
 
 void LocalRanges::index_start(const LocalRange& range) {
@@ -128,6 +133,7 @@ Status LocalRanges::add(RangeId id, RangeStart start) {
   if (range->replica->status().loss.kind != consensus::Loss::Kind::none) {
     range->repaired_at.reset();
   }
+  range->parent_claim = start.parent_claim;
   replay_.add(*range);
   ++context_.counts.replicas;
   LocalRange& added = *range;
@@ -172,7 +178,11 @@ bool LocalRanges::create_child(LocalRange& parent, const Descriptor& child, LogI
   // that, because the log may have been repaired just before the replay.
   const bool is_new =
       replica.status().loss.kind == consensus::Loss::Kind::none && parent.repaired_at && index > *parent.repaired_at;
-  replicas_.on_creating(group_of(child.id), {.is_new = is_new, .campaigns = parent.is_leader});
+  const Claim origin{parent.id,
+                     {node::committed_part_of({group::LogReader::of(replica).history().lineage, index}), index}};
+  replicas_.on_creating(
+      group_of(child.id),
+      {.is_new = is_new, .campaigns = parent.is_leader, .parent_claim = std::make_shared<Claim>(origin)});
   to_start_.push_back(child.id);
   return true;
 }
@@ -263,15 +273,34 @@ void LocalRanges::reconcile_again(std::uint64_t) {
   reconcile_batch(0);
 }
 
+/// Proof may still arrive, for example from another leader.
+void LocalRanges::reconcile_set_aside(std::uint64_t) {
+  for (const GroupId group : replicas_.set_aside_groups()) {
+    reconcile_soon(range_of(group));
+  }
+}
+
 bool LocalRanges::reconcile(RangeId range) {
   const Facts facts = facts_of(range);
-  const auto is_host = [&](NodeId node) {
-    const RangeEntry* const entry = range_table_.find(range);
-    return entry != nullptr && entry->descriptor.has_member(node);
-  };
-  switch (replicas_.decide(group_of(range), facts, is_host)) {
+  switch (replicas_.decide(group_of(range), facts)) {
     case node::ReplicaAction::none: break;
     case node::ReplicaAction::wait: return false;
+    case node::ReplicaAction::ask_for_proof: proofs_.ask(*find(range)); return false;
+    case node::ReplicaAction::take_back:
+      // The repair of this disk has skipped the replica, so a learner that needs one starts anew.
+      if (!find(range)->replica->has_untrusted_state() || !delete_set_aside(range)) {
+        replicas_.take_back(group_of(range));
+        events_.on_leader_changed(*find(range));
+      }
+      break;
+    case node::ReplicaAction::set_aside:
+      if (!facts.is_set_aside) {
+        replicas_.set_aside(group_of(range));
+        events_.on_leader_changed(*find(range));
+      }
+      set_aside_timer_.arm_no_later_than(context_.now() +
+                                         kElectionTimeoutsBetweenSearchesForProof * context_.election_timeout);
+      break;
     case node::ReplicaAction::create: return bootstrap(*range_table_.find(range));
     case node::ReplicaAction::retire:
     case node::ReplicaAction::remove: erase(range, facts); break;
@@ -285,8 +314,24 @@ bool LocalRanges::reconcile(RangeId range) {
   return true;
 }
 
-/// Also notes on a running replica why it is kept.
+/// Also notes on a running replica why it is kept. A log without records has no state that anybody could read, and
+/// needs no proof.
 node::ReplicaFacts LocalRanges::facts_of(RangeId range) {
+  Facts facts = placement_of(range);
+  LocalRange* const local = find(range);
+  if (local == nullptr) {
+    facts.proof = node::Proof::given;
+    return facts;
+  }
+  facts.is_set_aside = is_set_aside(range);
+  const bool is_due = !facts.is_needed || (facts.is_set_aside && facts.placement == Facts::Placement::here);
+  facts.proof = is_due ? proofs_.take_proof_for(*local) : node::Proof::unknown;
+  local->kept.for_proof = is_due && facts.proof != node::Proof::given;
+  return facts;
+}
+
+/// The facts apart from the proof.
+node::ReplicaFacts LocalRanges::placement_of(RangeId range) {
   using enum Facts::Placement;
   LocalRange* const local = find(range);
   const RangeEntry* const entry = range_table_.find(range);
@@ -334,11 +379,14 @@ bool LocalRanges::is_needed(RangeId range, const Descriptor* listed) {
 }
 
 /// True if this node is no longer a member of the range. The range table's descriptor `listed` does not include this
-/// node, but may be stale: the range may have added the node again.
+/// node, but may be stale: the range may have added the node again. A replica that has applied another entry in place
+/// of that membership has forked, and cannot learn of its removal.
 bool LocalRanges::has_left(const LocalRange& range, const Descriptor& listed) const {
   const consensus::CoreStatus status = range.replica->status();
+  const bool has_forked =
+      range.descriptor().members_index < listed.members_index && range.state_machine.applied() >= listed.members_index;
   return range.descriptor().members_index <= listed.members_index &&
-         (status.commit < listed.members_index || !status.membership.is_voter(context_.self));
+         (has_forked || status.commit < listed.members_index || !status.membership.is_voter(context_.self));
 }
 
 /// True if the range may have added this node again after the membership in `listed`: the replica's log continues past
@@ -357,7 +405,7 @@ bool LocalRanges::may_have_returned(const LocalRange& range, const Descriptor& l
 bool LocalRanges::may_come_from_local_split(const Descriptor& range) const {
   const auto is_ancestor = [&](const LocalRange& other) {
     const Descriptor& older = other.descriptor();
-    const bool has_ended = other.kept.for_recovery && other.replica != nullptr &&
+    const bool has_ended = (other.kept.for_recovery || other.kept.for_proof) && other.replica != nullptr &&
                            other.state_machine.applied() >= other.replica->committed();
     const bool covers_older_version =
         !other.state().is_uninitialized() && older.contains(range.start) && older.version < range.version;
@@ -385,7 +433,7 @@ bool LocalRanges::is_any_replaying() { return !replay_.is_passed(replicas_); }
 // ---- keeping enough copies ----------------------------------------------------------------------------------
 
 bool LocalRanges::may_install_snapshot(LocalRange& range, const Descriptor& later) {
-  return may_give_up(range, &later);
+  return !is_set_aside(range.id) && may_give_up(range, &later);
 }
 
 /// True if the replica's data may be discarded. If the replica has missed a split, it still holds the keys of the new
@@ -498,7 +546,8 @@ void LocalRanges::remove_blocking_replicas(std::uint64_t) {
         context_.trace("ranges.uninitialized_yields_to_split", child);
         erase(child, {.placement = Facts::Placement::here,
                       .source = Facts::Source::parent,
-                      .is_needed = !find(child)->state().is_uninitialized()});
+                      .is_needed = !find(child)->state().is_uninitialized(),
+                      .proof = node::Proof::given});
       }
       awaits_erasure |= replicas_.is_being_erased(group_of(child));
     }
@@ -515,6 +564,34 @@ void LocalRanges::remove_blocking_replicas(std::uint64_t) {
 }
 
 // ---- removing -----------------------------------------------------------------------------------------------
+
+std::vector<const LocalRange*> LocalRanges::set_aside() const {
+  std::vector<const LocalRange*> all;
+  for (const GroupId group : replicas_.set_aside_groups()) {
+    if (const LocalRange* const range = replicas_.running(group)) {
+      all.push_back(range);
+    }
+  }
+  return all;
+}
+
+/// The range may have added this node again as a learner. That replica then starts anew.
+Status LocalRanges::delete_set_aside(RangeId range) {
+  const std::string name = "range " + std::to_string(range.value());
+  if (find(range) == nullptr || !is_set_aside(range)) {
+    return fail(ErrorCode::not_found, "this node has set no replica of " + name + " aside");
+  }
+  Facts facts = follows_range_table_ ? placement_of(range) : Facts();
+  if (facts.placement == Facts::Placement::here && !range_table_.find(range)->descriptor.has_voter(context_.self)) {
+    facts = {.placement = Facts::Placement::elsewhere, .is_needed = false};
+  }
+  facts.proof = node::Proof::given;
+  if (!node::erasing_stage(stage_of(range), facts)) {
+    return fail(ErrorCode::busy, "the replica of " + name + " may be needed: a range with its keys has no leader");
+  }
+  erase(range, facts);
+  return {};
+}
 
 void LocalRanges::erase(RangeId range, const Facts& facts) {
   const Callback<> erased = Callback<>::to<&LocalRanges::on_erased>(this, range.value());
@@ -536,6 +613,7 @@ void LocalRanges::erase(RangeId range, const Facts& facts) {
 
 void LocalRanges::on_erased(std::uint64_t range) {
   replicas_.on_erased(group_of(RangeId(range)));
+  proofs_.forget(RangeId(range));
   reconcile_soon(RangeId(range));
   if (!splits_.reserved().empty()) {
     split_timer_.arm_no_later_than(context_.now());

@@ -15,6 +15,7 @@
 //   6. An uninitialized replica never prevents a split from creating the child: it is removed first.
 //   7. If a child is already gone when its split is applied, the child is not created, and its keys are erased. The
 //      split waits while a replacement range may need these keys.
+//   8. A replica is erased only on proof (range_proofs.h). Without one it is set aside, and then accepts no snapshot.
 // Owned by the key space, on the loop.
 
 #include <cstdint>
@@ -28,6 +29,7 @@
 #include "ranges/service/local/local_copies.h"
 #include "ranges/service/local/local_range.h"
 #include "ranges/service/local/pending_splits.h"
+#include "ranges/service/local/range_proofs.h"
 #include "ranges/service/local/replay_barrier.h"
 
 namespace quorate::ranges {
@@ -68,6 +70,13 @@ class LocalRanges {
   /// tell. Only former voters whose disks were rolled back could elect it, and that would fork the range.
   [[nodiscard]] bool may_campaign(const LocalRange& range) const;
   [[nodiscard]] LocalCopies& copies() { return copies_; }
+  [[nodiscard]] RangeProofs& proofs() { return proofs_; }
+
+  [[nodiscard]] bool is_set_aside(RangeId range) const { return replicas_.is_set_aside(group_of(range)); }
+  /// The replicas that are set aside, in ascending order.
+  [[nodiscard]] std::vector<const LocalRange*> set_aside() const;
+  /// Begins to erase a replica that is set aside, on an operator's request. ErrorCode::busy: its data is still needed.
+  [[nodiscard]] Status delete_set_aside(RangeId range);
 
  private:
   using Stage = node::ReplicaStage;
@@ -78,11 +87,13 @@ class LocalRanges {
   void start_new_children(std::uint64_t);
   void reconcile_batch(std::uint64_t);
   void reconcile_again(std::uint64_t);
+  void reconcile_set_aside(std::uint64_t);
   /// Adds or removes the local replica of `range` to match the range table. Returns false if this must be retried
   /// later.
   [[nodiscard]] bool reconcile(RangeId range);
   [[nodiscard]] Stage stage_of(RangeId range) const { return replicas_.stage_of(group_of(range)); }
   [[nodiscard]] Facts facts_of(RangeId range);
+  [[nodiscard]] Facts placement_of(RangeId range);
   [[nodiscard]] Facts::Source source_of(const RangeEntry& entry);
   [[nodiscard]] bool is_needed(RangeId range, const Descriptor* listed);
   [[nodiscard]] bool has_left(const LocalRange& range, const Descriptor& listed) const;
@@ -106,6 +117,7 @@ class LocalRanges {
   RangeReplicas replicas_{context_.node};
   PendingSplits splits_{replicas_};
   ReplayBarrier replay_;
+  RangeProofs proofs_{range_table_, replicas_, events_};
   std::map<std::string, RangeId, std::less<>> by_start_;  ///< if two replicas share a start key, the newer one
   std::vector<RangeId> to_start_;                         ///< children of splits, at the end of this loop iteration
   std::set<RangeId> to_reconcile_;
@@ -115,6 +127,7 @@ class LocalRanges {
   env::Timer timer_;
   env::Timer later_timer_;
   env::Timer split_timer_;
+  env::Timer set_aside_timer_{context_.loop, Callback<>::to<&LocalRanges::reconcile_set_aside>(this)};
 };
 
 }  // namespace quorate::ranges

@@ -487,7 +487,7 @@ TEST(LocalRanges, CompareAReplicaWithARecentTable) {
        [](LocalNode& n) { n.report({with_members(kLeft, "124", 2)}); }},
       {"its log has the membership", "outdated, may campaign, complete",
        [](LocalNode& n) { n.report({with_members(kLeft, "124", 2)}).replica(1).append(); }},
-      {"it is gone", "outdated, may campaign, complete", [](LocalNode& n) { n.replace(kLeft, 2); }},
+      {"it is recovered", "outdated, complete", [](LocalNode& n) { n.replace(kLeft, 2); }},
   });
 }
 

@@ -35,6 +35,7 @@ struct Disk {
   std::uint64_t replaying = 0;  ///< has a log that is committed up to index 2
   bool has_lost_frame = false;  ///< a range without a log may have lost it
   ByteView members_file{};      ///< the nodes that it lists; empty if there is no such file
+  bool needs_proofs = false;
 };
 
 /// A record store in memory whose writes and page reads can fail.
@@ -82,6 +83,7 @@ class Platform : private node::NodeEvents, private wal::LogEvents {
     }
     options.cores = protocols::find("raft")->cores;
     options.host.mesh.instance = {.incarnation = Incarnation(1), .start = 1};
+    options.host.mesh.checks_history = disk.needs_proofs;
     options.host.log.segment_bytes = 16U << 10;
     options.host.engine_flush_interval = 1h;
     if (!disk.members_file.empty()) {
@@ -267,6 +269,7 @@ class LocalNode : public Platform, public RangeEvents, private RangeTableObserve
 
   std::set<RangeId> campaigning;  ///< the replicas that were told to campaign at once
   int leader_changes = 0;
+  RangeId asked;  ///< the range whose leader was last asked for proof
   Context context;
   RangeTableStateMachine table{range_table_group(KeySpaceKind::raw), ids_of(KeySpaceKind::raw), record_store(), *this};
   LocalRanges ranges{context, table, *this};
@@ -308,6 +311,7 @@ class LocalNode : public Platform, public RangeEvents, private RangeTableObserve
   bool may_campaign(const LocalRange& range) const override { return ranges.may_campaign(range); }
   bool has_leader(RangeId range) const override { return led_.contains(range.value()); }
   bool has_committed(RangeId range) const override { return committed_.contains(range.value()); }
+  void ask_for_proof(RangeId range, RangeId) override { asked = range; }
   void on_leader_changed(LocalRange&) override { ++leader_changes; }
   void on_command_applied(LocalRange&, const group::RequestOrigin&, Reply) override {}
   void on_dropped(Ticket, consensus::Dropped::Outcome) override {}

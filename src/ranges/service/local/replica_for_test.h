@@ -157,6 +157,14 @@ class StubReplica final : public group::Replica, public group::LogReader {
   // group::LogReader
   EntryId last_entry() const override { return {own.last, Term(1)}; }
   group::SlotTerms slot_terms() override { return {}; }
+  /// One leader has written all entries after the first.
+  group::LogHistory history() override {
+    group::Lineage lineage{{{LogIndex(1), LogIndex(1), Term(1)}}};
+    if (own.last > LogIndex(1)) {
+      lineage.runs.push_back({LogIndex(2), own.last, Term(2), leadership});
+    }
+    return {lineage, own.commit};
+  }
   LogIndex last_discarded() const override { return discarded; }
   group::Lineage applied_lineage() override { return {}; }
   void hold_log(const group::BackupProgress&) override {}
@@ -171,6 +179,7 @@ class StubReplica final : public group::Replica, public group::LogReader {
 
   consensus::CoreStatus own;
   LogIndex discarded;
+  std::uint32_t leadership = 7;  ///< the checksum of that leader's first entry
   bool is_untrusted = false;
   std::set<std::uint64_t> unlinked;
   bool is_cached = true;  ///< if false, a reader of the log waits until the test calls `fetched`

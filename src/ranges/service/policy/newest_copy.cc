@@ -34,6 +34,7 @@ const Copy* newest_copy_of(std::span<const Copy> copies, ByteView key) {
 constexpr auto kCopyFields = [](auto& field, auto& copy) {
   field.in_order(copy.start, copy.end, copy.node, copy.range, copy.version, copy.applied, copy.last.index,
                  copy.last.term, copy.until, copy.is_damaged);
+  field.if_set(11, copy.history);
 };
 constexpr auto kCopiesFields = [](auto& field, auto& copies) { field(1, copies, kCopyFields); };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <tuple>
 #include <utility>
 #include <variant>
 
@@ -87,6 +88,22 @@ std::vector<NodeId> lost_nodes(const Cluster& cluster, const KeySpace& key_space
 void Operator::start(Duration time) {
   end_ = cluster_.now() + time;
   issue_command(0);
+}
+
+void Operator::delete_set_aside(std::uint64_t) {
+  constexpr int kElectionTimeoutsBetweenDeletions = 7;
+  for (const Server* server : cluster_.servers(&Server::is_running)) {
+    for (KeySpace* key_space : server->is_member() ? key_spaces_of(*server) : std::vector<KeySpace*>()) {
+      for (const RangeState& state : key_space->set_aside()) {
+        std::ignore = key_space->read_set_aside(state.descriptor.id, "");  // the deletion may overtake the read
+        if (key_space->delete_set_aside(state.descriptor.id)) {
+          cluster_.log_event("the operator deletes " + text_of(state.descriptor.id) + " on " + server->name());
+        }
+      }
+    }
+  }
+  cluster_.schedule(kElectionTimeoutsBetweenDeletions * cluster_.election_timeout(),
+                    Callback<>::to<&Operator::delete_set_aside>(this));
 }
 
 void Operator::issue_command(std::uint64_t) {

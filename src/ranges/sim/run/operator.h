@@ -29,6 +29,8 @@ class Operator {
   /// Begins the unsafe recovery of ranges without a leader. Returns what keeps any range from serving, or an empty
   /// text.
   [[nodiscard]] std::string recover_from_rollback();
+  /// From now on, reads and deletes the replicas that are set aside, every few election timeouts.
+  void delete_set_aside(std::uint64_t = 0);
 
  private:
   void issue_command(std::uint64_t);

@@ -147,6 +147,7 @@ class RangeWorkload final : public sim::Workload {
       jump_clock(cluster_.servers()[clock_random_.between(0, cluster_.servers().size() - 1)]->number());
     }
     audit_later(0);
+    operator_.delete_set_aside();
   }
 
   void operate() override {

@@ -34,6 +34,11 @@ class CommittedEntries final : public CoreObserver {
     committed_.erase(member);
     std::erase_if(written_, [member](const auto& one) { return one.first.id() == member; });
   }
+  /// A replica that is set aside serves nothing. One that is erased without that is still compared, because the others
+  /// must have its entries.
+  void forget_replica(NodeId member, GroupId group) {
+    std::erase_if(committed_[member], [group](const auto& one) { return one.first.first == group; });
+  }
   /// Notes that no heartbeat has told the member that its peers have what it has committed since `time`.
   void note_unproven(NodeId member, Instant time) {
     for (auto& [place, value] : committed_[member]) {
@@ -300,7 +305,12 @@ class Rollback final : ClusterObserver {
     }
   }
 
-  void on_trace(const TraceEvent& event) override { verdicts_ += event.name == "group.rolled_back" ? 1U : 0U; }
+  void on_trace(const TraceEvent& event) override {
+    verdicts_ += event.name == "group.rolled_back" ? 1U : 0U;
+    if (event.name == "replica.set_aside") {
+      entries_.forget_replica(NodeId(event.b), GroupId(event.a));
+    }
+  }
 
   [[nodiscard]] std::vector<Server*> intact_servers() const {
     return cluster_.servers([this](const Server& one) { return !copies_.contains(one.number()); });
