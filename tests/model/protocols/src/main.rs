@@ -5,6 +5,7 @@
 //! Without arguments it runs the searches of the gate. `--all` adds the slow ones. A prefix selects
 //! searches of either tier by name. `--show` also prints the counterexamples that were expected.
 
+mod erasure;
 mod forgetful_disks;
 mod search;
 
@@ -15,7 +16,7 @@ use search::{Expect, Search, Tier};
 
 /// Each model is a module with a function `searches`.
 fn all_searches() -> Vec<Search> {
-    let models: &[fn() -> Vec<Search>] = &[forgetful_disks::searches];
+    let models: &[fn() -> Vec<Search>] = &[forgetful_disks::searches, erasure::searches];
     models.iter().flat_map(|searches| searches()).collect()
 }
 

@@ -1,0 +1,12 @@
+//! Moves, splits, merges and erasure, beside rollbacks and the removal of members.
+//! docs/internals/model-of-erasure.md describes the three models.
+
+mod proof;
+mod removal;
+mod torn;
+
+use crate::search::Search;
+
+pub fn searches() -> Vec<Search> {
+    [proof::searches, removal::searches, torn::searches].iter().flat_map(|searches| searches()).collect()
+}
