@@ -32,11 +32,12 @@ ClientPort::ClientPort(const ServiceContext& context, rpc::Handler& handler, rpc
       loop_(*context.resources.loop),
       log_(context.log),
       memory_(context.client_memory),
+      admission_(context.admission),
       connections_(context.connections),
       browsers_(options_, http, log_),
-      transport_(loop_, options_.threads,
-                 threads::GrpcPort{client_limits_of(options_), handler, browsers_, &context.client_memory}),
-      clients_(client_limits_of(options_), handler, browsers_, loop_, loop_, SIZE_MAX, &memory_) {
+      port_({client_limits_of(options_), handler, browsers_, &memory_}, admission_, loop_),
+      transport_(loop_, options_.threads, &port_),
+      clients_(port_, loop_, loop_, SIZE_MAX) {
   clients_.share_limit(connections_);
 }
 
@@ -54,8 +55,10 @@ Status ClientPort::listen_at_client_urls(rpc::HttpHandler& monitoring) {
 }
 
 Status ClientPort::listen_for_monitoring(const std::vector<Url>& urls, rpc::HttpHandler& monitoring) {
-  monitoring_clients_ = std::make_unique<ClientListener>(client_limits_of(options_), no_grpc_, monitoring, loop_, loop_,
-                                                         SIZE_MAX, &memory_);
+  monitoring_clients_.reset();  // that of an attempt that has failed, before its handlers
+  monitoring_port_ = std::make_unique<PortAdmission>(
+      threads::GrpcPort{client_limits_of(options_), no_grpc_, monitoring, &memory_}, admission_, loop_);
+  monitoring_clients_ = std::make_unique<ClientListener>(*monitoring_port_, loop_, loop_, SIZE_MAX);
   monitoring_clients_->share_limit(connections_);
   return listen(urls, *monitoring_clients_);
 }

@@ -396,7 +396,7 @@ Status Daemon::open_services() {
                                .is_audited = !options_.log.audit.output.empty(),
                                .client_memory = client_memory_,
                                .connections = connections_,
-                               .scheduler = scheduler_,
+                               .admission = admission_,
                                .metrics = [this] { return metrics_text(); },
                                .ui_handlers = ui_handlers,
                                .operator_calls = operator_calls,
@@ -454,6 +454,8 @@ void Daemon::close() {
 // ---- running --------------------------------------------------------------------------------------------
 
 Status Daemon::run() {
+  // Large writes leave most of the services' limit to small requests, reads and the node's other groups.
+  client_memory_.set_max_write_bytes(node_->options().service.max_pending_bytes / 4);
   resource_monitor_ = std::make_unique<ResourceMonitor>(options_, loop_, node_->host(), client_memory_, connections_);
   tick_audit_log(0);
   watch_for_stop(0);
@@ -580,7 +582,7 @@ Result<std::string> Daemon::usage_report(const service::OperatorCaller& caller, 
   for (const ServiceFrontend* front : frontends_) {
     front->add_watches(watches);
   }
-  service::UsageReport report = scheduler_.usage.report(watches);
+  service::UsageReport report = admission_.usage.report(watches);
   rights.apply_to(report);
   return codec::encode_message(report, service::kUsageReportFields);
 }
@@ -650,7 +652,7 @@ std::string Daemon::metrics_text() const {
   }
   add_client_memory_metrics(metrics, client_memory_);
   metrics.gauge("quorate_client_queued_requests", "Client requests that wait in the fair queues.",
-                static_cast<double>(scheduler_.waiting()));
+                static_cast<double>(admission_.waiting()));
   add_node_metrics(metrics, {.self = identity_.self,
                              .version = core.version,
                              .max_cluster_version = options_.replication.max_cluster_version,

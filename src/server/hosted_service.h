@@ -21,7 +21,7 @@
 #include "server/metrics/metrics.h"
 #include "server/process/node_resources.h"
 #include "server/ui/api.h"
-#include "service/clients/client_scheduler.h"
+#include "service/clients/admission.h"
 #include "service/operator_call.h"
 
 namespace quorate::server {
@@ -39,7 +39,7 @@ struct ServiceContext {
   bool is_audited;      ///< --audit-log-output is set
   rpc::ClientMemory& client_memory;
   ConnectionLimit& connections;
-  service::ClientScheduler& scheduler;
+  service::Admission& admission;
   std::function<std::string()> metrics;                    ///< the text of /metrics
   std::function<ui::ApiHandlers()> ui_handlers;            ///< the web UI handlers of all services
   std::function<service::OperatorCalls()> operator_calls;  ///< the operator calls of all services

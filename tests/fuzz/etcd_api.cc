@@ -35,8 +35,8 @@ class FakeCall final : public rpc::Call {
 };
 
 struct BusyPasswords final : etcd::PasswordHasher {
-  bool hash(std::string, Callback<std::string>) override { return false; }
-  bool check(std::string, std::string, Callback<bool>) override { return false; }
+  void hash(std::string, Callback<std::string>) override {}
+  void check(std::string, std::string, Callback<bool>) override {}
 };
 
 void run(ByteView input) {

@@ -7,6 +7,7 @@ import struct
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 
 from zookeeper_wire import Link, data
@@ -23,16 +24,21 @@ def frame(kind, flags, stream, content=b""):
     return len(content).to_bytes(3, "big") + struct.pack(">BBI", kind, flags, stream) + content
 
 
-def grpc_call(path, content, ends, count=1):
-    """`count` calls from a client whose window is 0, so that it takes no answer."""
-    fields = [(":method", "POST"), (":scheme", "http"), (":path", path), (":authority", "a"), ("content-type", "application/grpc")]
+def grpc_call(path, content, ends, count=1, window=0):
+    """`count` calls. With a window of 0, the client takes no answer."""
+    return http2_requests("POST", path, [("content-type", "application/grpc")], content, ends, count, window)
+
+
+def http2_requests(method, path, headers, content, ends, count, window):
+    fields = [(":method", method), (":scheme", "http"), (":path", path), (":authority", "localhost"), *headers]
     head = b"".join(b"\0%c%s%c%s" % (len(name), name.encode(), len(value), value.encode()) for name, value in fields)
 
     def call(stream):
         body = b"".join(frame(0, 0, stream, content[at:at + 16384]) for at in range(0, len(content), 16384))
         return frame(1, 4, stream, head) + body + frame(0, 1, stream) * ends
 
-    settings = frame(4, 0, 0, struct.pack(">HI", 4, 0)) + frame(4, 1, 0)  # the server's windows apply once they are acknowledged
+    settings = frame(4, 0, 0, struct.pack(">HI", 4, window)) + frame(4, 1, 0)  # the server's windows apply once they are acknowledged
+    settings += frame(8, 0, 0, struct.pack(">I", window)) if window else b""
     return b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + settings + b"".join(call(2 * i + 1) for i in range(count))
 
 
@@ -67,6 +73,65 @@ def grpc_flood(port, path, message, connections, calls):
         with _running("h2load", "--duration=86400", f"-c{connections}", f"-m{calls}", "-d", body.name,
                       "-H", "content-type: application/grpc", "-H", "te: trailers", f"http://127.0.0.1:{port}{path}"):
             yield
+
+
+def http1_requests(method, path, headers=(), body=b"", count=1):
+    lines = [f"{method} {path} HTTP/1.1", *(f"{name}: {value}" for name, value in [("host", "localhost"), *headers])]
+    return ("\r\n".join([*lines, *[f"content-length: {len(body)}"] * bool(body), "", ""]).encode() + body) * count
+
+
+def stranger(port, address="127.0.0.2"):
+    """A connection from another address than that of the other clients. Its kernel accepts few bytes."""
+    link = socket.socket()
+    link.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 16384)
+    link.bind((address, 0))
+    link.connect(("127.0.0.1", port))
+    return link
+
+
+@contextlib.contextmanager
+def raw_flood(attacks, address="127.0.0.2"):
+    """`attacks`: a port, the bytes to send and a manner for each connection. A connection that the server closes is opened again.
+
+    "pipelined" reads all responses, and begins again after a second. "unread" never reads. "slow" sends and reads a trickle.
+    """
+    stop = threading.Event()
+
+    def connection(port, content, manner):
+        """Yields after each step."""
+        while True:
+            with contextlib.suppress(OSError), stranger(port, address) as link:
+                link.setblocking(False)
+                rest, end = memoryview(content), time.monotonic() + 1
+                while manner != "pipelined" or time.monotonic() < end:
+                    with contextlib.suppress(BlockingIOError):
+                        rest = rest[link.send(rest[:200] if manner == "slow" else rest):]
+                    with contextlib.suppress(BlockingIOError):
+                        if manner != "unread" and not link.recv(200 if manner == "slow" else 1 << 16):
+                            break
+                    yield
+            yield
+
+    connections = [connection(*attack) for attack in attacks]
+
+    def step():
+        for one in connections:
+            next(one)
+
+    def run():
+        while not stop.wait(0.01):  # the servers share the machine
+            step()
+
+    step()
+    thread = threading.Thread(target=run)
+    thread.start()
+    try:
+        yield
+    finally:
+        stop.set()
+        thread.join()
+        for one in connections:
+            one.close()
 
 
 def _pipeline(port, request, connections, reads):

@@ -272,6 +272,9 @@ class Node:
         pages = int(pathlib.Path(f"/proc/{self.process.pid}/statm").read_text().split()[1])
         return pages * os.sysconf("SC_PAGE_SIZE")
 
+    def peak_resident_bytes(self):
+        return int(pathlib.Path(f"/proc/{self.process.pid}/status").read_text().partition("VmHWM:")[2].split()[0]) << 10
+
 
 class Cluster:
     """`size` nodes under `directory`. Use as a context manager: everything is killed at the end.

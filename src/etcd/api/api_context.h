@@ -18,8 +18,8 @@
 #include "etcd/api/response_header.h"
 #include "etcd/service/authorizer.h"
 #include "etcd/store/standby.h"
+#include "service/clients/admission.h"
 #include "service/clients/audit.h"
-#include "service/clients/client_scheduler.h"
 #include "service/operator_call.h"
 
 namespace quorate::history {
@@ -59,8 +59,7 @@ struct ApiConfig {
   NodeId self;
   bool is_initial_member = true;  ///< false if this node joined an existing cluster
   std::size_t max_request_bytes = 1'572'864;
-  std::size_t max_pending_bytes = 256U << 20;  ///< as in service::ServiceConfig
-  std::int64_t quota_bytes = 2LL << 30;        ///< the storage quota that the Status call reports
+  std::int64_t quota_bytes = 2LL << 30;  ///< the storage quota that the Status call reports
   Duration election_timeout = std::chrono::milliseconds(1000);
   std::uint32_t max_learners = 1;     ///< enforced by MemberAdd
   bool learner_serves_reads = false;  ///< as a learner, serve linearizable reads and watches, which etcd does not
@@ -72,11 +71,11 @@ struct ApiConfig {
   history::SentMessages* sent_messages = nullptr;  ///< records sent peer messages for inspection; may be null
   PasswordHasher* passwords = nullptr;             ///< needed, with `entropy`, to support password logins
   env::Entropy* entropy = nullptr;
-  rpc::ClientMemory* client_memory = nullptr;     ///< accounts for large responses and watchers; null means no limit
-  service::ClientScheduler* scheduler = nullptr;  ///< null: no request waits
-  TokenSigner* token_signer = nullptr;            ///< --auth-token=jwt; null for simple tokens
-  bool has_certificate_users = false;             ///< --client-cert-auth: a certificate's common name is the user name
-  Duration slow_call = Duration::max();           ///< unary calls that take longer are reported to `on_slow_call`
+  rpc::ClientMemory* client_memory = nullptr;  ///< accounts for large responses and watchers; null means no limit
+  service::Admission* admission = nullptr;     ///< null: no request waits
+  TokenSigner* token_signer = nullptr;         ///< --auth-token=jwt; null for simple tokens
+  bool has_certificate_users = false;          ///< --client-cert-auth: a certificate's common name is the user name
+  Duration slow_call = Duration::max();        ///< unary calls that take longer are reported to `on_slow_call`
   std::function<void(const SlowCall&)> on_slow_call;
   std::function<void(const rpc::Call&, rpc::Code)> on_call_end;  ///< optional; called whenever a call ends
   service::AuditSink on_audit;

@@ -15,15 +15,16 @@
 
 namespace quorate::etcd {
 
-/// Hashes passwords with bcrypt. One hash takes about 50 ms, so it runs on a separate thread.
+/// Hashes passwords with bcrypt. One hash takes about 50 ms, so it runs on a separate thread. The caller
+/// bounds the number of pending calls.
 class PasswordHasher {
  public:
   virtual ~PasswordHasher() = default;
-  /// Calls `done` with the hash in etcd's format. Returns false, without calling `done`, if the queue is full.
-  [[nodiscard]] virtual bool hash(std::string password, Callback<std::string> done) = 0;
+  /// Calls `done` with the hash in etcd's format.
+  virtual void hash(std::string password, Callback<std::string> done) = 0;
   /// Reports whether the password matches this hash. An empty hash matches no password, and takes as long to check as
   /// any other.
-  [[nodiscard]] virtual bool check(std::string password, std::string hash, Callback<bool> done) = 0;
+  virtual void check(std::string password, std::string hash, Callback<bool> done) = 0;
 };
 
 /// Signs and verifies JSON Web Tokens.

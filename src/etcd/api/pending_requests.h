@@ -4,7 +4,7 @@
 // Invariants:
 //   1. If the client disconnects, its request is abandoned at the service.
 //   2. Waiting for the service does not allocate, because the slots are reused.
-//   3. A write with a large response waits for memory before it is proposed, and holds it until the response is sent.
+//   3. A request holds its grant until its response is sent.
 // Owned by the Api, on the loop.
 
 #include <cstdint>
@@ -14,8 +14,7 @@
 #include <vector>
 
 #include "etcd/api/responder.h"
-#include "etcd/api/write_window.h"
-#include "net/rpc/client_memory.h"
+#include "service/clients/admission.h"
 
 namespace quorate::etcd {
 
@@ -29,12 +28,8 @@ struct Request {
   Client client;
   Buffer message;
   Duration took{};  ///< the service's latency for this request
-  service::FairQueue::Permit permit{};
-  ByteView key{};                    ///< RequestEstimate::key, in `message`
-  std::uint64_t response_bytes = 0;  ///< RequestEstimate::response_bytes
-  std::unique_ptr<rpc::ClientMemory::Charge> response_charge{};
-  bool needs_share = false;
-  WriteWindow::Share share{};
+  service::Admission::Grant grant{};
+  ByteView key{};  ///< RequestEstimate::key, in `message`
 
   /// Moves the request into a slot and calls `begin(request, callback)`, which returns the service's ticket. If the
   /// service fails the request, the call ends with that error. Otherwise `then` gets the response.
@@ -67,10 +62,6 @@ class Requests {
     authentication,
   };
 
-  /// Writes leave most of the service's limit to small requests, reads and the node's other groups.
-  Requests(const ApiConfig& config, env::Loop& loop, const env::Clock& clock)
-      : window_(config.max_pending_bytes / 4, loop, clock) {}
-
   template <class Begin>
   void wait(Request&& request, Purpose purpose, Continuation then, Begin begin) {
     Slot& slot = occupy(std::move(request), purpose, then);
@@ -84,12 +75,7 @@ class Requests {
  private:
   struct Slot final : rpc::CallOwner {
     void on_response(std::uint64_t, const service::Response& response);
-    /// A request passes the fair queue, the write window and client memory, in this order.
-    void on_admitted(std::uint64_t, service::FairQueue::Permit permit);
-    void on_window_open(std::uint64_t);
-    void on_room(std::uint64_t);
-    /// Returns false if the request must wait for on_room().
-    [[nodiscard]] bool reserve_response();
+    void on_admitted(std::uint64_t, service::Admission::Grant grant);
     void on_call_gone(rpc::Call& call) override;
     [[nodiscard]] Request release();
 
@@ -97,14 +83,11 @@ class Requests {
     Purpose purpose = Purpose::response;
     Continuation then = nullptr;
     Ticket ticket = 0;
-    service::FairQueue::Waiter waiter;
-    std::optional<WriteWindow::Place> place;
-    std::optional<rpc::ClientMemory::Waiter> room;
+    service::Admission::Waiter waiter;
   };
 
   [[nodiscard]] Slot& occupy(Request&& request, Purpose purpose, Continuation then);
 
-  WriteWindow window_;
   std::vector<std::unique_ptr<Slot>> slots_;
   std::vector<Slot*> free_;
 };

@@ -3,20 +3,14 @@
 // lower priority it would starve on a busy host, and no client could log in.
 //
 // Invariants:
-//   1. The loop never waits for a hash, and at most kMaxWaiting passwords are queued. So a flood of logins does not
-//      slow down other clients.
-//   2. Concurrent logins with the same password share one hash. If a thousand clients of one user reconnect after a
-//      failure, only one hash is computed.
-//   3. Checking against an empty hash takes as long as against a real one.
+//   1. The loop never waits for a hash. The admission decides which logins reach the thread, and how many.
+//   2. Checking against an empty hash takes as long as against a real one.
 // Owned by the node's etcd service, on the loop.
 
-#include <cstddef>
-#include <map>
+#include <cstdint>
 #include <memory>
 #include <string>
-#include <vector>
 
-#include "base/bytes.h"
 #include "env/posix/task_runner.h"
 #include "env/posix/worker_thread.h"
 #include "etcd/api/auth_interfaces.h"
@@ -25,27 +19,21 @@ namespace quorate::etcd {
 
 class PasswordThread final : public PasswordHasher {
  public:
-  static constexpr std::size_t kMaxWaiting = 64;
-  static constexpr std::size_t kMaxWaitersPerCheck = 4096;  ///< maximum logins that share one password check
-
   /// `cost`: the logarithm of bcrypt's work, 4 to 31.
   PasswordThread(std::uint32_t cost, std::shared_ptr<posix::TaskRunner> loop);
 
-  [[nodiscard]] bool hash(std::string password, Callback<std::string> done) override;
-  [[nodiscard]] bool check(std::string password, std::string hash, Callback<bool> done) override;
+  void hash(std::string password, Callback<std::string> done) override;
+  void check(std::string password, std::string hash, Callback<bool> done) override;
 
  private:
-  struct State {
-    /// Callbacks of the checks in progress, keyed by the hash followed by the password.
-    std::map<std::string, std::vector<Callback<bool>>> checks;
-    std::size_t waiting = 0;
-  };
-  [[nodiscard]] const std::string& dummy_hash();
+  /// Runs `work` on the thread, and passes its result to `done` on the loop, unless this object is gone by then.
+  template <class Outcome, class Work>
+  void run(Work work, Callback<Outcome> done);
 
   const std::uint32_t cost_;
-  std::shared_ptr<posix::TaskRunner> loop_;
-  std::shared_ptr<State> state_ = std::make_shared<State>();  ///< used only on the loop
-  std::string dummy_hash_;                                    ///< a hash that matches no password
+  const std::string dummy_hash_;  ///< matches no password, and has the cost of a real hash
+  const std::shared_ptr<posix::TaskRunner> loop_;
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   posix::WorkerThread worker_;
 };
 

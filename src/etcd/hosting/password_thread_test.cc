@@ -56,8 +56,8 @@ class PasswordThreadTest : public ::testing::Test {
       loop->stop();
     }
   }
-  bool check(std::uint64_t number, const std::string& password, const std::string& hash) {
-    return thread.check(password, hash, Callback<bool>::to<&PasswordThreadTest::on_checked>(this, number));
+  void check(std::uint64_t number, const std::string& password, const std::string& hash) {
+    thread.check(password, hash, Callback<bool>::to<&PasswordThreadTest::on_checked>(this, number));
   }
 
   std::unique_ptr<posix::EventLoop> loop;
@@ -66,27 +66,13 @@ class PasswordThreadTest : public ::testing::Test {
   std::size_t expected = 0;
 };
 
-TEST_F(PasswordThreadTest, clients_with_the_same_password_share_one_check) {
-  const std::string& hash = kHashesOfEtcd[0].second;
-  expected = 1000;
-  for (std::uint64_t i = 0; i < expected; ++i) {
-    ASSERT_TRUE(check(i, "secret", hash));
-  }
+TEST_F(PasswordThreadTest, reports_each_check_on_the_loop) {
+  expected = 3;
+  check(0, "secret", kHashesOfEtcd[0].second);
+  check(1, "guess", kHashesOfEtcd[0].second);
+  check(2, "", {});
   loop->run();
-  EXPECT_EQ(responses.size(), expected);
-  EXPECT_TRUE(responses.front().second && responses.back().second);
-}
-
-TEST_F(PasswordThreadTest, refuses_more_than_it_can_do) {
-  std::size_t accepted = 0;
-  while (accepted < 1000 && check(accepted, "guess" + std::to_string(accepted), {})) {
-    ++accepted;
-  }
-  EXPECT_EQ(accepted, PasswordThread::kMaxWaiting);
-  expected = accepted;
-  loop->run();
-  EXPECT_FALSE(responses.front().second);
-  EXPECT_TRUE(check(0, "again", {})) << "there is room again";
+  EXPECT_EQ(responses, (decltype(responses){{0, true}, {1, false}, {2, false}}));
 }
 
 }  // namespace

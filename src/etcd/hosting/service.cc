@@ -155,7 +155,6 @@ Result<ApiConfig> EtcdService::api_config() {
   config.self = identity.self;
   config.is_initial_member = identity.bootstrapped;
   config.max_request_bytes = context_.clients.max_request_bytes;
-  config.max_pending_bytes = node_.options().service.max_pending_bytes;
   config.quota_bytes = static_cast<std::int64_t>(options_.quota_bytes());
   config.election_timeout = node_.options().core.election_timeout;
   // --max-learners limits only the learners that are added later, not the ones in the initial membership.
@@ -164,7 +163,7 @@ Result<ApiConfig> EtcdService::api_config() {
       options_.max_learners == 0 ? 0 : options_.max_learners + static_cast<std::uint32_t>(first_learners);
   config.learner_serves_reads = options_.learner_serves_reads;
   config.client_memory = &context_.client_memory;
-  config.scheduler = &context_.scheduler;
+  config.admission = &context_.admission;
   config.report_node = [this] { return report_node(); };
   config.operator_calls = context_.operator_calls();
   config.defragment = [this](auto done) { node_.host().defragment(std::move(done)); };

@@ -2,16 +2,12 @@
 
 #include <algorithm>
 
-#include "base/assert.h"
 #include "net/rpc/gzip.h"
 
 namespace quorate::etcd::http {
 namespace {
 
-constexpr std::size_t kMaxProbes = 64;
 constexpr Duration kReadTimeout = std::chrono::seconds(5);
-// A callback token has the check's index in this many low bits, and the probe's slot above them.
-constexpr std::uint64_t kTokenShift = 8;
 
 constexpr std::int32_t kNoSpaceAlarm = 1;
 constexpr std::int32_t kCorruptAlarm = 2;
@@ -45,16 +41,31 @@ std::string_view text_of(service::Outcome outcome) {
 
 HttpEndpoints::HttpEndpoints(KvService& service, const env::Clock& clock, std::function<std::string()> metrics,
                              Versions versions)
-    : service_(service), clock_(clock), metrics_(std::move(metrics)), versions_(std::move(versions)) {}
+    : service_(service),
+      clock_(clock),
+      metrics_(std::move(metrics)),
+      versions_(std::move(versions)),
+      serializable_read_(*this, kSerializableRead),
+      linearizable_read_(*this, kLinearizableRead) {}
 
-HttpEndpoints::~HttpEndpoints() {
-  for (const std::unique_ptr<Probe>& probe : probes_) {
-    if (probe != nullptr) {
-      for (const Ticket ticket : probe->tickets) {
-        service_.abandon(ticket);
-      }
-    }
+HttpEndpoints::~HttpEndpoints() = default;
+
+HttpEndpoints::Read::Read(HttpEndpoints& owner, std::string_view request)
+    : check([this, request, &clock = owner.clock_] {
+        ticket_ = service_.range(Buffer::copy_of(request), Client::node(clock.now() + kReadTimeout),
+                                 service::ResponseCallback::to<&Read::on_response>(this));
+      }),
+      service_(owner.service_) {}
+
+HttpEndpoints::Read::~Read() {
+  if (ticket_ != 0) {
+    service_.abandon(ticket_);
   }
+}
+
+void HttpEndpoints::Read::on_response(std::uint64_t, const service::Response& response) {
+  ticket_ = 0;
+  check.finish(text_of(response.outcome));
 }
 
 void HttpEndpoints::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) {
@@ -134,11 +145,9 @@ void HttpEndpoints::begin_health(const quorate::http::Target& target, std::share
     responder->respond(health_page(failure));
     return;
   }
-  auto probe = std::make_unique<Probe>();
-  probe->responder = std::move(responder);
-  probe->is_health = true;
-  probe->outcomes.push_back({.check = is_serializable ? Check::serializable_read : Check::linearizable_read});
-  run(std::move(probe));
+  Probe probe{.is_health = true};
+  probe.outcomes.push_back({.check = is_serializable ? Check::serializable_read : Check::linearizable_read});
+  run(std::move(probe), std::move(responder));
 }
 
 void HttpEndpoints::begin_checks(const quorate::http::Target& target, std::string_view root,
@@ -147,87 +156,59 @@ void HttpEndpoints::begin_checks(const quorate::http::Target& target, std::strin
   if (wanted.starts_with('/')) {
     wanted.remove_prefix(1);
   }
-  auto probe = std::make_unique<Probe>();
-  probe->responder = std::move(responder);
-  probe->verbose = target.has("verbose");
-  probe->type = root.substr(1);
+  Probe probe{.type = root.substr(1), .verbose = target.has("verbose")};
   for (Outcome& check : checks) {
     if (wanted.empty() || check.name == wanted) {
       check.excluded = wanted.empty() && target.has_value("exclude", check.name);
-      probe->outcomes.push_back(std::move(check));
+      probe.outcomes.push_back(std::move(check));
     }
   }
-  if (probe->outcomes.empty()) {
-    probe->responder->respond({.status = 404, .body = "404 page not found\n"});
+  if (probe.outcomes.empty()) {
+    responder->respond({.status = 404, .body = "404 page not found\n"});
     return;
   }
-  run(std::move(probe));
+  run(std::move(probe), std::move(responder));
 }
 
-void HttpEndpoints::run(std::unique_ptr<Probe> probe) {
-  std::size_t slot = 0;
-  while (slot < probes_.size() && probes_[slot] != nullptr) {
-    ++slot;
+HttpEndpoints::Read* HttpEndpoints::check_locally(Outcome& outcome) {
+  if (outcome.excluded) {
+    return nullptr;
   }
-  if (slot >= kMaxProbes) {
-    probe->responder->respond({.status = 503, .body = "quorate: too many pending health checks\n"});
-    return;
-  }
-  if (slot == probes_.size()) {
-    probes_.emplace_back();
-  }
-  probes_[slot] = std::move(probe);
-  Probe& running = *probes_[slot];
-  for (std::size_t i = 0; i < running.outcomes.size(); ++i) {
-    Outcome& outcome = running.outcomes[i];
-    if (outcome.excluded || outcome.check == Check::service) {
-      continue;
-    }
-    if (outcome.check == Check::non_learner) {
-      outcome.failure = service_.is_learner() ? "not supported for learner" : "";
-      continue;
-    }
-    if (outcome.check == Check::serializable_read && service_.catch_up_state() != service::Outcome::ok) {
-      continue;  // a member that is catching up is alive; restarting it would only delay it
-    }
-    if (outcome.check == Check::linearizable_read && service_.serving().sends_clients_away(clock_.now())) {
+  switch (outcome.check) {
+    case Check::service: break;
+    case Check::non_learner: outcome.failure = service_.is_learner() ? "not supported for learner" : ""; break;
+    case Check::data_corruption: outcome.failure = has_alarm(kCorruptAlarm) ? "alarm activated: CORRUPT" : ""; break;
+    case Check::serializable_read:
+      // A member that is catching up is alive; restarting it would only delay it.
+      return service_.catch_up_state() == service::Outcome::ok ? &serializable_read_ : nullptr;
+    case Check::linearizable_read:
+      if (!service_.serving().sends_clients_away(clock_.now())) {
+        return &linearizable_read_;
+      }
       outcome.failure = service_.serving().reason();
-      continue;
-    }
-    if (outcome.check == Check::data_corruption) {
-      outcome.failure = has_alarm(kCorruptAlarm) ? "alarm activated: CORRUPT" : "";
-      continue;
-    }
-    const std::string_view read = outcome.check == Check::serializable_read ? kSerializableRead : kLinearizableRead;
-    running.tickets.push_back(
-        service_.range(Buffer::copy_of(read), Client::node(clock_.now() + kReadTimeout),
-                       service::ResponseCallback::to<&HttpEndpoints::on_read>(this, slot << kTokenShift | i)));
-    ++running.waiting;
+      break;
   }
-  if (running.waiting == 0) {
-    complete(slot);
-  }
+  return nullptr;
 }
 
-void HttpEndpoints::on_read(std::uint64_t token, const service::Response& response) {
-  const std::size_t slot = token >> kTokenShift;
-  QUORATE_ASSERT(slot < probes_.size() && probes_[slot] != nullptr, "the probe is pending", slot);
-  Probe& probe = *probes_[slot];
-  probe.outcomes[token & ((1U << kTokenShift) - 1)].failure = text_of(response.outcome);
-  if (--probe.waiting == 0) {
-    complete(slot);
+void HttpEndpoints::run(Probe probe, std::shared_ptr<rpc::HttpResponder> responder) {
+  for (; probe.next < probe.outcomes.size(); ++probe.next) {
+    if (Read* const read = check_locally(probe.outcomes[probe.next]); read != nullptr) {
+      read->check.wait(std::move(responder),
+                       [this, waiting = std::move(probe)](auto resumed, std::string_view failure) mutable {
+                         waiting.outcomes[waiting.next++].failure = failure;
+                         run(std::move(waiting), std::move(resumed));
+                       });
+      return;
+    }
   }
-}
-
-void HttpEndpoints::complete(std::size_t slot) {
-  const std::unique_ptr<Probe> probe = std::move(probes_[slot]);
-  if (!probe->is_health) {
-    count(*probe);
-    probe->responder->respond(checks_page(*probe));
+  if (!probe.is_health) {
+    count(probe);
+    responder->respond(checks_page(probe));
     return;
   }
-  const std::string& failure = probe->outcomes.front().failure;
-  probe->responder->respond(health_page(failure.empty() ? "" : "RANGE ERROR:" + failure));
+  const std::string& failure = probe.outcomes.front().failure;
+  responder->respond(health_page(failure.empty() ? "" : "RANGE ERROR:" + failure));
 }
 
 void HttpEndpoints::count(const Probe& probe) {

@@ -3,7 +3,7 @@
 //
 // Invariants:
 //   1. A health check reads through the service, like a client's request.
-//   2. At most kMaxProbes probes are pending at a time. Further ones get 503 immediately.
+//   2. Concurrent probes share their reads, so a flood of them takes nothing from the service.
 // Owned by `server`, on the node's loop; outlives its connections.
 
 #include <cstdint>
@@ -20,6 +20,7 @@
 #include "etcd/service/kv_service.h"
 #include "net/rpc/http_target.h"
 #include "net/rpc/server.h"
+#include "net/rpc/shared_check.h"
 
 namespace quorate::etcd::http {
 
@@ -83,22 +84,37 @@ class HttpEndpoints : public rpc::HttpHandler {
   };
   /// A health request that is waiting for its reads.
   struct Probe {
-    std::shared_ptr<rpc::HttpResponder> responder;
-    bool is_health = false;  ///< true for /health, false for /livez and /readyz
-    std::string_view type;   ///< "livez" or "readyz"
+    bool is_health = false;   ///< true for /health, false for /livez and /readyz
+    std::string_view type{};  ///< "livez" or "readyz"
     bool verbose = false;
-    std::vector<Outcome> outcomes;
-    std::vector<Ticket> tickets;
-    std::size_t waiting = 0;
+    std::vector<Outcome> outcomes{};
+    std::size_t next = 0;  ///< the first outcome that is still unknown
+  };
+  /// The linearizable or the serializable read of all probes.
+  class Read {
+   public:
+    Read(HttpEndpoints& owner, std::string_view request);
+    ~Read();
+    Read(const Read&) = delete;
+    Read& operator=(const Read&) = delete;
+
+    rpc::SharedCheck check;
+
+   private:
+    void on_response(std::uint64_t, const service::Response& response);
+
+    KvService& service_;
+    Ticket ticket_ = 0;
   };
 
   [[nodiscard]] std::vector<Outcome> readiness_checks() const;
   void begin_health(const quorate::http::Target& target, std::shared_ptr<rpc::HttpResponder> responder);
   void begin_checks(const quorate::http::Target& target, std::string_view root, std::vector<Outcome> checks,
                     std::shared_ptr<rpc::HttpResponder> responder);
-  void run(std::unique_ptr<Probe> probe);
-  void on_read(std::uint64_t token, const service::Response& response);
-  void complete(std::size_t slot);
+  /// Runs the probe's remaining checks one after the other, and responds.
+  void run(Probe probe, std::shared_ptr<rpc::HttpResponder> responder);
+  /// Returns the read that the check needs. If there is none, `outcome` has the result.
+  [[nodiscard]] Read* check_locally(Outcome& outcome);
   [[nodiscard]] rpc::HttpResponse health_page(std::string_view failure);
   void count(const Probe& probe);
   [[nodiscard]] static rpc::HttpResponse checks_page(const Probe& probe);
@@ -112,7 +128,8 @@ class HttpEndpoints : public rpc::HttpHandler {
   std::function<std::vector<ServiceCheck>()> services_;
   CanStopCheck stop_check_;
   bool serves_profiles_ = false;
-  std::vector<std::unique_ptr<Probe>> probes_;  ///< indexed by slot; null if the slot is free
+  Read serializable_read_;
+  Read linearizable_read_;
   HealthCounts counts_;
 };
 

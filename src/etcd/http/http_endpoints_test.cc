@@ -66,10 +66,10 @@ TEST_F(HttpEndpointsTest, HealthNamesAlarmsAndTheMissingLeader) {
 
 TEST_F(HttpEndpointsTest, ReadinessListsItsChecks) {
   const auto page = send_request("/readyz?verbose");
+  service.respond(0, {});
+  EXPECT_EQ(page->response_count, 0);
   ASSERT_EQ(service.submitted.size(), 2U);
   service.respond(1, {});
-  EXPECT_EQ(page->response_count, 0);
-  service.respond(0, {});
   EXPECT_EQ(page->response.body,
             "[+]data_corruption ok\n[+]serializable_read ok\n[+]linearizable_read ok\n[+]non_learner ok\nok\n");
   const auto failing = send_request("/readyz");
@@ -161,15 +161,38 @@ TEST_F(HttpEndpointsTest, RefusesOtherMethodsAndPages) {
   EXPECT_EQ(send_request("/v3/kv/range", "POST")->response.status, 404);
 }
 
-TEST_F(HttpEndpointsTest, BoundsWaitingChecksAndAbandonsThemAtTheEnd) {
-  for (int i = 0; i < 64; ++i) {
-    EXPECT_EQ(send_request("/health")->response_count, 0);
+TEST_F(HttpEndpointsTest, ProbesShareOnlyAReadThatBeganAfterThem) {
+  const auto first = send_request("/health");
+  std::vector<std::shared_ptr<Responder>> later;
+  for (int i = 0; i < 1000; ++i) {
+    later.push_back(send_request("/health"));
   }
-  EXPECT_EQ(send_request("/health")->response.status, 503);
   service.respond(0, {});
-  EXPECT_EQ(send_request("/health")->response_count, 0);
+  EXPECT_EQ(first->response_count, 1);
+  EXPECT_EQ(later.front()->response_count, 0);
+  ASSERT_EQ(service.submitted.size(), 2U);
+  service.respond(1, {});
+  for (const std::shared_ptr<Responder>& probe : later) {
+    EXPECT_TRUE(probe->response_count == 1 && probe->response.status == 200);
+  }
+  EXPECT_EQ(service.submitted.size(), 2U);
+}
+
+TEST_F(HttpEndpointsTest, AProbeWaitsForOneTimeoutAtMost) {
+  send_request("/health");
+  const auto later = send_request("/health");
+  service.respond(0, {.outcome = Outcome::timed_out});
+  EXPECT_EQ(later->response.status, 503);
+}
+
+TEST_F(HttpEndpointsTest, ForgetsAProbeWhoseClientLeftAndAbandonsItsReadAtTheEnd) {
+  const auto gone = send_request("/health");
+  const auto waiting = send_request("/health");
+  gone->producer->on_client_gone();
+  EXPECT_EQ(gone.use_count(), 1);
   pages.reset();
-  EXPECT_GE(service.abandoned.size(), 64U);
+  EXPECT_EQ(waiting->producer, nullptr);
+  EXPECT_EQ(service.abandoned.size(), 1U);
 }
 
 TEST(Target, IsSplitIntoPathAndQuery) {

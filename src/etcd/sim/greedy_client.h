@@ -1,10 +1,11 @@
 #pragma once
 // A greedy user who sends bursts of requests on several connections, and a modest user who sends one after each burst.
-// Both pass fair queues with the server's settings. They change no key.
+// Both pass the server's admission. They change no key.
 //
 // Invariants, which this class checks:
 //   FS-1. Only a few greedy requests are admitted while a modest one waits in the same queue.
 //   FS-2. No request keeps waiting while none is in progress.
+//   FS-3. The admitted requests exceed no share of the client memory by more than one request.
 // Owned by the store's service, on the node's loop.
 
 #include <cstdint>
@@ -14,6 +15,8 @@
 
 #include "etcd/service/cost/request_estimate.h"
 #include "etcd/service/kv_service.h"
+#include "net/rpc/memory/memory_accounts.h"
+#include "service/clients/admission.h"
 
 namespace quorate::sim {
 
@@ -31,19 +34,20 @@ class GreedyClient {
     bool is_modest = false;
     std::uint64_t admitted_before = 0;
     Ticket ticket = 0;
-    service::FairQueue::Waiter waiter;
-    service::FairQueue::Permit permit;
+    service::Admission::Waiter waiter;
+    service::Admission::Grant grant;
   };
 
   void tick(std::uint64_t);
   void send(Kind kind, bool is_modest, std::string_view connection);
-  void on_admitted(std::uint64_t number, service::FairQueue::Permit permit);
+  void on_admitted(std::uint64_t number, service::Admission::Grant grant);
   void on_response(std::uint64_t number, const service::Response& response);
 
   etcd::KvService& service_;
   const env::Clock& clock_;
   const Fail fail_;
-  service::ClientScheduler scheduler_;
+  rpc::MemoryAccounts memory_;
+  service::Admission admission_;
   std::map<std::uint64_t, Call> calls_;
   std::uint64_t last_call_ = 0;
   std::map<bool, std::uint64_t> admitted_;  ///< the number of admitted scans (true) and other requests

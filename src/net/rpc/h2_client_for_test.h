@@ -37,6 +37,8 @@ class TestOutput : public Output {
     return holds_back ? bytes.size() : 0;
   }
   std::string_view peer_common_name() const override { return common_name; }
+  std::string_view remote() const override { return address; }
+  void set_reading(bool reads) override { is_reading = reads; }
   void limit_kernel_queue(std::size_t) override { ++kernel_queue_limits; }
   void request_flush() override { flush_requested = true; }
   void request_later_flush() override {
@@ -49,6 +51,8 @@ class TestOutput : public Output {
   std::string bytes;        ///< written, but not given to the client yet
   bool holds_back = false;  ///< the socket accepts nothing
   std::string common_name;  ///< of the client's certificate
+  std::string address;
+  bool is_reading = true;
   bool flush_requested = false;
   int writes = 0;
   int kernel_queue_limits = 0;

@@ -21,16 +21,15 @@ TikvPort::TikvPort(const server::ServiceContext& context, const RangesSettings& 
            .cluster = context.node.identity().cluster,
            .self = context.node.identity().self,
            .kind = settings.key_space.kind,
-           .scheduler = &context.scheduler,
+           .admission = &context.admission,
            .memory = &context.client_memory},
           {.name = context.member.name, .address = settings.key_space.address, .has_tls = settings.listen->is_secure()},
           settings.serves_etcd_api ? context.client_api() : nullptr,
           server::client_limits_of(context.clients).max_message_bytes),
-      transport_(loop_, context.clients.threads,
-                 threads::GrpcPort{tikv::port_limits(server::client_limits_of(context.clients)), api_, api_.http(),
-                                   &context.client_memory}),
-      clients_(tikv::port_limits(server::client_limits_of(context.clients)), api_, api_.http(), loop_, loop_, SIZE_MAX,
-               &context.client_memory) {
+      port_({tikv::port_limits(server::client_limits_of(context.clients)), api_, api_.http(), &context.client_memory},
+            context.admission, loop_),
+      transport_(loop_, context.clients.threads, &port_),
+      clients_(port_, loop_, loop_, SIZE_MAX) {
   clients_.share_limit(context.connections);
 }
 

@@ -15,6 +15,7 @@
 #include "server/hosted_service.h"
 #include "server/listen/client_listener.h"
 #include "server/listen/client_transport.h"
+#include "server/listen/port_admission.h"
 
 namespace quorate::ranges {
 
@@ -79,6 +80,7 @@ class TikvPort final : private tikv::Ranges {
   posix::EventLoop& loop_;
   server::EventLog& log_;
   tikv::Api api_;
+  server::PortAdmission port_;
   server::ClientTransport transport_;
   server::ClientListener clients_;
 };

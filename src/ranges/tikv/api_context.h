@@ -14,7 +14,7 @@
 #include "net/rpc/server.h"
 #include "ranges/service/key_space.h"
 #include "ranges/transactions/transactions.h"
-#include "service/clients/client_scheduler.h"
+#include "service/clients/admission.h"
 
 namespace quorate::ranges::tikv {
 
@@ -55,8 +55,8 @@ struct Context {
   ClusterId cluster;  ///< the id that members use; clients get pd_cluster()
   NodeId self;
   KeySpaceKind kind;
-  service::ClientScheduler* scheduler = nullptr;  ///< null: no command waits in a fair queue
-  rpc::ClientMemory* memory = nullptr;            ///< null: nothing waits for memory
+  service::Admission* admission = nullptr;  ///< null: no command waits
+  rpc::ClientMemory* memory = nullptr;      ///< null: nothing waits for memory
   bool is_stopping = false;
 
   [[nodiscard]] bool is_short(rpc::ClientMemory::Account account) const {

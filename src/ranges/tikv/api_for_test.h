@@ -47,7 +47,7 @@ inline std::string in_batch(std::uint64_t id, std::uint32_t kind, const std::str
 
 class ApiTest : public ::testing::Test, public FakeNode {
  protected:
-  explicit ApiTest(KeySpaceKind kind) : FakeNode(kind) {}
+  explicit ApiTest(KeySpaceKind kind, bool has_admission = false) : FakeNode(kind, has_admission) {}
 
   FakeCall& call(const std::string& path, const std::string& message) {
     FakeCall& made = calls.emplace_back(*api.find(path));

@@ -182,7 +182,12 @@ TEST_F(TikvApiTest, AClientThatDoesNotReadGetsNoMoreLargeResponses) {
   EXPECT_EQ(at(get.messages.at(0), {3}), Texts{"v"});
 }
 
-TEST_F(TikvApiTest, ALargeReadWaitsForMemoryAndASmallOnePasses) {
+class TikvAdmissionTest : public testing::ApiTest {
+ protected:
+  TikvAdmissionTest() : ApiTest(KeySpaceKind::raw, /*has_admission=*/true) {}
+};
+
+TEST_F(TikvAdmissionTest, ALargeReadWaitsForMemoryAndASmallOnePasses) {
   const auto allowed_bytes = [&] { return ranges.requested.begin()->second.first.read.max_reply_bytes; };
   memory.set_limit_bytes(1U << 20);
   rpc::ClientMemory::Charge others(&memory, rpc::ClientMemory::Account::responses);

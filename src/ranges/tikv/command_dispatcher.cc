@@ -36,6 +36,19 @@ bool is_scan(const Request& request) {
          request.transactional<mvcc::Get>() == nullptr;
 }
 
+service::Admission::Demand demand_of(const DecodedCommand& decoded, std::size_t message_bytes,
+                                     std::size_t result_bytes) {
+  using Kind = service::Admission::Kind;
+  const Duration cost = service::cost_of({.written_bytes = message_bytes, .work = decoded.keys * kWorkOfStoredKey});
+  if (is_scan(decoded.request)) {
+    return {.kind = Kind::scan, .cost = service::kCostOfScan + cost, .response_bytes = result_bytes};
+  }
+  const bool is_renewal = decoded.request.transactional<mvcc::TxnHeartbeat>() != nullptr;
+  return {.kind = is_renewal ? Kind::renewal : Kind::request,
+          .cost = service::kCostOfRead + cost,
+          .response_bytes = result_bytes};
+}
+
 /// Empty if the request has no key.
 ByteView first_key_of(const Request& request) {
   if (const mvcc::Scan* const scan = request.transactional<mvcc::Scan>()) {
@@ -149,25 +162,20 @@ bool CommandDispatcher::admit(Slot& slot, const DecodedCommand& decoded) {
     }
     return is_full;
   };
-  if (context_.scheduler == nullptr) {
+  if (context_.admission == nullptr) {
     return !refuse_above(1);
   }
-  if (!slot.permit) {
-    const bool scans = is_scan(decoded.request);
-    const bool is_renewal = decoded.request.transactional<mvcc::TxnHeartbeat>() != nullptr;
-    service::FairQueue& short_queue = is_renewal ? context_.scheduler->renewals : context_.scheduler->requests;
-    service::FairQueue& queue = scans ? context_.scheduler->scans : short_queue;
-    service::FairQueue::Flow& flow = *queue.flow_of(slot.call->peer_common_name(), slot.call->remote());
-    const Duration estimate =
-        (scans ? service::kCostOfScan : service::kCostOfRead) +
-        service::cost_of({.written_bytes = slot.message.size(), .work = decoded.keys * kWorkOfStoredKey});
+  if (!slot.grant) {
+    const service::Admission::Client client{slot.call->peer_common_name(), slot.call->remote()};
+    const service::Admission::Demand demand = demand_of(decoded, slot.message.size(), slot.needed_bytes);
     // The second half of the limits is for clients without a backlog.
-    if (refuse_above(service::FairQueue::has_waiting(flow) ? 1 : 2)) {
+    if (weight_ > kMaxCommands && refuse_above(context_.admission->has_backlog(client, demand.kind) ? 1 : 2)) {
       return false;
     }
-    slot.permit = queue.try_admit(flow, estimate);
-    if (!slot.permit) {
-      queue.enqueue(flow, estimate, slot.waiter, Callback<service::FairQueue::Permit>::to<&Slot::on_admitted>(&slot));
+    slot.grant = context_.admission->try_admit(client, demand);
+    if (!slot.grant) {
+      context_.admission->enqueue(client, demand, slot.waiter,
+                                  Callback<service::Admission::Grant>::to<&Slot::on_admitted>(&slot));
       return false;
     }
   } else if (context_.clock.now() >= slot.call->deadline()) {
@@ -175,21 +183,21 @@ bool CommandDispatcher::admit(Slot& slot, const DecodedCommand& decoded) {
     return false;
   }
   if (decoded.lock_wait > Duration()) {
-    slot.permit.settle({});  // it may wait for a commit, which must not queue behind it
+    slot.grant.permit.settle({});  // it may wait for a commit, which must not queue behind it
   }
   return true;
 }
 
 void CommandDispatcher::settle(Slot& slot, const Reply& reply) {
-  if (!slot.permit) {
+  if (!slot.grant) {
     return;
   }
   const std::size_t bytes = reply.size_bytes();
   const Duration surplus = service::cost_of({.read_bytes = bytes + reply.checksum.bytes,
                                              .work = (reply.pairs.size() + reply.checksum.pairs) * kWorkOfStoredKey});
-  slot.permit.settle(surplus);
+  slot.grant.permit.settle(surplus);
   std::string key;
-  context_.scheduler->usage.count(1, slot.permit.estimate() + surplus, slot.message.size() + bytes, [&] {
+  context_.admission->usage.count(1, slot.grant.permit.estimate() + surplus, slot.message.size() + bytes, [&] {
     key = first_key_of(decode(slot)->request);
     return service::UsageSource{context_.kind == KeySpaceKind::raw ? "ranges" : "txn-ranges",
                                 slot.call->peer_common_name(), slot.call->remote(), key};
@@ -233,7 +241,7 @@ void CommandDispatcher::handle_reply(Slot& slot, const Reply& reply) {
       if (reply.needs_slices && slot.is_read && !slot.is_sliced) {
         slot.is_sliced = true;
         slot.needed_bytes = 0;
-        slot.result_charge.set(0);
+        slot.grant.response.set(0);
         submit(slot);
       } else {
         fail(slot, rpc::Code::invalid_argument, "quorate: " + reply.reason);
@@ -255,7 +263,7 @@ void CommandDispatcher::handle_result(Slot& slot, const Reply& reply) {
   const TxnCommand* const txn = std::get_if<TxnCommand>(&slot.command->kind);
   const bool can_repeat =
       slot.is_read || reply.code == ReplyCode::mismatch || (txn != nullptr && *txn == TxnCommand::lock_keys);
-  const bool lacks_room = slot.result_charge.bytes() == 0 && context_.is_short(rpc::ClientMemory::Account::responses);
+  const bool lacks_room = slot.grant.response.bytes() == 0 && context_.is_short(rpc::ClientMemory::Account::responses);
   if (slot.is_sliced && reply.view != 0) {
     send_slices(slot, reply.view);
   } else if (can_repeat && reply.size_bytes() > rpc::kSmallMessageBytes && (lacks_room || is_unread(slot))) {
@@ -281,17 +289,8 @@ bool CommandDispatcher::is_unread(const Slot& slot) {
 }
 
 void CommandDispatcher::retry_with_memory(Slot& slot) {
-  slot.permit = {};
-  slot.result_charge.set(0);
-  if (is_unread(slot)) {
-    back_off(slot);
-  } else if (slot.room.has_room()) {
-    if (context_.memory != nullptr) {  // an estimate above the limit would look like a flood
-      slot.result_charge.set(
-          std::min(slot.needed_bytes, context_.memory->share_bytes(rpc::ClientMemory::Account::responses)));
-    }
-    submit(slot);
-  }
+  slot.grant = {};
+  is_unread(slot) ? back_off(slot) : submit(slot);
 }
 
 void CommandDispatcher::send_slices(Slot& slot, std::uint64_t view) {
@@ -356,8 +355,7 @@ void CommandDispatcher::pause(Slot& slot, const RegionError& otherwise) {
 
 void CommandDispatcher::back_off(Slot& slot) {
   const Duration time = std::exchange(slot.next_pause, std::min(2 * slot.next_pause, kLongestPause));
-  slot.result_charge.set(0);
-  slot.permit = {};
+  slot.grant = {};
   slot.timer.arm(context_.clock.now() + time);
 }
 
@@ -456,7 +454,7 @@ void CommandDispatcher::end_call(Slot& slot, rpc::Code code, std::string_view te
 void CommandDispatcher::abandon(Slot& slot) {
   if (slot.ticket != 0) {
     context_.ranges.abandon(std::exchange(slot.ticket, 0));
-    slot.permit.abandon();
+    slot.grant.permit.abandon();
   }
   slot.timer.cancel();
   release(slot);
@@ -475,10 +473,8 @@ void CommandDispatcher::release(Slot& slot) {
   --pending_;
   weight_ -= std::exchange(slot.weight, 0);
   slot.message = {};
-  slot.permit = {};
+  slot.grant = {};
   slot.waiter.cancel();
-  slot.room.cancel();
-  slot.result_charge.set(0);
   slot.message_charge.reset();
   if (std::exchange(slot.is_sliced, false)) {
     slot.sliced.reset();

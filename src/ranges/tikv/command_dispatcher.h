@@ -8,8 +8,7 @@
 //      handle_unknown().
 //   2. A command that hits a merge or a full queue is retried here, for about two seconds.
 //   3. The size of a result is unknown in advance, so a read first gets a part of the memory for responses. If the
-//   result
-//      is larger, it is dropped, and the command runs again once it has been charged for that size.
+//      result is larger, it is dropped, and the command runs again once it has been charged for that size.
 //   4. Waiting allocates nothing, because the slots are reused.
 // Owned by the Api, on the loop.
 
@@ -98,9 +97,8 @@ class CommandDispatcher {
         : commands(&all), timer(all.context_.loop, Callback<>::to<&Slot::on_pause_over>(this)) {}
     void on_reply(std::uint64_t, const Reply& reply) { commands->handle_reply(*this, reply); }
     void on_pause_over(std::uint64_t) { commands->resume(*this); }
-    void on_room(std::uint64_t) { commands->retry_with_memory(*this); }
-    void on_admitted(std::uint64_t, service::FairQueue::Permit granted) {
-      permit = std::move(granted);
+    void on_admitted(std::uint64_t, service::Admission::Grant granted) {
+      grant = std::move(granted);
       commands->submit(*this);
     }
     void on_call_gone(rpc::Call& /*call*/) override { commands->abandon(*this); }
@@ -124,18 +122,15 @@ class CommandDispatcher {
     Instant began;
     Ticket ticket = 0;  ///< the pending request to the key space; 0 while the command waits
     env::Timer timer;
-    service::FairQueue::Permit permit;
-    service::FairQueue::Waiter waiter;
+    service::Admission::Grant grant;
+    service::Admission::Waiter waiter;
     std::shared_ptr<const void> message_charge;
     std::size_t needed_bytes = 0;  ///< not 0 after a result was dropped
-    rpc::ClientMemory::Charge result_charge{commands->context_.memory, rpc::ClientMemory::Account::responses};
-    rpc::ClientMemory::Waiter room{commands->context_.memory, rpc::ClientMemory::Account::responses,
-                                   Callback<>::to<&Slot::on_room>(this)};
   };
 
   [[nodiscard]] Result<DecodedCommand> decode(const Slot& slot) const;
   void submit(Slot& slot);
-  /// Returns false if the command waits in a fair queue, or has been refused.
+  /// Returns false if the command waits for admission, or has been refused.
   [[nodiscard]] bool admit(Slot& slot, const DecodedCommand& decoded);
   /// Reports what the command has cost.
   void settle(Slot& slot, const Reply& reply);

@@ -162,17 +162,20 @@ struct FakeCall final : rpc::Call {
 };
 
 struct FakeNode {
-  explicit FakeNode(KeySpaceKind kind) : ranges(kind) {}
+  explicit FakeNode(KeySpaceKind kind, bool has_admission = false) : admits(has_admission), ranges(kind) {}
 
+  const bool admits;
   fakes::TestLoop loop;
   FakeRanges ranges;
   rpc::ClientMemory memory{1U << 30, loop, loop, {}};
+  service::Admission admission{loop, loop, &memory};
   Api api{{.ranges = ranges,
            .loop = loop,
            .clock = loop,
            .cluster = ClusterId(77),
            .self = NodeId(1),
            .kind = ranges.kind,
+           .admission = admits ? &admission : nullptr,
            .memory = &memory},
           {.name = "n1", .address = "n1:20160"}};
 };

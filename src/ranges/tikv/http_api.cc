@@ -152,12 +152,20 @@ class HttpApi::RegionList final : public rpc::HttpProducer {
   RegionList(const RegionList&) = delete;
   RegionList& operator=(const RegionList&) = delete;
 
-  void on_client_gone() override { is_done_ = true; }
+  void on_client_gone() override { end(); }
   void on_writable() override { timer_.arm_no_later_than(api_.context_.clock.now()); }
-  [[nodiscard]] bool is_done() const { return is_done_; }
 
  private:
+  /// The list is destroyed in the next loop iteration. Until then it holds its turn in the admission.
+  void end() {
+    is_done_ = true;
+    on_writable();
+  }
   void add_chunk(std::uint64_t) {
+    if (is_done_) {
+      api_.lists_.remove_if([this](const RegionList& list) { return &list == this; });
+      return;
+    }
     const Ranges& ranges = api_.context_.ranges;
     const std::vector<NodeView> nodes = ranges.nodes();
     const auto& entries = ranges.range_table().ranges;
@@ -169,7 +177,7 @@ class HttpApi::RegionList final : public rpc::HttpProducer {
     if (entry == entries.end()) {
       responder_->add(chunk + R"(],"count":)" + std::to_string(count_) + "}\n");
       responder_->end();
-      is_done_ = true;
+      end();
       return;
     }
     next_ = entry->first;
@@ -199,7 +207,6 @@ void HttpApi::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResp
          .body = "This port only reads. Change ranges and nodes with `quorate range` and `quorate member`.\n",
          .headers = {{"Allow", "GET"}}});
   } else if (is_for_pd && path == "regions") {
-    std::erase_if(lists_, [](const RegionList& list) { return list.is_done(); });
     lists_.emplace_back(*this, std::move(responder));
   } else if (is_for_pd) {
     responder->respond(

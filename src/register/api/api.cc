@@ -13,7 +13,6 @@ namespace {
 using Outcome = RegisterResponse::Outcome;
 
 constexpr Duration kTimeout = std::chrono::seconds(5);
-constexpr std::size_t kMaxHealthChecks = 64;
 constexpr ByteView kHealthKey("\0health", 7);
 
 constexpr std::string_view kNotEtcd =
@@ -89,7 +88,8 @@ Api::Api(RegisterService& keys, const env::Clock& clock, std::function<std::stri
       propose_{.path = "/quorate.v1.Register/Propose", .id = kPropose},
       learn_{.path = "/quorate.v1.Register/Learn", .id = kLearn},
       describe_{.path = "/quorate.v1.Membership/Describe", .id = kDescribe},
-      foreign_{.path = "/etcdserverpb", .client_streams = true, .server_streams = true, .id = kForeign} {}
+      foreign_{.path = "/etcdserverpb", .client_streams = true, .server_streams = true, .id = kForeign},
+      health_([this] { query_majority(kTimeout, RegisterCallback::to<&Api::on_health>(this)); }) {}
 
 // ---- gRPC -----------------------------------------------------------------------------------------------
 
@@ -200,25 +200,21 @@ void Api::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponde
         request, {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics_()}));
   } else if (path == "/livez") {
     responder->respond({.body = "ok\n"});
-  } else if ((path == "/health" || path == "/readyz") && health_.size() < kMaxHealthChecks) {
-    const std::uint64_t token = ++last_token_;
-    health_[token] = std::move(responder);
-    query_majority(kTimeout, RegisterCallback::to<&Api::on_health>(this, token));
   } else if (path == "/health" || path == "/readyz") {
-    responder->respond({.status = 503, .body = "too many pending health checks\n"});
+    health_.wait(std::move(responder), [](const auto& waiting, std::string_view failure) {
+      waiting->respond({.status = failure.empty() ? 200 : 503,
+                        .content_type = "application/json",
+                        .body = failure.empty() ? R"({"health":"true","reason":""})"
+                                                : R"({"health":"false","reason":")" + std::string(failure) + "\"}"});
+    });
   } else {
     responder->respond({.status = 404, .body = "404 page not found\n"});
   }
 }
 
-void Api::on_health(std::uint64_t token, const RegisterResponse& response) {
+void Api::on_health(std::uint64_t, const RegisterResponse& response) {
   const bool is_healthy = response.outcome == Outcome::not_decided || response.outcome == Outcome::decided;
-  const auto found = health_.find(token);
-  found->second->respond({.status = is_healthy ? 200 : 503,
-                          .content_type = "application/json",
-                          .body = is_healthy ? R"({"health":"true","reason":""})"
-                                             : R"({"health":"false","reason":"no majority responded in time"})"});
-  health_.erase(found);
+  health_.finish(is_healthy ? "" : "no majority responded in time");
 }
 
 }  // namespace quorate::write_once

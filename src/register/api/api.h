@@ -18,6 +18,7 @@
 #include "base/version.h"
 #include "env/clock.h"
 #include "net/rpc/server.h"
+#include "net/rpc/shared_check.h"
 #include "register/service/register_service.h"
 
 namespace quorate::write_once {
@@ -71,7 +72,7 @@ class Api final : public rpc::Handler, public rpc::HttpHandler {
   rpc::Method foreign_;  ///< matches every method of etcd's API, so that such calls get a helpful error
   std::uint64_t last_token_ = 0;
   std::map<std::uint64_t, Waiting> waiting_;
-  std::map<std::uint64_t, std::shared_ptr<rpc::HttpResponder>> health_;
+  rpc::SharedCheck health_;
 };
 
 }  // namespace quorate::write_once

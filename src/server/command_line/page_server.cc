@@ -6,6 +6,7 @@
 #include "env/posix/tcp_transport.h"
 #include "server/command_line/output.h"
 #include "server/listen/client_listener.h"
+#include "server/listen/port_admission.h"
 #include "server/listen/unimplemented_handler.h"
 
 namespace quorate {
@@ -14,7 +15,9 @@ Status serve_page(posix::EventLoop& loop, rpc::HttpHandler& handler, const std::
                   const std::string& title, const std::string& path) {
   constexpr std::size_t kMaxBrowserConnections = 64;
   server::UnimplementedHandler no_grpc;
-  server::ClientListener clients({}, no_grpc, handler, loop, loop, kMaxBrowserConnections, nullptr);
+  service::Admission admission(loop, loop);
+  server::PortAdmission port({{}, no_grpc, handler}, admission, loop);
+  server::ClientListener clients(port, loop, loop, kMaxBrowserConnections);
   posix::TcpTransport transport(loop);
   if (const Status listening = transport.listen(address, clients); !listening) {
     return std::unexpected(listening.error().with_context("--listen " + address));

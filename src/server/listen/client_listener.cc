@@ -6,6 +6,7 @@
 
 #include "net/rpc/connection/sniffing_connection.h"
 #include "net/rpc/progress_meter.h"
+#include "server/listen/port_admission.h"
 
 namespace quorate::server {
 namespace {
@@ -246,12 +247,13 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
   rpc::ProgressMeter progress_;
 };
 
-ClientListener::ClientListener(const rpc::ServerLimits& limits, rpc::Handler& handler, rpc::HttpHandler& http,
-                               env::Loop& loop, const env::Clock& clock, std::size_t max_connections,
-                               rpc::ClientMemory* memory)
-    : ClientListener([limits, &handler,
-                      &http](rpc::Output& output) { return rpc::make_connection(limits, handler, http, output); },
-                     loop, clock, max_connections, memory) {}
+ClientListener::ClientListener(PortAdmission& port, env::Loop& loop, const env::Clock& clock,
+                               std::size_t max_connections)
+    : ClientListener(
+          [admitted = port.admitted_port()](rpc::Output& output) {
+            return rpc::make_connection(admitted.limits, admitted.handler, admitted.http, output);
+          },
+          loop, clock, max_connections, port.admitted_port().memory) {}
 
 ClientListener::ClientListener(ConnectionMaker make, env::Loop& loop, const env::Clock& clock,
                                std::size_t max_connections, rpc::ClientMemory* memory)

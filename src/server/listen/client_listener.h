@@ -30,6 +30,7 @@
 namespace quorate::server {
 
 class ClientConnection;
+class PortAdmission;
 
 /// Creates the server side of the client protocol for one connection.
 using ConnectionMaker = std::function<std::unique_ptr<rpc::Connection>(rpc::Output& output)>;
@@ -39,9 +40,8 @@ class ClientListener : public threads::Listener {
   /// `memory` is null only in programs that are not a node.
   ClientListener(ConnectionMaker make, env::Loop& loop, const env::Clock& clock, std::size_t max_connections,
                  rpc::ClientMemory* memory);
-  /// A listener for gRPC and HTTP.
-  ClientListener(const rpc::ServerLimits& limits, rpc::Handler& handler, rpc::HttpHandler& http, env::Loop& loop,
-                 const env::Clock& clock, std::size_t max_connections, rpc::ClientMemory* memory);
+  /// A listener for gRPC and HTTP. `port` must outlive it.
+  ClientListener(PortAdmission& port, env::Loop& loop, const env::Clock& clock, std::size_t max_connections);
   ~ClientListener() override;
   ClientListener(const ClientListener&) = delete;
   ClientListener& operator=(const ClientListener&) = delete;

@@ -9,6 +9,7 @@
 
 #include "net/rpc/h2_client_for_test.h"
 #include "net/rpc/service_for_test.h"
+#include "server/listen/port_admission.h"
 
 namespace quorate::server {
 namespace {
@@ -91,7 +92,9 @@ class ClientListenerTest : public ::testing::Test {
   rpc::testing::TestHttp http;
   StepLoop loop;
   rpc::testing::TestClient client;
-  ClientListener listener{{}, handler, http, loop, loop, 1, nullptr};
+  service::Admission admission{loop, loop};
+  PortAdmission port{{{}, handler, http}, admission, loop};
+  ClientListener listener{port, loop, loop, 1};
 };
 
 TEST_F(ClientListenerTest, CountsAnOrderlyStopOnce) {

@@ -13,6 +13,7 @@
 #include "net/threads/loop_side.h"
 #include "net/threads/thread_connection.h"
 #include "server/listen/client_listener.h"
+#include "server/listen/port_admission.h"
 #include "testing/fakes/loop.h"
 
 namespace quorate::server {
@@ -67,10 +68,7 @@ class TwoSides {
   static constexpr std::size_t kMaxConnections = 4;
   static constexpr std::size_t kMemoryBytes = 8U << 20;
 
-  TwoSides() {
-    loop_side_.emplace(listener_, threads::GrpcPort{limits_, handler_, http_, &memory_},
-                       Callback<>::to<&TwoSides::on_commands>(this));
-  }
+  TwoSides() { loop_side_.emplace(listener_, port_.admitted_port(), Callback<>::to<&TwoSides::on_commands>(this)); }
 
   Remote& connect(bool speaks_http2 = true) {
     Remote& remote = remotes_.emplace_back();
@@ -137,13 +135,15 @@ class TwoSides {
   rpc::testing::TestHttp http_;
   const rpc::ServerLimits limits_{.max_unsent_bytes = 2U << 20};
   rpc::ClientMemory memory_{kMemoryBytes, loop_, loop_, [](std::string_view, std::size_t) {}};
+  service::Admission admission_{loop_, loop_, &memory_};
+  PortAdmission port_{{limits_, handler_, http_, &memory_}, admission_, loop_};
   std::deque<threads::Events> events_;
   std::deque<threads::Commands> commands_;
   bool has_commands_ = false;
-  threads::ThreadSide thread_side_{threads::GrpcPort{limits_, handler_, http_, &memory_}, thread_, thread_,
+  threads::ThreadSide thread_side_{port_.admitted_port(), thread_, thread_,
                                    Callback<>::to<&TwoSides::post_events>(this)};
   std::optional<threads::LoopSide> loop_side_;  ///< outlives the listener's connections
-  ClientListener listener_{limits_, handler_, http_, loop_, loop_, kMaxConnections, &memory_};
+  ClientListener listener_{port_, loop_, loop_, kMaxConnections};
 };
 
 }  // namespace quorate::server

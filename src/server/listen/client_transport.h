@@ -16,13 +16,14 @@
 
 namespace quorate::server {
 
+class PortAdmission;
+
 class ClientTransport {
  public:
   using Security = threads::Security;
 
-  /// `thread_count`: see ClientOptions::threads. `grpc`: none if the port speaks another protocol.
-  ClientTransport(posix::EventLoop& loop, std::optional<std::uint32_t> thread_count,
-                  std::optional<threads::GrpcPort> grpc);
+  /// `thread_count`: see ClientOptions::threads. `grpc`: null if the port speaks another protocol.
+  ClientTransport(posix::EventLoop& loop, std::optional<std::uint32_t> thread_count, PortAdmission* grpc);
   ~ClientTransport();
   ClientTransport(const ClientTransport&) = delete;
   ClientTransport& operator=(const ClientTransport&) = delete;

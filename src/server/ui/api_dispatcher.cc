@@ -45,10 +45,6 @@ void ApiDispatcher::dispatch(ApiRequest api_request, Done done) {
     }
     return;
   }
-  if (pending_.size() >= kMaxRequests) {
-    done({.status = 503, .json = R"({"error":"too many pending requests"})"});
-    return;
-  }
   pending_[id].waiting.push_back(std::move(done));
   const auto worker = std::ranges::min_element(workers_, {}, &Worker::waiting);
   if (worker->thread == nullptr) {
@@ -77,6 +73,8 @@ void ApiDispatcher::take(const std::string& id, std::size_t worker, ApiResponse 
   if (id.starts_with(kOnce)) {  // a write invalidates the cached responses
     ++completed_once_;
     std::erase_if(pending_, [](const auto& entry) { return entry.second.response.has_value(); });
+  } else if (pending_.size() > kMaxCached) {
+    pending_.erase(id);
   } else if (!expiry_timer_.is_armed()) {
     expiry_timer_.arm(loop_.now() + kCacheTtl);
   }

@@ -3,7 +3,7 @@
 //
 // Invariants:
 //   1. Threads are started on demand.
-//   2. At most kMaxRequests are pending or cached; further requests get 503.
+//   2. At most kMaxCached responses are cached. The port's admission bounds the pending requests.
 //   3. A cached response is dropped after kCacheTtl, even if no request arrives, and after every write.
 //   4. A request made after a write never shares a response with one made before it, even if that one is still pending.
 // Owned by a WebUi; runs on the loop. The destructor waits for running handlers.
@@ -27,7 +27,7 @@ namespace quorate::ui {
 class ApiDispatcher {
  public:
   static constexpr Duration kCacheTtl = std::chrono::milliseconds(900);  ///< how long a response is cached
-  static constexpr std::size_t kMaxRequests = 64;
+  static constexpr std::size_t kMaxCached = 64;
   using Done = std::function<void(const ApiResponse&)>;
 
   ApiDispatcher(std::function<ApiResponse(const ApiRequest&)> handler, posix::EventLoop& loop);

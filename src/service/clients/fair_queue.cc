@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/assert.h"
+#include "env/address.h"
 
 namespace quorate::service {
 namespace {
@@ -71,7 +72,9 @@ const std::shared_ptr<FairQueue::Flow>& FairQueue::flow_of(std::string_view user
     std::erase_if(users_, [](const auto& one) { return one.second.use_count() == 1; });
     sweep_at_ = 2 * flows_.size() + 4096;
   }
-  const auto& active_flows = users_.try_emplace(std::string(user), std::make_shared<std::int64_t>()).first->second;
+  // The prefixes keep a user from taking the name of an address.
+  std::string name = user.empty() ? "address " + std::string(env::host_of(connection)) : "user " + std::string(user);
+  const auto& active_flows = users_.try_emplace(std::move(name), std::make_shared<std::int64_t>()).first->second;
   return flows_[key_] = std::make_shared<Flow>(Flow{*this, active_flows, options_.first_surplus});
 }
 

@@ -99,8 +99,8 @@ class FairQueue {
 
   FairQueue(const FairQueueOptions& options, env::Loop& loop, const env::Clock& clock);
 
-  /// `user` is empty for anonymous clients. The flow may be forgotten at the next call, unless the caller copies the
-  /// pointer, or the flow has a permit or a waiter.
+  /// `user` is empty for an anonymous client, whose address then counts as its user. The flow may be forgotten at the
+  /// next call, unless the caller copies the pointer, or the flow has a permit or a waiter.
   [[nodiscard]] const std::shared_ptr<Flow>& flow_of(std::string_view user, std::string_view connection);
   /// Returns an empty permit if the request must wait.
   [[nodiscard]] Permit try_admit(Flow& flow, Duration estimate);

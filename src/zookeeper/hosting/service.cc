@@ -125,7 +125,7 @@ struct ZookeeperService::FrontEnd {
       : info(context, settings, group, tree, recovery),
         loop(*context.resources.loop),
         protocol(tree, info, loop, std::move(config)),
-        transport(loop, context.clients.threads, std::nullopt),
+        transport(loop, context.clients.threads, nullptr),
         clients([this](rpc::Output& output) { return protocol.accept(output); }, loop, loop, settings.max_connections,
                 &context.client_memory) {
     clients.share_limit(context.connections);
@@ -253,7 +253,7 @@ Status ZookeeperService::listen() {
                                                                        {"left-out", std::to_string(*suppressed)}});
     }
   };
-  config.scheduler = &context_.scheduler;
+  config.scheduler = &context_.admission;
   front_end_ = std::make_unique<FrontEnd>(*tree_, context_, settings_, group_, recovery_, std::move(config));
   if (settings_.allows_reconfig && !settings_.dynamic_file.empty() && !context_.member.force_new_cluster) {
     front_end_->dynamic_file = std::make_unique<DynamicFile>(settings_, *tree_, *context_.resources.loop, context_.log);

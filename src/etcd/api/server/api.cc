@@ -55,7 +55,6 @@ Api::Api(ApiConfig config, KvService& service, const env::Clock& clock, env::Loo
       methods_(method_table()),
       auditor_(config_.on_audit ? std::make_unique<Auditor>(config_, clock, loop, methods_, service) : nullptr),
       responder_(config_, clock, methods_, service.serving(), auditor_.get()),
-      requests_(config_, loop, clock),
       context_{config_, clock, loop, methods_, responder_, requests_, auditor_.get()},
       services_(std::make_unique<Services>(context_, group_, *this)) {
   context_.services = services_.get();

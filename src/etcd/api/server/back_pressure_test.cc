@@ -42,6 +42,7 @@ class BackPressureTest : public ::testing::Test {
   static constexpr std::size_t kMaxPendingBytes = 10 * kLarge;
 
   BackPressureTest() {
+    memory.set_max_write_bytes(kMaxPendingBytes / 4);
     cluster.elect(1);
     cluster.wait_for_catch_up(1);
   }
@@ -75,12 +76,9 @@ class BackPressureTest : public ::testing::Test {
 
   test::Cluster cluster{1, KvConfig{{.max_pending_bytes = kMaxPendingBytes}}};
   rpc::ClientMemory memory{64U << 20, cluster.loop, cluster.loop, [](std::string_view, std::size_t) {}};
-  service::ClientScheduler scheduler{cluster.loop, cluster.loop};
+  service::Admission admission{cluster.loop, cluster.loop, &memory};
   std::deque<CountingCall> calls;
-  Api api{{.max_pending_bytes = kMaxPendingBytes, .client_memory = &memory, .scheduler = &scheduler},
-          *cluster[1].service,
-          cluster.loop,
-          cluster.loop};
+  Api api{{.client_memory = &memory, .admission = &admission}, *cluster[1].service, cluster.loop, cluster.loop};
 };
 
 TEST_F(BackPressureTest, LargeResponsesWaitAndSmallOnesPass) {

@@ -1,9 +1,9 @@
 #include "etcd/api/services/auth_service.h"
 
 #include <array>
-#include <memory>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "codec/base64.h"
 #include "etcd/api/auth_interfaces.h"
@@ -137,21 +137,29 @@ void AuthService::serve(Operation operation, Request& request, TokenScope scope)
   } else if (!decoded) {
     request.finish(kMalformed);
   } else {
-    request.call.owner = this;
-    begin_with_password(waiting_.add(std::make_unique<Waiting>(Waiting{.number = ++last_number_,
-                                                                       .call = &request.call,
-                                                                       .group = &request.group,
-                                                                       .client = request.client,
-                                                                       .request = std::move(*decoded),
-                                                                       .scope = scope})));
+    Waiting& waiting = waiting_[++last_number_];
+    waiting.owner = this;
+    waiting.number = last_number_;
+    waiting.call = &request.call;
+    waiting.group = &request.group;
+    waiting.client = request.client;
+    waiting.request = std::move(*decoded);
+    waiting.scope = scope;
+    request.call.owner = &waiting;
+    begin_with_password(waiting);
   }
+}
+
+AuthService::Waiting* AuthService::find(std::uint64_t number) {
+  const auto found = waiting_.find(number);
+  return found == waiting_.end() ? nullptr : &found->second;
 }
 
 void AuthService::begin_with_password(Waiting& waiting) {
   const Operation operation = waiting.request.operation;
   const auth::AuthState& state = waiting.group->service->store().auth();
   if (operation == Operation::authenticate) {
-    state.is_enabled() ? check_password(waiting) : finish(waiting, status_of(AuthError::not_enabled));
+    state.is_enabled() ? queue_password(waiting) : finish(waiting, status_of(AuthError::not_enabled));
     return;
   }
   // While authentication is enabled, reject non-root clients here, before spending time on a hash.
@@ -165,45 +173,85 @@ void AuthService::begin_with_password(Waiting& waiting) {
     call_service(waiting);
   } else if (waiting.request.password.size() > kMaxPasswordBytes) {
     finish(waiting, status_of(AuthError::password_too_long));
-  } else if (!api_.config.passwords->hash(std::exchange(waiting.request.password, {}),
-                                          Callback<std::string>::to<&AuthService::on_hashed>(this, waiting.number))) {
-    finish(waiting, kTooManyRequests);
+  } else {
+    queue_password(waiting);
   }
 }
 
-void AuthService::on_hashed(std::uint64_t number, std::string hash) {
-  if (Waiting* waiting = find(number); waiting != nullptr) {
+void AuthService::queue_password(Waiting& waiting) {
+  using service::Admission;
+  waiting.awaits_check = waiting.request.operation == Operation::authenticate;
+  Admission* const admission = api_.config.admission;
+  if (admission == nullptr) {
+    begin_job(waiting.number, {});
+    return;
+  }
+  constexpr Admission::Demand kPassword{Admission::Kind::password, Admission::kCostOfPassword};
+  // The name in a login is not verified yet, so it earns no share.
+  const Admission::Client client{user_name_of(waiting.client, *waiting.call), waiting.call->remote()};
+  if (Admission::Grant grant = admission->try_admit(client, kPassword)) {
+    begin_job(waiting.number, std::move(grant));
+  } else {
+    admission->enqueue(client, kPassword, waiting.turn,
+                       Callback<Admission::Grant>::to<&AuthService::begin_job>(this, waiting.number));
+  }
+}
+
+void AuthService::begin_job(std::uint64_t number, service::Admission::Grant grant) {
+  Waiting& waiting = waiting_.at(number);
+  Job& job = jobs_[++last_number_] = {.grant = std::move(grant), .call = number};
+  if (!waiting.awaits_check) {
+    api_.config.passwords->hash(std::exchange(waiting.request.password, {}),
+                                Callback<std::string>::to<&AuthService::on_hashed>(this, last_number_));
+    return;
+  }
+  const auth::AuthState& state = waiting.group->service->store().auth();
+  job.name = waiting.request.fields.name;
+  job.password = waiting.request.password;
+  job.revision = state.revision();
+  const auth::User* user = state.find_user(job.name);
+  api_.config.passwords->check(job.password, user == nullptr ? std::string() : user->password,
+                               Callback<bool>::to<&AuthService::on_checked>(this, last_number_));
+}
+
+void AuthService::on_hashed(std::uint64_t job_number, std::string hash) {
+  if (Waiting* waiting = find(jobs_.extract(job_number).mapped().call); waiting != nullptr) {
     waiting->request.fields.password = std::move(hash);
     call_service(*waiting);
   }
 }
 
-void AuthService::check_password(Waiting& waiting) {
-  const auth::AuthState& state = waiting.group->service->store().auth();
-  const auth::User* user = state.find_user(waiting.request.fields.name);
-  waiting.checked_revision = state.revision();
-  if (!api_.config.passwords->check(waiting.request.password, user == nullptr ? std::string() : user->password,
-                                    Callback<bool>::to<&AuthService::on_checked>(this, waiting.number))) {
-    finish(waiting, kTooManyRequests);
+void AuthService::on_checked(std::uint64_t job_number, bool fits) {
+  Job job = std::move(jobs_.extract(job_number).mapped());
+  std::vector<std::uint64_t> sharers;
+  for (const auto& [number, waiting] : waiting_) {
+    if (waiting.awaits_check && waiting.request.fields.name == job.name && waiting.request.password == job.password) {
+      sharers.push_back(number);
+    }
+  }
+  wipe(job.password);
+  for (const std::uint64_t number : sharers) {
+    if (Waiting* waiting = find(number); waiting != nullptr) {
+      waiting->turn.cancel();
+      waiting->awaits_check = false;
+      waiting->checked_revision = job.revision;
+      conclude_login(*waiting, fits);
+    }
   }
 }
 
-void AuthService::on_checked(std::uint64_t number, bool fits) {
-  Waiting* waiting = find(number);
-  if (waiting == nullptr) {
-    return;
-  }
-  const auth::AuthState& state = waiting->group->service->store().auth();
+void AuthService::conclude_login(Waiting& waiting, bool fits) {
+  const auth::AuthState& state = waiting.group->service->store().auth();
   if (!state.is_enabled()) {
-    finish(*waiting, status_of(AuthError::not_enabled));
-  } else if (state.revision() != waiting->checked_revision) {
-    check_password(*waiting);
+    finish(waiting, status_of(AuthError::not_enabled));
+  } else if (state.revision() != waiting.checked_revision) {
+    queue_password(waiting);
   } else if (fits) {
-    assign_token(*waiting);
+    assign_token(waiting);
   } else {
-    const auth::User* user = state.find_user(waiting->request.fields.name);
-    finish(*waiting, status_of(user != nullptr && user->no_password ? AuthError::no_password_user
-                                                                    : AuthError::authentication_failed));
+    const auth::User* user = state.find_user(waiting.request.fields.name);
+    finish(waiting, status_of(user != nullptr && user->no_password ? AuthError::no_password_user
+                                                                   : AuthError::authentication_failed));
   }
 }
 
@@ -246,7 +294,7 @@ void AuthService::on_response(std::uint64_t number, const service::Response& ser
     respond(*waiting, service_response.revision, service_response.body);
   } else if (waiting->request.operation == Operation::authenticate &&
              service_response.failure == store::failure_of(AuthError::old_revision)) {
-    check_password(*waiting);
+    queue_password(*waiting);
   } else {
     finish(*waiting, api_.responder.status_for(*waiting->call, service_response));
   }
@@ -260,23 +308,27 @@ void AuthService::respond(Waiting& waiting, std::int64_t revision, Buffer body) 
 
 void AuthService::finish(Waiting& waiting, RpcStatus status) {
   rpc::Call& call = *waiting.call;
-  wipe(waiting.request.password);
-  waiting_.remove(waiting);
+  call.owner = nullptr;
+  remove(waiting);
   api_.responder.finish(call, status);
 }
 
-void AuthService::on_call_gone(rpc::Call& call) {
-  Waiting& waiting = *waiting_.find(&Waiting::call, &call);
+void AuthService::abandon(Waiting& waiting) {
   if (waiting.ticket != 0) {
     waiting.group->service->abandon(waiting.ticket);
   }
+  remove(waiting);
+}
+
+void AuthService::remove(Waiting& waiting) {
   wipe(waiting.request.password);
-  waiting_.remove(waiting);
+  const std::uint64_t number = waiting.number;
+  waiting_.erase(number);
 }
 
 void AuthService::shut_down() {
   while (!waiting_.empty()) {
-    finish(waiting_.back(), kStopped);
+    finish(waiting_.begin()->second, kStopped);
   }
 }
 

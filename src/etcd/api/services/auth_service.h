@@ -1,5 +1,6 @@
 #pragma once
-// Handlers for etcd's Auth service. A call that carries a password waits while another thread hashes it.
+// Handlers for etcd's Auth service. A call that carries a password waits for its turn, and then while another thread
+// hashes it.
 //
 //   Authenticate: ReadIndex --> verify the password --> assign a token through the log --> respond
 //                                  ^                       | users or roles have changed meanwhile
@@ -9,12 +10,15 @@
 // Invariants:
 //   1. A password leaves this class only to be hashed. The log and the other members never see it (CVE-2021-28235).
 //   2. Rejecting a wrong password takes as long as rejecting an unknown user.
+//   3. Concurrent logins with the same name and password share one hash. If a thousand clients of one user reconnect
+//      after a failure, they are admitted together.
+//   4. A hash holds its grant until it ends, even if its client has left. So the thread has no backlog.
 // Owned by the Api, on the loop.
 
 #include <cstdint>
+#include <map>
 #include <string>
 
-#include "etcd/api/call_list.h"
 #include "etcd/api/pending_requests.h"
 #include "etcd/auth/auth_state.h"
 
@@ -27,7 +31,7 @@ struct AuthRequest {
   std::string password;
 };
 
-class AuthService final : public rpc::CallOwner {
+class AuthService {
  public:
   enum class TokenScope : std::uint8_t {
     cluster,
@@ -40,37 +44,54 @@ class AuthService final : public rpc::CallOwner {
 
   /// Serves one call of the Auth API. Before a login to the cluster, the caller must first complete a ReadIndex.
   void serve(auth::Operation operation, Request& request, TokenScope scope = TokenScope::cluster);
-  void on_call_gone(rpc::Call& call) override;
   void shut_down();
   [[nodiscard]] std::size_t count() const { return waiting_.size(); }
 
  private:
-  struct Waiting {
+  struct Waiting final : rpc::CallOwner {
+    void on_call_gone(rpc::Call& /*call*/) override { owner->abandon(*this); }
+
+    AuthService* owner = nullptr;
     std::uint64_t number = 0;
     rpc::Call* call = nullptr;
     Group* group = nullptr;
-    Client client;
+    Client client = Instant::max();
     AuthRequest request;
     TokenScope scope = TokenScope::cluster;
+    bool awaits_check = false;           ///< it is a login, and its password is not checked yet
     std::uint64_t checked_revision = 0;  ///< the auth revision at which the password was checked
     Ticket ticket = 0;
-    std::size_t list_index = 0;
+    service::Admission::Waiter turn;
+  };
+  /// A password that the thread is working on.
+  struct Job {
+    service::Admission::Grant grant;
+    std::uint64_t call = 0;  ///< the number of the call whose turn it was
+    std::string name{};      ///< this and the following fields are set only for a login
+    std::string password{};
+    std::uint64_t revision = 0;  ///< the auth revision of the user's hash
   };
 
-  [[nodiscard]] Waiting* find(std::uint64_t number) { return waiting_.find(&Waiting::number, number); }
+  [[nodiscard]] Waiting* find(std::uint64_t number);
   void begin_with_password(Waiting& waiting);
-  void check_password(Waiting& waiting);
-  void on_checked(std::uint64_t number, bool fits);
+  /// Gives the call's password to the thread, when it is the client's turn.
+  void queue_password(Waiting& waiting);
+  void begin_job(std::uint64_t number, service::Admission::Grant grant);
+  void on_checked(std::uint64_t job_number, bool fits);
+  void conclude_login(Waiting& waiting, bool fits);
   void assign_token(Waiting& waiting);
-  void on_hashed(std::uint64_t number, std::string hash);
+  void on_hashed(std::uint64_t job_number, std::string hash);
   void call_service(Waiting& waiting);
   void on_response(std::uint64_t number, const service::Response& response);
   void respond(Waiting& waiting, std::int64_t revision, Buffer body);
   void finish(Waiting& waiting, RpcStatus status);
+  void abandon(Waiting& waiting);
+  void remove(Waiting& waiting);
 
   ApiContext& api_;
-  CallList<Waiting> waiting_;
-  std::uint64_t last_number_ = 0;
+  std::map<std::uint64_t, Waiting> waiting_;
+  std::map<std::uint64_t, Job> jobs_;
+  std::uint64_t last_number_ = 0;  ///< of a call or a job
 };
 
 }  // namespace quorate::etcd

@@ -8,7 +8,7 @@
 #include "etcd/api/auth_interfaces.h"
 #include "etcd/api/protobuf_arena.h"
 #include "etcd/api/server/api_fixture_for_test.h"
-#include "service/clients/client_scheduler.h"
+#include "service/clients/admission.h"
 
 namespace quorate::etcd {
 namespace {
@@ -18,14 +18,12 @@ using auth::Operation;
 /// Completes when the test says so. The hash of a password is "hash of " and the password.
 class FakePasswordHasher final : public PasswordHasher {
  public:
-  bool hash(std::string password, Callback<std::string> done) override {
+  void hash(std::string password, Callback<std::string> done) override {
     hashes.emplace_back(std::move(password), done);
-    return has_room;
   }
-  bool check(std::string password, std::string hash, Callback<bool> done) override {
+  void check(std::string password, std::string hash, Callback<bool> done) override {
     checks.emplace_back("hash of " + password == hash, done);
     checked_hashes.push_back(std::move(hash));
-    return has_room;
   }
   void respond() {
     for (auto& [password, done] : std::exchange(hashes, {})) {
@@ -38,7 +36,6 @@ class FakePasswordHasher final : public PasswordHasher {
   std::vector<std::pair<std::string, Callback<std::string>>> hashes;
   std::vector<std::pair<bool, Callback<bool>>> checks;
   std::vector<std::string> checked_hashes;
-  bool has_room = true;
 };
 
 class FakeEntropy final : public env::Entropy {
@@ -139,7 +136,7 @@ class AuthApiTest : public ::testing::Test {
   FakePasswordHasher passwords;
   FakeEntropy entropy;
   FakeTokenSigner signer;
-  service::ClientScheduler scheduler{time, time};
+  service::Admission admission{time, time};
   Api api;
   std::unique_ptr<Api> other_api;
   rpc::testing::TestHttp http;
@@ -357,10 +354,6 @@ TEST_F(AuthApiTest, refuses_a_wrong_password_and_an_unknown_user_alike) {
     passwords.respond();
     EXPECT_EQ(outcome(stream), text);
   }
-  passwords.has_room = false;
-  const std::int32_t stream = unary(kLogin, pb::AuthenticateRequest());
-  respond_to_last({});
-  EXPECT_EQ(outcome(stream), "etcdserver: too many requests");
 }
 
 TEST_F(AuthApiTest, only_the_hash_of_a_new_password_is_replicated) {
@@ -469,8 +462,6 @@ TEST_F(AuthApiTest, a_password_is_hashed_unless_the_client_sends_a_hash_or_wants
   EXPECT_EQ(replicated("UserAdd", added), "hash of ");
   added.mutable_options()->set_no_password(true);
   EXPECT_EQ(replicated("UserAdd", added), "");
-  passwords.has_room = false;
-  EXPECT_EQ(outcome(call_auth("UserAdd", "")), "etcdserver: too many requests");
 }
 
 TEST_F(AuthApiTest, a_malformed_request_is_not_executed) {
@@ -544,12 +535,75 @@ TEST_F(AuthApiTest, a_change_of_members_knows_its_certificate_before_authenticat
   EXPECT_EQ(service.submitted.back().what, "change_members");
 }
 
+class LoginQueueTest : public AuthApiTest {
+ protected:
+  LoginQueueTest() {
+    service.core.leader = {};  // a local login then needs no ReadIndex
+    reconnect({.passwords = &passwords, .entropy = &entropy, .admission = &admission});
+  }
+  std::int32_t log_in(const std::string& user, const std::string& password) {
+    pb::AuthenticateRequest request;
+    request.set_name(user);
+    request.set_password(password);
+    return unary("/quorate.v1.Operator/Login", request);
+  }
+  void finish_hashes() {
+    EXPECT_LE(passwords.checks.size(), 3U) << "the thread has no backlog";
+    passwords.respond();
+    time.pass(std::chrono::milliseconds(1));
+  }
+};
+
+TEST_F(LoginQueueTest, AClientWithManyGuessesDoesNotLockOthersOut) {
+  std::int32_t last_guess = 0;
+  for (int i = 0; i < 100; ++i) {
+    last_guess = log_in("nobody", "guess" + std::to_string(i));
+  }
+  const std::unique_ptr<rpc::testing::Wire> stranger = std::move(wire);
+  wire = std::make_unique<rpc::testing::Wire>(*other_api, http);
+  wire->output.address = "10.0.0.2:1";
+  const std::int32_t root = log_in("root", "secret");
+  finish_hashes();
+  EXPECT_EQ(outcome(root), "OK");
+  for (int i = 0; i < 100; ++i) {
+    finish_hashes();
+  }
+  stranger->run();
+  EXPECT_TRUE(stranger->client.response(last_guess).header("grpc-message").contains("authentication failed"));
+}
+
+TEST_F(LoginQueueTest, OnlyEqualLoginsShareAHash) {
+  std::vector<std::int32_t> equal;
+  for (int i = 0; i < 100; ++i) {
+    equal.push_back(log_in("u", "pw"));
+  }
+  const std::int32_t other_user = log_in("root", "pw");
+  const std::int32_t other_password = log_in("u", "secret");
+  finish_hashes();
+  for (const std::int32_t stream : equal) {
+    EXPECT_EQ(outcome(stream), "OK");
+  }
+  finish_hashes();
+  EXPECT_TRUE(outcome(other_user).contains("authentication failed"));
+  EXPECT_TRUE(outcome(other_password).contains("authentication failed"));
+  EXPECT_EQ(passwords.checked_hashes.size(), 4U);
+}
+
+TEST_F(LoginQueueTest, ALoginThatIsCancelledKeepsTheThreadBusy) {
+  for (int i = 0; i < 20; ++i) {
+    log_in("nobody", "guess" + std::to_string(i));
+    wire = std::make_unique<rpc::testing::Wire>(*other_api, http);
+    time.pass(std::chrono::milliseconds(1));
+  }
+  EXPECT_EQ(passwords.checks.size(), 2U);
+}
+
 TEST_F(AuthApiTest, a_queued_request_is_identified_again_when_it_is_admitted) {
-  reconnect({.scheduler = &scheduler});
+  reconnect({.admission = &admission});
   pb::PutRequest request;
   request.set_value(std::string(1U << 20, 'x'));
   std::int32_t queued = 0;
-  for (int i = 0; i < 10 && scheduler.waiting() == 0; ++i) {
+  for (int i = 0; i < 10 && admission.waiting() == 0; ++i) {
     queued = unary("/etcdserverpb.KV/Put", request, {{"token", "u.1"}});
   }
   const std::size_t admitted = service.submitted.size();

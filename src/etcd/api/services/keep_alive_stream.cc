@@ -18,12 +18,12 @@ KeepAliveStream::~KeepAliveStream() {
 
 void KeepAliveStream::on_message(rpc::Call&, Buffer message) { renew(std::move(message), {}); }
 
-void KeepAliveStream::on_admitted(std::uint64_t, service::FairQueue::Permit permit) {
+void KeepAliveStream::on_admitted(std::uint64_t, service::Admission::Grant grant) {
   call_.resume_messages();
-  renew(std::exchange(queued_, {}), std::move(permit));
+  renew(std::exchange(queued_, {}), std::move(grant));
 }
 
-void KeepAliveStream::renew(Buffer message, service::FairQueue::Permit permit) {
+void KeepAliveStream::renew(Buffer message, service::Admission::Grant grant) {
   const Authentication authentication = identify(api_, call_, group_);
   if (api_.auditor != nullptr) {
     api_.auditor->on_request(call_, authentication.client);
@@ -33,12 +33,13 @@ void KeepAliveStream::renew(Buffer message, service::FairQueue::Permit permit) {
     api_.responder.sends_clients_away() ? send_client_away() : finish(authentication.refusal);
     return;
   }
-  if (service::ClientScheduler* const scheduler = api_.config.scheduler; scheduler != nullptr && !permit) {
+  if (service::Admission* const admission = api_.config.admission; admission != nullptr && !grant) {
     const service::UsageSource source{kUsageName, user_name_of(authentication.client, call_), call_.remote(), {}};
-    scheduler->usage.count(1, service::kCostOfRead, message.size(), [&source] { return source; });
-    service::FairQueue::Flow& flow = *scheduler->renewals.flow_of(source.user, source.connection);
-    permit = scheduler->renewals.try_admit(flow, service::kCostOfRead);
-    if (!permit) {
+    admission->usage.count(1, service::kCostOfRead, message.size(), [&source] { return source; });
+    constexpr service::Admission::Demand kRenewal{service::Admission::Kind::renewal, service::kCostOfRead};
+    const service::Admission::Client client{source.user, source.connection};
+    grant = admission->try_admit(client, kRenewal);
+    if (!grant) {
       std::int64_t lease = 0;
       if (!codec::read_fields<1>(message.view(), lease)) {
         finish(kMalformed);
@@ -47,13 +48,13 @@ void KeepAliveStream::renew(Buffer message, service::FairQueue::Permit permit) {
       queued_ = Buffer::adopt(
           codec::FieldWriter().number(1, static_cast<std::uint64_t>(lease)).take());  // without any padding
       call_.pause_messages();
-      scheduler->renewals.enqueue(flow, service::kCostOfRead, waiter_,
-                                  Callback<service::FairQueue::Permit>::to<&KeepAliveStream::on_admitted>(this));
+      admission->enqueue(client, kRenewal, waiter_,
+                         Callback<service::Admission::Grant>::to<&KeepAliveStream::on_admitted>(this));
       return;
     }
   }
   const std::uint64_t number = first_number_ + waiting_.size();
-  waiting_.push_back({.permit = std::move(permit)});
+  waiting_.push_back({.grant = std::move(grant)});
   waiting_.back().ticket =
       group_.service->lease_keep_alive(std::move(message), authentication.client,
                                        service::ResponseCallback::to<&KeepAliveStream::on_response>(this, number));

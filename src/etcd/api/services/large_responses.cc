@@ -74,10 +74,8 @@ void LargeResponses::reply(Request& request, const service::Response& response) 
   added.reply = response.streamed_reply;
   added.group = &request.group;
   added.revision = response.revision;
-  added.request_permit = std::move(request.permit);
-  if (api_.config.scheduler != nullptr) {
-    added.chunk_flow = api_.config.scheduler->chunks.flow_of(user_name_of(request.client, call), call.remote());
-  }
+  added.request_permit = std::move(request.grant.permit);
+  added.user = user_name_of(request.client, call);
   added.held.set(added.reply->held_bytes());
   resume(added);
 }
@@ -105,7 +103,7 @@ void LargeResponses::resume(Response& response) {
       finish(response, kStateReplaced);
       return;
     }
-    response.chunk_permit = {};
+    response.chunk_grant = {};
     send(response, std::move(chunk));
     response.next_chunk.set(0);
     response.held.set(response.reply->held_bytes());
@@ -135,20 +133,22 @@ bool LargeResponses::reserve_chunk(Response& response) {
 }
 
 bool LargeResponses::admit_chunk(Response& response) {
-  if (response.chunk_flow != nullptr && !response.chunk_permit && !response.waiter.is_waiting()) {
-    constexpr Duration kCostOfChunk = service::cost_of({.read_bytes = kUsualChunkBytes});
-    service::FairQueue& queue = api_.config.scheduler->chunks;
-    response.chunk_permit = queue.try_admit(*response.chunk_flow, kCostOfChunk);
-    if (!response.chunk_permit) {
-      queue.enqueue(*response.chunk_flow, kCostOfChunk, response.waiter,
-                    Callback<service::FairQueue::Permit>::to<&Response::on_admitted>(&response));
+  service::Admission* const admission = api_.config.admission;
+  if (admission != nullptr && !response.chunk_grant && !response.waiter.is_waiting()) {
+    constexpr service::Admission::Demand kChunk{service::Admission::Kind::chunk,
+                                                service::cost_of({.read_bytes = kUsualChunkBytes})};
+    const service::Admission::Client client{response.user, response.call->remote()};
+    response.chunk_grant = admission->try_admit(client, kChunk);
+    if (!response.chunk_grant) {
+      admission->enqueue(client, kChunk, response.waiter,
+                         Callback<service::Admission::Grant>::to<&Response::on_admitted>(&response));
     }
   }
   return !response.waiter.is_waiting();
 }
 
-void LargeResponses::Response::on_admitted(std::uint64_t, service::FairQueue::Permit permit) {
-  chunk_permit = std::move(permit);
+void LargeResponses::Response::on_admitted(std::uint64_t, service::Admission::Grant grant) {
+  chunk_grant = std::move(grant);
   owner.resume(*this);
 }
 

@@ -13,6 +13,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 
 #include "env/timer.h"
 #include "etcd/api/call_list.h"
@@ -49,7 +50,7 @@ class LargeResponses final : public rpc::CallOwner {
     explicit Response(LargeResponses& the_owner)
         : owner(the_owner), stall_timer(the_owner.api_.loop, Callback<>::to<&Response::on_stalled>(this)) {}
     void on_room(std::uint64_t) { owner.resume(*this); }
-    void on_admitted(std::uint64_t, service::FairQueue::Permit permit);
+    void on_admitted(std::uint64_t, service::Admission::Grant grant);
     void on_stalled(std::uint64_t);
 
     LargeResponses& owner;
@@ -67,9 +68,9 @@ class LargeResponses final : public rpc::CallOwner {
     rpc::ClientMemory::Waiter room{owner.api_.config.client_memory, Account::responses,
                                    Callback<>::to<&Response::on_room>(this)};
     service::FairQueue::Permit request_permit;
-    std::shared_ptr<service::FairQueue::Flow> chunk_flow;  ///< null without a scheduler
-    service::FairQueue::Permit chunk_permit;
-    service::FairQueue::Waiter waiter;
+    std::string user;  ///< see user_name_of()
+    service::Admission::Grant chunk_grant;
+    service::Admission::Waiter waiter;
     std::size_t list_index = 0;
   };
 

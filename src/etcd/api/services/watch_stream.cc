@@ -285,12 +285,12 @@ void WatchStream::on_events(WatcherId watcher, std::int64_t header_revision, std
 }
 
 void WatchStream::count_usage(const Watcher& watcher, std::span<const WatchEvent> events) {
-  if (api_.config.scheduler != nullptr) {
+  if (api_.config.admission != nullptr) {
     std::size_t bytes = 0;
     for (const WatchEvent& event : events) {
       bytes += event.encoded.size();
     }
-    api_.config.scheduler->usage.count(0, service::kCostOfEvent + service::cost_of({.read_bytes = bytes}), bytes, [&] {
+    api_.config.admission->usage.count(0, service::kCostOfEvent + service::cost_of({.read_bytes = bytes}), bytes, [&] {
       return service::UsageSource{kUsageName, user_, call_.remote(), watcher.key.view()};
     });
   }

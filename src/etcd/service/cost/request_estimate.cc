@@ -11,7 +11,7 @@ namespace quorate::etcd {
 namespace {
 
 /// Sorting by value holds a batch of values, so only a few such reads may start together.
-constexpr Duration kCostOfSortByValue = service::ClientScheduler::kMaxScanCharge;
+constexpr Duration kCostOfSortByValue = service::kMaxScanCharge;
 
 struct TxnSurvey {
   const store::Store& store;

@@ -1,10 +1,10 @@
 #pragma once
-// Estimates what a client's request will cost, for the fair queues (service/clients/client_scheduler.h).
+// Estimates what a client's request will cost, for the admission (service/clients/admission.h).
 //
 // Pure functions. A request is its encoded message, and may be malformed.
 
 #include "etcd/store/store.h"
-#include "service/clients/client_scheduler.h"
+#include "service/clients/request_cost.h"
 
 namespace quorate::etcd {
 

@@ -89,6 +89,35 @@ TEST_F(Http1Test, RespondsToRequestsInTheirOrder) {
   http.later[0]->respond({});  // a second response is ignored
 }
 
+TEST_F(Http1Test, ServesAPipelineOnlyAsItsClientReads) {
+  connect();
+  output.holds_back = true;
+  const std::string request = "GET /" + std::string(10'000, 'x') + " HTTP/1.1\r\nHost: a\r\n\r\n";
+  std::string pipeline;
+  for (int i = 0; i < 100; ++i) {
+    pipeline += request;
+  }
+  EXPECT_TRUE(connection->receive(Buffer::copy_of(pipeline), now));
+  EXPECT_TRUE(connection->flush());
+  EXPECT_EQ(http.requests.size(), 7U);
+  EXPECT_FALSE(output.is_reading);
+  for (int i = 0; i < 100; ++i) {
+    EXPECT_LE(output.bytes.size(), kResumeBelowBytes + request.size() + 100);
+    output.bytes.clear();
+    EXPECT_TRUE(connection->flush());
+  }
+  EXPECT_EQ(http.requests.size(), 100U);
+  EXPECT_TRUE(output.is_reading);
+}
+
+TEST_F(Http1Test, ClosesAPipelineOnlyBehindAResponseWithoutEnd) {
+  connect();
+  send_request("GET /later HTTP/1.1\r\nHost: a\r\n\r\n" + std::string(100'000, 'G'));
+  EXPECT_TRUE(is_open && connection->check_timeouts(now));
+  http.later[0]->set_long_lived();
+  EXPECT_FALSE(connection->check_timeouts(now));
+}
+
 TEST_F(Http1Test, ForgetsResponsesForConnectionsThatAreGone) {
   connect();
   send_request("GET /later HTTP/1.1\r\nHost: a\r\n\r\n");

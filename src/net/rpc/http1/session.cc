@@ -9,7 +9,8 @@
 namespace quorate::rpc {
 namespace {
 
-constexpr std::size_t kMaxWaitingBytes = 64U << 10;
+/// Fewer bytes do not pause the socket, because a paused socket does not report that its client has left.
+constexpr std::size_t kMaxWaitingBytes = 4U << 10;
 constexpr Duration kIdleTimeout = std::chrono::minutes(2);
 
 }  // namespace
@@ -50,6 +51,7 @@ class Http1Session::Responder : public Upgradable {
     }
   }
   void set_long_lived() override {
+    is_long_lived = true;
     if (session_ != nullptr) {
       session_->reserved_bytes_ = 0;
     }
@@ -80,6 +82,8 @@ class Http1Session::Responder : public Upgradable {
     }
   }
 
+  bool is_long_lived = false;
+
  private:
   Http1Session* session_;
   HttpProducer* producer_ = nullptr;
@@ -106,7 +110,7 @@ bool Http1Session::receive(std::string_view bytes, Instant now) {
     waits_since_ = now;
   }
   is_calling_ = true;
-  if (responder_ == nullptr) {
+  if (waiting_.empty()) {
     read_requests(bytes);
   } else {
     keep_for_later(bytes);
@@ -115,8 +119,28 @@ bool Http1Session::receive(std::string_view bytes, Instant now) {
   return !is_closing_;
 }
 
+bool Http1Session::takes_request() const {
+  return responder_ == nullptr && !is_closing_ && out_.size() + output_.unsent_bytes() <= kResumeBelowBytes;
+}
+
+void Http1Session::read_waiting() {
+  if (!waiting_.empty() && takes_request()) {
+    is_calling_ = true;
+    read_requests(std::exchange(waiting_, {}));
+    is_calling_ = false;
+    update_reading();
+  }
+}
+
+void Http1Session::update_reading() {
+  const bool pauses = awaits_reservation_ || waiting_.size() > kMaxWaitingBytes;
+  if (pauses != std::exchange(is_paused_, pauses) && socket_ == nullptr) {
+    output_.set_reading(!pauses);
+  }
+}
+
 void Http1Session::read_requests(std::string_view input) {
-  while (!input.empty() && responder_ == nullptr && !is_closing_) {
+  while (!input.empty() && takes_request()) {
     const Http1Parser::State state = parser_.feed(input);
     if (state == Http1Parser::State::refused) {
       refuse(parser_.status(), http_reason(parser_.status()));
@@ -142,7 +166,7 @@ void Http1Session::read_requests(std::string_view input) {
     const std::shared_ptr<Responder> responder = responder_;
     handler_.on_request(std::move(request), responder);
   }
-  if (responder_ != nullptr) {
+  if (!is_closing_) {
     keep_for_later(input);
   }
 }
@@ -165,7 +189,7 @@ void Http1Session::reserve_request() {
     return;
   }
   awaits_reservation_ = true;
-  output_.set_reading(false);
+  update_reading();
   if (!memory->may_buffer(parser_.held_bytes())) {
     refuse(503, kNoMemoryForRequest);
   }
@@ -174,18 +198,16 @@ void Http1Session::reserve_request() {
 void Http1Session::on_reserved() {
   awaits_reservation_ = false;
   reserved_bytes_ = parser_.announced_bytes();
-  output_.set_reading(true);
+  update_reading();
 }
 
-/// Keeps bytes that arrive while the handler has a request: WebSocket frames, or further requests.
+/// Keeps bytes that arrive while the session takes no request: WebSocket frames, or further requests.
 void Http1Session::keep_for_later(std::string_view bytes) {
   if (socket_ != nullptr) {
     socket_->receive(bytes);
-  } else if (waiting_.size() + bytes.size() > kMaxWaitingBytes) {
-    is_closing_ = true;
-    output_.on_connection_ended("too_many_waiting_requests");
   } else {
     waiting_.append(bytes);
+    update_reading();
   }
 }
 
@@ -195,9 +217,7 @@ void Http1Session::end_response() {
   is_congested_ = false;
   is_closing_ = is_closing_ || !keeps_alive_ || is_draining_;
   if (!is_calling_) {
-    is_calling_ = true;
-    read_requests(std::exchange(waiting_, {}));
-    is_calling_ = false;
+    read_waiting();
     output_.request_flush();
   }
 }
@@ -214,8 +234,10 @@ void Http1Session::upgrade(const HttpResponse& head, std::shared_ptr<WebSocket> 
   out_.append("HTTP/1.1 101 ").append(http_reason(head.status)).append("\r\n");
   write_fields(head);
   out_ += "\r\n";
+  const std::string frames = std::exchange(waiting_, {});
+  update_reading();
   socket_ = std::move(socket);
-  socket_->receive(std::exchange(waiting_, {}));
+  socket_->receive(frames);
   request_flush();
 }
 
@@ -285,16 +307,24 @@ void Http1Session::resume_producer() {
 }
 
 bool Http1Session::flush() {
+  read_waiting();
   if (!out_.empty()) {
     const Buffer bytes = Buffer::adopt(std::exchange(out_, {}));
     output_.write({&bytes, 1});
   }
   resume_producer();
+  if (!waiting_.empty() && takes_request()) {
+    output_.request_later_flush();
+  }
   return !(is_closing_ && out_.empty() && output_.unsent_bytes() == 0);
 }
 
 bool Http1Session::check_timeouts(Instant now) {
   if (socket_ != nullptr && !socket_->check_timeouts(now)) {
+    return false;
+  }
+  if (waiting_.size() > kMaxWaitingBytes && responder_ != nullptr && responder_->is_long_lived) {
+    output_.on_connection_ended("too_many_waiting_requests");  // they would wait forever, even after their client left
     return false;
   }
   const std::size_t unsent = output_.unsent_bytes();

@@ -2,7 +2,8 @@
 // An HTTP/1.1 connection. Requests are handled sequentially: each one is completed before the next is read.
 //
 // Invariants:
-//   1. The handler has at most one request at a time. Later bytes are buffered, up to a limit.
+//   1. The handler has at most one request at a time. It gets the next one only when the client has read most of the
+//      responses. Reading pauses meanwhile, so a client that pipelines holds about one read and one response.
 //   2. A response that comes after the connection was closed is dropped.
 //   3. After a refused request the connection is closed.
 //   4. A streamed response uses chunked encoding. Its producer sees how much is unsent, and is notified when it may
@@ -32,14 +33,19 @@ class Http1Session {
   void on_drained() { resume_producer(); }
   [[nodiscard]] bool check_timeouts(Instant now);
   void shut_down();
-  [[nodiscard]] bool wants_flush() const { return !out_.empty(); }
+  [[nodiscard]] bool wants_flush() const { return !out_.empty() || (!waiting_.empty() && takes_request()); }
   [[nodiscard]] MemoryUse memory_use() const;
   void on_reserved();
 
  private:
   class Responder;
 
+  [[nodiscard]] bool takes_request() const;
   void read_requests(std::string_view input);
+  /// Continues with the bytes that have waited, if the handler may get a request.
+  void read_waiting();
+  /// Pauses or resumes the socket. A WebSocket does that by itself.
+  void update_reading();
   void refuse(int status, std::string_view text);
   /// Reserves the memory of a large request that is incomplete. Reading pauses until that is granted.
   void reserve_request();
@@ -65,6 +71,7 @@ class Http1Session {
   std::shared_ptr<WebSocket> socket_;     ///< set after an upgrade
   std::size_t reserved_bytes_ = 0;        ///< for the current request, until its response begins
   bool awaits_reservation_ = false;
+  bool is_paused_ = false;  ///< by update_reading()
   std::string out_;
   bool is_head_request_ = false;
   bool keeps_alive_ = true;

@@ -12,8 +12,6 @@
 namespace quorate::zookeeper {
 namespace {
 
-constexpr std::size_t kMaxListings = 64;
-
 rpc::HttpResponse json_response(std::string text, int status = 200) {
   return {.status = status, .content_type = "application/json", .body = std::move(text)};
 }
@@ -218,9 +216,6 @@ std::optional<rpc::HttpResponse> AdminServer::make_response(const rpc::HttpReque
     return json_response(refuse_admin_command(name, "Unknown command: " + std::string(name)));
   }
   if (std::optional<Listing> listing = listing_for_admin_command(command)) {
-    if (listed_.size() == kMaxListings) {
-      return json_response(refuse_admin_command(command, "too many listing requests are pending"), 429);
-    }
     listed_.push_back({command, std::move(*listing), responder});
     schedule_slice();
     return std::nullopt;

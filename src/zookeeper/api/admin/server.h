@@ -78,7 +78,7 @@ class AdminServer final : public rpc::HttpHandler {
   const service::AuditSink audit_;
   SnapshotDownload snapshot_;
   SnapshotDownload digest_;
-  std::deque<Listed> listed_;  ///< collected one at a time, because a Listing can be large
+  std::deque<Listed> listed_;  ///< collected one at a time, because a Listing can be large; the admission bounds them
   env::Timer timer_;
 };
 

@@ -1,4 +1,4 @@
-#include "net/rpc/client_memory.h"
+#include "net/rpc/memory/memory_accounts.h"
 
 #include <algorithm>
 #include <set>
@@ -16,6 +16,10 @@ constexpr std::size_t kWaitersAtATime = 256;
 /// Responses may exceed their share by one item. So a flood begins only this far above the limit.
 constexpr std::size_t kFloodMarginBytes = 16U << 20;
 
+/// The accounts that have waiters, in the order in which these are resumed.
+constexpr std::array kWaitingAccounts = {MemoryAccounts::Account::responses, MemoryAccounts::Account::reserved,
+                                         MemoryAccounts::Account::writes};
+
 std::size_t excess_of(std::size_t bytes, std::size_t limit) { return bytes - std::min(bytes, limit); }
 
 /// A client may hold a multiple of what is still free, so greedy clients always leave room for others (Choudhury and
@@ -23,27 +27,27 @@ std::size_t excess_of(std::size_t bytes, std::size_t limit) { return bytes - std
 bool is_below_threshold(std::size_t own_bytes, std::size_t free_bytes) { return own_bytes / 8 < free_bytes; }
 
 /// True if memory is scarce even though nobody waits. ZooKeeper's events, for example, cannot wait.
-bool is_overfull(const ClientMemory& memory) {
-  return memory.is_short(ClientMemory::Account::kept) || memory.bytes() > memory.limit_bytes();
+bool is_overfull(const MemoryAccounts& memory) {
+  return memory.is_short(MemoryAccounts::Account::kept) || memory.bytes() > memory.limit_bytes();
 }
 
 }  // namespace
 
-ClientMemory::ClientMemory(std::size_t limit_bytes, env::Loop& loop, const env::Clock& clock, Report report)
+MemoryAccounts::MemoryAccounts(std::size_t limit_bytes, env::Loop& loop, const env::Clock& clock, Report report)
     : limit_bytes_(limit_bytes),
       clock_(clock),
       report_(std::move(report)),
-      resume_timer_(loop, Callback<>::to<&ClientMemory::resume_waiters>(this)),
-      stall_timer_(loop, Callback<>::to<&ClientMemory::close_stalled>(this)) {}
+      resume_timer_(loop, Callback<>::to<&MemoryAccounts::resume_waiters>(this)),
+      stall_timer_(loop, Callback<>::to<&MemoryAccounts::close_stalled>(this)) {}
 
 // ---- accounts
 
-void ClientMemory::set_limit_bytes(std::size_t limit_bytes) {
+void MemoryAccounts::set_limit_bytes(std::size_t limit_bytes) {
   limit_bytes_.store(limit_bytes, std::memory_order_relaxed);
   update();
 }
 
-void ClientMemory::change(Account account, std::size_t old_bytes, std::size_t new_bytes) {
+void MemoryAccounts::change(Account account, std::size_t old_bytes, std::size_t new_bytes) {
   std::atomic<std::size_t>& total = balance(account).bytes;
   total.store(total.load(std::memory_order_relaxed) - old_bytes + new_bytes, std::memory_order_relaxed);
   if (new_bytes < old_bytes) {
@@ -51,16 +55,19 @@ void ClientMemory::change(Account account, std::size_t old_bytes, std::size_t ne
   }
 }
 
-std::size_t ClientMemory::bytes(Account account) const {
-  const std::size_t charged = balances_[static_cast<std::size_t>(account)].bytes.load(std::memory_order_relaxed);
-  return account == Account::responses ? charged + shared_.bytes() : charged;
+std::size_t MemoryAccounts::bytes(Account account) const {
+  const std::size_t charged = balance(account).bytes.load(std::memory_order_relaxed);
+  return account == Account::responses ? charged + shared_bytes() : charged;
 }
 
-std::size_t ClientMemory::bytes() const {
+std::size_t MemoryAccounts::bytes() const {
   return bytes(Account::kept) + bytes(Account::reserved) + bytes(Account::responses);
 }
 
-std::size_t ClientMemory::share_bytes(Account account) const {
+std::size_t MemoryAccounts::share_bytes(Account account) const {
+  if (account == Account::writes) {
+    return max_write_bytes_;
+  }
   const std::size_t limit = limit_bytes();
   if (account == Account::kept) {
     return limit / 4 * 3;
@@ -72,7 +79,7 @@ std::size_t ClientMemory::share_bytes(Account account) const {
 
 // ---- waiting
 
-bool ClientMemory::Waiter::has_room() {
+bool MemoryAccounts::Waiter::has_room() {
   if (memory_ == nullptr) {
     return true;
   }
@@ -91,37 +98,54 @@ bool ClientMemory::Waiter::has_room() {
   return false;
 }
 
-void ClientMemory::Waiter::cancel() {
+void MemoryAccounts::Waiter::cancel() {
   if (std::exchange(is_waiting_, false)) {
     memory_->balance(account_).waiters.erase(place_);
   }
 }
 
-void ClientMemory::Waiter::give_way() {
+void MemoryAccounts::Waiter::give_way() {
   if (is_waiting_) {
     std::list<Waiter*>& waiters = memory_->balance(account_).waiters;
     waiters.splice(waiters.end(), waiters, place_);
   }
 }
 
-std::size_t ClientMemory::waiter_count() const {
-  std::size_t count = 0;
-  for (const Balance& each : balances_) {
-    count += each.waiters.size();
+bool MemoryAccounts::has_room_for_page(std::string_view connection) {
+  const std::string_view host = env::host_of(connection);
+  std::size_t unread_of_host = 0;
+  bool has_read_all = true;
+  for (Holder* each : holders_) {
+    if (each->remote() == connection) {
+      each->reads_pages_ = true;
+      has_read_all = each->response_bytes() <= kGuaranteedBytes;
+    }
+    if (each->reads_pages_ && env::host_of(each->remote()) == host) {
+      unread_of_host += each->response_bytes();
+    }
   }
-  return count;
+  // A connection that reads its pages still gets them when the others of its address do not.
+  const std::size_t free_bytes = excess_of(share_bytes(Account::responses), bytes(Account::responses));
+  return unread_of_host <= std::max(kGuaranteedBytes, has_read_all ? free_bytes : free_bytes / 2);
 }
 
-bool ClientMemory::can_resume(Account account) { return !balance(account).waiters.empty() && !is_short(account); }
+std::size_t MemoryAccounts::waiter_count() const {
+  return balance(Account::reserved).waiters.size() + balance(Account::responses).waiters.size();
+}
 
-void ClientMemory::schedule_waiters() {
-  if (!resume_timer_.is_armed() && (can_resume(Account::responses) || can_resume(Account::reserved))) {
+bool MemoryAccounts::can_resume(Account account) const {
+  return !balance(account).waiters.empty() && !is_short(account);
+}
+
+void MemoryAccounts::schedule_waiters() {
+  const auto is_resumable = [this](Account account) { return can_resume(account); };
+  if (!resume_timer_.is_armed() && std::ranges::any_of(kWaitingAccounts, is_resumable)) {
     resume_timer_.arm(clock_.now());
   }
 }
 
-void ClientMemory::resume_waiters(std::uint64_t) {
-  for (const Account account : {Account::responses, Account::reserved}) {
+void MemoryAccounts::resume_waiters(std::uint64_t) {
+  for (const Account account : kWaitingAccounts) {
     Balance& resumed = balance(account);
     resumed.is_resuming = true;
     for (std::size_t left = kWaitersAtATime; left > 0 && can_resume(account); --left) {
@@ -136,29 +160,29 @@ void ClientMemory::resume_waiters(std::uint64_t) {
 
 // ---- refusing
 
-bool ClientMemory::may_keep(std::size_t own_bytes) const {
+bool MemoryAccounts::may_keep(std::size_t own_bytes) const {
   return is_below_threshold(own_bytes, excess_of(share_bytes(Account::kept), bytes(Account::kept)));
 }
 
-bool ClientMemory::may_buffer(std::size_t own_bytes) const {
+bool MemoryAccounts::may_buffer(std::size_t own_bytes) const {
   return is_below_threshold(own_bytes, excess_of(limit_bytes() / 8 * 7, bytes(Account::kept)));
 }
 
 // ---- closing
 
-ClientMemory::Holder::Holder(ClientMemory* memory) : memory_(memory) {
+MemoryAccounts::Holder::Holder(MemoryAccounts* memory) : memory_(memory) {
   if (memory_ != nullptr) {
     place_ = memory_->holders_.insert(memory_->holders_.end(), this);
   }
 }
 
-ClientMemory::Holder::~Holder() {
+MemoryAccounts::Holder::~Holder() {
   if (memory_ != nullptr) {
     memory_->holders_.erase(place_);
   }
 }
 
-void ClientMemory::update() {
+void MemoryAccounts::update() {
   schedule_waiters();
   if (is_overfull(*this)) {
     schedule_stall_check();
@@ -166,13 +190,13 @@ void ClientMemory::update() {
   stop_flood();
 }
 
-void ClientMemory::schedule_stall_check() {
+void MemoryAccounts::schedule_stall_check() {
   if (!stall_timer_.is_armed()) {
     stall_timer_.arm(clock_.now() + kStallCheckInterval);
   }
 }
 
-void ClientMemory::close_stalled(std::uint64_t) {
+void MemoryAccounts::close_stalled(std::uint64_t) {
   const bool is_contended = waiter_count() > 0 || is_overfull(*this);
   if (!is_contended) {
     return;
@@ -187,7 +211,7 @@ void ClientMemory::close_stalled(std::uint64_t) {
   schedule_stall_check();
 }
 
-void ClientMemory::stop_flood() {
+void MemoryAccounts::stop_flood() {
   if (bytes() <= limit_bytes() || admitting_limit_bytes_ < limit_bytes()) {
     admitting_limit_bytes_ = limit_bytes();
   }
@@ -212,8 +236,8 @@ void ClientMemory::stop_flood() {
   next_flood_bytes_ = bytes() + limit / 16;
 }
 
-void ClientMemory::close_largest(std::size_t (Holder::*size)() const, std::size_t wanted_bytes,
-                                 std::size_t exempt_bytes) {
+void MemoryAccounts::close_largest(std::size_t (Holder::*size)() const, std::size_t wanted_bytes,
+                                   std::size_t exempt_bytes) {
   std::vector<std::pair<std::size_t, Holder*>> candidates;
   for (Holder* each : holders_) {
     if (const std::size_t held = (each->*size)(); held > exempt_bytes) {

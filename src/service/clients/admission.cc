@@ -1,0 +1,157 @@
+#include "service/clients/admission.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/assert.h"
+
+namespace quorate::service {
+namespace {
+
+constexpr Duration kChunkWindow = std::chrono::milliseconds(3);
+/// One password is being hashed, and the next is ready. The others wait here, where their order can still change.
+constexpr Duration kPasswordWindow = 2 * Admission::kCostOfPassword;
+/// This many pages may be built after their memory was checked.
+constexpr Duration kPageWindow = 16 * Admission::kCostOfPage;
+/// No event says that an address has read its pages. So a page without room waits this long, and then queues up again.
+constexpr Duration kPagePause = std::chrono::milliseconds(50);
+
+constexpr FairQueueOptions with_fixed_window(Duration window) { return {.min_window = window, .max_window = window}; }
+
+}  // namespace
+
+Admission::Admission(env::Loop& loop, const env::Clock& clock, rpc::MemoryAccounts* memory)
+    : requests({}, loop, clock),
+      usage(clock),
+      loop_(loop),
+      clock_(clock),
+      memory_(memory),
+      scans_({.max_charge = kMaxScanCharge, .first_surplus = kMaxScanCharge, .max_lingering = 4}, loop, clock),
+      chunks_(with_fixed_window(kChunkWindow), loop, clock),
+      renewals_({}, loop, clock),
+      commands_({}, loop, clock),
+      passwords_(with_fixed_window(kPasswordWindow), loop, clock),
+      calls_({}, loop, clock),
+      pages_(with_fixed_window(kPageWindow), loop, clock) {}
+
+FairQueue& Admission::queue_of(Kind kind) {
+  switch (kind) {
+    case Kind::request: break;
+    case Kind::scan: return scans_;
+    case Kind::chunk: return chunks_;
+    case Kind::renewal: return renewals_;
+    case Kind::command: return commands_;
+    case Kind::password: return passwords_;
+    case Kind::call: return calls_;
+    case Kind::page: return pages_;
+  }
+  return requests;
+}
+
+std::size_t Admission::waiting() const {
+  return requests.waiting() + scans_.waiting() + chunks_.waiting() + renewals_.waiting() + commands_.waiting() +
+         passwords_.waiting() + calls_.waiting() + pages_.waiting();
+}
+
+bool Admission::has_backlog(const Client& client, Kind kind) {
+  return FairQueue::has_waiting(*queue_of(kind).flow_of(client.user, client.connection));
+}
+
+std::size_t Admission::bytes_of(const Demand& demand, Account account) const {
+  const bool is_write = account == Account::writes;
+  const std::uint64_t bytes = is_write ? demand.write_bytes : demand.response_bytes;
+  if (memory_ == nullptr || bytes <= (is_write ? kSmallWriteBytes : rpc::kSmallMessageBytes)) {
+    return 0;
+  }
+  // An estimate above the share would look like a flood.
+  return static_cast<std::size_t>(std::min<std::uint64_t>(bytes, memory_->share_bytes(account)));
+}
+
+bool Admission::has_room_for_page(const Demand& demand, std::string_view connection) {
+  return demand.kind != Kind::page || memory_ == nullptr || memory_->has_room_for_page(connection);
+}
+
+Admission::Grant Admission::try_admit(const Client& client, const Demand& demand) {
+  const std::size_t write_bytes = bytes_of(demand, Account::writes);
+  const std::size_t response_bytes = bytes_of(demand, Account::responses);
+  const bool has_memory = (write_bytes == 0 || memory_->has_room(Account::writes)) &&
+                          (response_bytes == 0 || memory_->has_room(Account::responses));
+  if (!has_memory) {
+    return {};
+  }
+  FairQueue& queue = queue_of(demand.kind);
+  Grant grant{queue.try_admit(*queue.flow_of(client.user, client.connection), demand.cost),
+              {memory_, Account::writes},
+              {memory_, Account::responses}};
+  // The check of a page is slow, so only a request that has its turn gets it.
+  if (grant && has_room_for_page(demand, client.connection)) {
+    grant.write.set(write_bytes);
+    grant.response.set(response_bytes);
+  } else {
+    grant.permit = {};
+  }
+  return grant;
+}
+
+// ---- waiting
+
+void Admission::enqueue(const Client& client, const Demand& demand, Waiter& waiter, Callback<Grant> admitted) {
+  QUORATE_ASSERT(!waiter.is_waiting(), "a request waits in one place", client.connection);
+  waiter.admission_ = this;
+  waiter.connection_.assign(demand.kind == Kind::page ? client.connection : std::string_view());
+  waiter.flow_ = queue_of(demand.kind).flow_of(client.user, client.connection);
+  waiter.demand_ = demand;
+  waiter.admitted_ = admitted;
+  waiter.queue_up(0);
+}
+
+void Admission::Waiter::queue_up(std::uint64_t) {
+  grant_ = {};
+  admission_->queue_of(demand_.kind)
+      .enqueue(*flow_, demand_.cost, in_queue_, Callback<FairQueue::Permit>::to<&Waiter::on_permit>(this));
+}
+
+void Admission::Waiter::on_permit(std::uint64_t, FairQueue::Permit permit) {
+  grant_.permit = std::move(permit);
+  if (admission_->has_room_for_page(demand_, connection_)) {
+    take_memory(0);
+  } else {
+    pause_.emplace(admission_->loop_, Callback<>::to<&Waiter::queue_up>(this));
+    pause_->arm(admission_->clock_.now() + kPagePause);
+  }
+}
+
+void Admission::Waiter::take_memory(std::uint64_t) {
+  QUORATE_ASSERT(static_cast<bool>(grant_), "a request takes memory only in its turn", admission_->waiting());
+  if (take(Account::writes, grant_.write) && take(Account::responses, grant_.response)) {
+    Grant grant = std::move(grant_);
+    const Callback<Grant> admitted = admitted_;
+    cancel();
+    admitted(std::move(grant));
+  }
+}
+
+bool Admission::Waiter::take(Account account, rpc::MemoryAccounts::Charge& charge) {
+  const std::size_t bytes = admission_->bytes_of(demand_, account);
+  if (bytes == 0 || charge.bytes() > 0) {
+    return true;
+  }
+  if (!room_.emplace(admission_->memory_, account, Callback<>::to<&Waiter::take_memory>(this)).has_room()) {
+    return false;
+  }
+  charge = {admission_->memory_, account};
+  charge.set(bytes);
+  return true;
+}
+
+void Admission::Waiter::cancel() {
+  if (std::exchange(admission_, nullptr) != nullptr) {
+    pause_.reset();
+    room_.reset();
+    in_queue_.cancel();
+    grant_ = {};
+    flow_.reset();
+  }
+}
+
+}  // namespace quorate::service

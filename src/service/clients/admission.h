@@ -1,0 +1,126 @@
+#pragma once
+// Decides when a client's request may run, for all ports of a node (docs/internals/decisions/admission.md).
+//
+// A request states its Demand. It waits for its turn in the fair queue of its kind, and then for the memory that it
+// needs. It gets both as one Grant.
+//
+// Invariants:
+//   1. The admission refuses nothing. A request that waits holds only the bytes that its connection counts.
+//   2. Each kind has a window of its own, so it never queues behind another kind.
+//   3. A request keeps its turn while it waits for memory. So memory is granted in the fair order too.
+//   4. A request with a small message and a small response never waits for memory.
+//   5. Admitting allocates nothing, except for a new flow.
+// Pure. Owned by the daemon, on the loop. It outlives its grants and waiters.
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "net/rpc/memory/memory_accounts.h"
+#include "service/clients/client_usage.h"
+#include "service/clients/fair_queue.h"
+#include "service/clients/request_cost.h"
+
+namespace quorate::service {
+
+class Admission {
+  using Account = rpc::MemoryAccounts::Account;
+
+ public:
+  enum class Kind : std::uint8_t {
+    request,   ///< a write, or a read of single keys
+    scan,      ///< a read of an interval. It lingers until its response is built
+    chunk,     ///< a part of a large response, which is built as the client reads
+    renewal,   ///< of a lease or a lock
+    command,   ///< an operator's command, or a login
+    password,  ///< a hash on the password thread
+    call,      ///< one step of a handler that has no estimate, such as a probe
+    page,      ///< an HTTP response that may be large, such as the metrics
+  };
+  static constexpr Duration kCostOfPassword = std::chrono::milliseconds(50);
+  static constexpr Duration kCostOfPage = std::chrono::milliseconds(1);
+  /// A service's limit on the number of requests bounds the writes of at most this size.
+  static constexpr std::size_t kSmallWriteBytes = 512;
+
+  struct Client {
+    std::string_view user;        ///< empty unless it is verified. The client then counts by its address
+    std::string_view connection;  ///< "host:port"
+  };
+  struct Demand {
+    Kind kind = Kind::request;
+    Duration cost{};
+    std::uint64_t write_bytes = 0;     ///< what it passes to a service that would refuse too many bytes
+    std::uint64_t response_bytes = 0;  ///< the size of a response that cannot wait for memory later
+  };
+  /// The share of an admitted request. Destroying it admits others.
+  struct Grant {
+    explicit operator bool() const { return static_cast<bool>(permit); }
+
+    FairQueue::Permit permit{};
+    rpc::MemoryAccounts::Charge write{};
+    rpc::MemoryAccounts::Charge response{};
+  };
+
+  /// A request that waits. Destroying it cancels the wait.
+  class Waiter {
+   public:
+    void cancel();
+    [[nodiscard]] bool is_waiting() const { return admission_ != nullptr; }
+
+   private:
+    friend class Admission;
+    void queue_up(std::uint64_t);
+    void on_permit(std::uint64_t, FairQueue::Permit permit);
+    /// Takes the memory that is still missing, or waits for it.
+    void take_memory(std::uint64_t);
+    [[nodiscard]] bool take(Account account, rpc::MemoryAccounts::Charge& charge);
+
+    Admission* admission_ = nullptr;
+    std::string connection_;
+    std::shared_ptr<FairQueue::Flow> flow_;  ///< outlives the members below
+    Demand demand_;
+    Callback<Grant> admitted_;
+    Grant grant_;
+    FairQueue::Waiter in_queue_;
+    std::optional<rpc::MemoryAccounts::Waiter> room_;
+    std::optional<env::Timer> pause_;
+  };
+
+  /// If `memory` is null, no request waits for memory.
+  Admission(env::Loop& loop, const env::Clock& clock, rpc::MemoryAccounts* memory = nullptr);
+
+  /// Returns an empty grant if the request must wait.
+  [[nodiscard]] Grant try_admit(const Client& client, const Demand& demand);
+  /// Calls `admitted` in a later loop iteration. That call may destroy the waiter.
+  void enqueue(const Client& client, const Demand& demand, Waiter& waiter, Callback<Grant> admitted);
+
+  /// True if requests of this client and kind wait for their turn.
+  [[nodiscard]] bool has_backlog(const Client& client, Kind kind);
+  /// The number of requests that wait for their turn.
+  [[nodiscard]] std::size_t waiting() const;
+
+  FairQueue requests;  ///< the queue of Kind::request
+  ClientUsage usage;
+
+ private:
+  [[nodiscard]] FairQueue& queue_of(Kind kind);
+  /// The bytes that the demand needs of the account; 0 if it is small.
+  [[nodiscard]] std::size_t bytes_of(const Demand& demand, Account account) const;
+  [[nodiscard]] bool has_room_for_page(const Demand& demand, std::string_view connection);
+
+  env::Loop& loop_;
+  const env::Clock& clock_;
+  rpc::MemoryAccounts* const memory_;
+  FairQueue scans_;
+  FairQueue chunks_;
+  FairQueue renewals_;
+  FairQueue commands_;
+  FairQueue passwords_;
+  FairQueue calls_;
+  FairQueue pages_;
+};
+
+}  // namespace quorate::service

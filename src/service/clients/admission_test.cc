@@ -1,0 +1,186 @@
+#include "service/clients/admission.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "testing/fakes/loop.h"
+
+namespace quorate::service {
+namespace {
+
+using namespace std::chrono_literals;
+
+class AdmissionTest : public ::testing::Test {
+ protected:
+  using Account = rpc::MemoryAccounts::Account;
+  using Kind = Admission::Kind;
+  static constexpr std::size_t kMemoryBytes = 16U << 20;
+  static constexpr std::size_t kWriteBytes = 1U << 20;
+  static constexpr Admission::Demand kPage{Kind::page, Admission::kCostOfPage};
+
+  struct Sent {
+    Admission::Grant grant;
+    Admission::Waiter waiter;
+  };
+  /// A connection with unread responses.
+  struct Reader final : rpc::MemoryAccounts::Holder {
+    Reader(rpc::MemoryAccounts& memory, std::string the_address)
+        : Holder(&memory), address(std::move(the_address)), unread(&memory, Account::responses) {}
+    std::string_view remote() const override { return address; }
+    std::size_t kept_bytes() const override { return 0; }
+    std::size_t response_bytes() const override { return unread.bytes(); }
+    std::size_t stalled_bytes() const override { return 0; }
+    void cut_off() override { ADD_FAILURE() << address; }
+
+    std::string address;
+    rpc::MemoryAccounts::Charge unread;
+  };
+
+  AdmissionTest() { memory.set_max_write_bytes(kWriteBytes); }
+
+  Sent& send(std::string_view connection, const Admission::Demand& demand, std::string_view user = {}) {
+    Sent& one = sent[++last_number];
+    one.grant = admission.try_admit({user, connection}, demand);
+    if (!one.grant) {
+      admission.enqueue({user, connection}, demand, one.waiter,
+                        Callback<Admission::Grant>::to<&AdmissionTest::on_admitted>(this, last_number));
+    }
+    return one;
+  }
+  void on_admitted(std::uint64_t number, Admission::Grant grant) {
+    EXPECT_FALSE(sent.at(number).waiter.is_waiting());
+    sent.at(number).grant = std::move(grant);
+  }
+  /// Ends the admitted requests, and returns their number.
+  std::size_t complete() {
+    const std::size_t count = std::erase_if(sent, [](const auto& one) { return static_cast<bool>(one.second.grant); });
+    loop.pass(1ms);
+    return count;
+  }
+  /// Builds pages of 100 kB, which the reader does not read, until one waits.
+  Sent& fill_with_pages(Reader& reader) {
+    while (true) {
+      Sent& page = send(reader.address, kPage);
+      loop.pass(1ms);
+      if (!page.grant) {
+        return page;
+      }
+      reader.unread.set(reader.unread.bytes() + 100'000);
+      complete();
+    }
+  }
+
+  fakes::TestLoop loop;
+  rpc::MemoryAccounts memory{kMemoryBytes, loop, loop, {}};
+  Admission admission{loop, loop, &memory};
+  std::map<std::uint64_t, Sent> sent;
+  std::uint64_t last_number = 0;
+};
+
+TEST_F(AdmissionTest, AnAddressUsesEverythingOnlyWhileItIsAlone) {
+  const auto flood = [this](const std::string& host, int connections) {
+    for (int i = 0; i < 2000; ++i) {
+      send(host + ":" + std::to_string(i % connections), {Kind::request, 100us});
+    }
+  };
+  flood("10.0.0.1", 100);
+  EXPECT_GE(complete(), 80U);
+  flood("10.0.0.2", 1);
+  const auto left_of_second = [this] { return std::distance(sent.upper_bound(2000), sent.end()); };
+  std::size_t completed = 0;
+  while (completed < 1000) {
+    completed += complete();
+  }
+  EXPECT_GT(2000 - left_of_second(), 400) << "one connection gets about as much as the other address's hundred";
+}
+
+TEST_F(AdmissionTest, AFloodOfOneKindDelaysNoOther) {
+  for (int kind = 0; kind <= static_cast<int>(Kind::page); ++kind) {
+    const Admission::Demand demand{static_cast<Kind>(kind), 50ms};
+    EXPECT_TRUE(send("10.0.0.1:1", demand).grant) << kind;
+    for (int i = 0; i < 10; ++i) {
+      send("10.0.0.1:1", demand);
+    }
+    EXPECT_TRUE(admission.has_backlog({{}, "10.0.0.1:1"}, demand.kind)) << kind;
+  }
+}
+
+TEST_F(AdmissionTest, LargeRequestsWaitForMemoryAndSmallOnesPass) {
+  for (const Account account : {Account::writes, Account::responses}) {
+    const auto demand_for = [account](std::uint64_t extra) {
+      return account == Account::writes
+                 ? Admission::Demand{.cost = 1us, .write_bytes = Admission::kSmallWriteBytes + extra}
+                 : Admission::Demand{.cost = 1us, .response_bytes = rpc::kSmallMessageBytes + extra};
+    };
+    EXPECT_TRUE(send("a:1", demand_for(100 * kMemoryBytes)).grant) << "one request of any size fits";
+    EXPECT_EQ(memory.bytes(account), memory.share_bytes(account));
+    const Sent& large = send("a:1", demand_for(1));
+    loop.pass(10s);
+    EXPECT_FALSE(large.grant);
+    EXPECT_TRUE(send("a:1", demand_for(0)).grant);
+    complete();
+    EXPECT_TRUE(large.grant && memory.bytes(account) > 0);
+    complete();
+    EXPECT_EQ(memory.bytes(account), 0U);
+  }
+}
+
+TEST_F(AdmissionTest, UnreadPagesDelayOnlyThePagesOfTheirAddress) {
+  Reader stranger(memory, "10.0.0.1:1");
+  const Sent& page = fill_with_pages(stranger);
+  EXPECT_NEAR(static_cast<double>(stranger.unread.bytes()), kMemoryBytes / 2 / 3.0, 100'000);
+  EXPECT_TRUE(send("10.0.0.1:1", {Kind::call, 1us}).grant);
+  EXPECT_TRUE(send("10.0.0.2:1", {.cost = 1us, .response_bytes = 1U << 20}).grant);
+  complete();
+  const Reader neighbour(memory, "10.0.0.1:2");
+  const Reader other(memory, "10.0.0.2:1");
+  EXPECT_TRUE(send(neighbour.address, kPage).grant) << "it reads its pages";
+  EXPECT_TRUE(send(other.address, kPage).grant);
+  loop.pass(10s);
+  EXPECT_FALSE(page.grant);
+  stranger.unread.set(0);
+  loop.pass(100ms);
+  EXPECT_TRUE(page.grant);
+}
+
+TEST_F(AdmissionTest, AnOperatorGetsPagesWhileOtherConnectionsFillTheMemory) {
+  Reader client(memory, "10.0.0.1:1");
+  client.unread.set(kMemoryBytes);
+  Reader monitor(memory, "10.0.0.1:2");
+  fill_with_pages(monitor);
+  EXPECT_EQ(monitor.unread.bytes(), 100'000U);
+}
+
+TEST_F(AdmissionTest, MemoryStaysWithinItsSharesAndEveryRequestEndsInRandomRuns) {
+  constexpr std::uint64_t kLargestBytes = 500'000;
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    SCOPED_TRACE(seed);
+    fakes::TestEntropy dice(seed);
+    const auto size = [&dice] { return dice.between(0, 1) * dice.between(0, kLargestBytes); };
+    for (int step = 0; step < 2000; ++step) {
+      if (const std::uint64_t action = dice.between(0, 9); action < 6) {
+        send("10.0.0." + std::to_string(dice.between(0, 3)) + ":" + std::to_string(dice.between(0, 3)),
+             {static_cast<Kind>(dice.between(0, static_cast<int>(Kind::page))),
+              1us * static_cast<int>(dice.between(1, 3000)), size(), size()},
+             dice.between(0, 3) == 0 ? "alice" : "");
+      } else if (action < 9) {
+        sent.erase(dice.between(last_number - std::min<std::uint64_t>(last_number, 300), last_number));  // in any stage
+      } else {
+        loop.pass(1ms * static_cast<int>(dice.between(0, 100)));
+      }
+      for (const Account account : {Account::writes, Account::responses}) {
+        ASSERT_LT(memory.bytes(account), memory.share_bytes(account) + kLargestBytes);
+      }
+    }
+    for (complete(); !sent.empty();) {
+      ASSERT_GT(complete(), 0U) << sent.size() << " requests wait for nothing";
+    }
+    EXPECT_EQ(memory.bytes() + memory.bytes(Account::writes) + memory.waiter_count() + admission.waiting(), 0U);
+  }
+}
+
+}  // namespace
+}  // namespace quorate::service
