@@ -152,7 +152,7 @@ void RemoteSession::send(RemoteCall& call, std::span<const Buffer> parts, bool i
   }
 }
 
-/// The rule is that of rpc::Http2Session::has_room_for().
+/// The rule is that of rpc::OutboundFlow::has_room_for().
 std::size_t RemoteSession::unsent_bytes_of(const RemoteCall& call) {
   RemoteCall::State& state = call.state_;
   const bool may_pass = !state.is_long_stream || unsent_bytes() <= 2 * grpc_.limits.max_unsent_bytes;

@@ -6,7 +6,7 @@
 // only if responses queue up. Otherwise the probes just triple the packets of each response or watch event. A later
 // acknowledgement means fewer probes.
 // Other PINGs, such as keepalives, have another payload and are acknowledged at once.
-// Owned by Http2Session.
+// Owned by Framing.
 
 #include <array>
 #include <cstddef>

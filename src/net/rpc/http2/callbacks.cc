@@ -37,12 +37,12 @@ nghttp2_mem memory_of_this_thread() {
 
 }  // namespace
 
-/// nghttp2's callbacks. Each calls one method of the session.
+/// nghttp2's callbacks. Each calls one method of the session, or of one of its parts.
 struct Http2Session::Callbacks {
   static Http2Session& of(void* owner) { return *static_cast<Http2Session*>(owner); }
 
   static int on_begin_frame(nghttp2_session*, const nghttp2_frame_hd* head, void* owner) {
-    of(owner).begin_frame(head->type);
+    of(owner).framing_.begin_frame(head->type);
     return 0;
   }
   static int on_begin_headers(nghttp2_session*, const nghttp2_frame* frame, void* owner) {
@@ -59,8 +59,8 @@ struct Http2Session::Callbacks {
   }
   static int on_data(nghttp2_session* session, std::uint8_t, std::int32_t stream, const std::uint8_t* bytes,
                      std::size_t size, void* owner) {
-    if (ServerCall* call = of(owner).call_of(stream); call != nullptr) {
-      of(owner).handle_data(*call, ByteView(reinterpret_cast<const char*>(bytes), size));
+    if (ServerCall* call = of(owner).framing_.call_of(stream); call != nullptr) {
+      of(owner).inbound_.handle_data(*call, ByteView(reinterpret_cast<const char*>(bytes), size));
     } else {
       nghttp2_session_consume(session, stream, size);
     }

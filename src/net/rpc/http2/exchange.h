@@ -11,12 +11,11 @@
 
 namespace quorate::rpc {
 
-class Http2Session;
 class ServerCall;
 
 class Http2Exchange final : public HttpResponder {
  public:
-  Http2Exchange(Http2Session& session, ServerCall& call) : session_(session), call_(&call) {}
+  explicit Http2Exchange(ServerCall& call) : call_(&call) {}
 
   // ---- HttpResponder
   void respond(HttpResponse response) override;
@@ -35,7 +34,6 @@ class Http2Exchange final : public HttpResponder {
   HttpRequest request;  ///< kept here until the handler gets it
 
  private:
-  Http2Session& session_;
   ServerCall* call_;  ///< null: the response is complete, or the stream has ended
   HttpProducer* producer_ = nullptr;
 };

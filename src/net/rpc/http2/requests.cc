@@ -1,73 +1,57 @@
-// The request side of calls: validates nghttp2's frames and delivers them to the handler, or refuses the call.
+// The frames of a request: validates them and delivers them to the handler, or refuses the call.
 
 #include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 
-#include "net/rpc/http2/session.h"
+#include "net/rpc/http2/inbound_flow.h"
 
 namespace quorate::rpc {
 namespace {
 
 constexpr std::size_t kHeaderFieldOverhead = 32;  // RFC 9113, 6.5.2: SETTINGS_MAX_HEADER_LIST_SIZE
+// Extra time after a call's deadline, so that the handler can respond before the session ends the call.
+constexpr Duration kDeadlineGrace = std::chrono::seconds(1);
 
 }  // namespace
 
-ServerCall* Http2Session::call_of(std::int32_t stream) const {
-  return static_cast<ServerCall*>(nghttp2_session_get_stream_user_data(session_, stream));
+bool InboundFlow::handle_header(ServerCall& call, bool is_trailer, std::string_view name, std::string_view value) {
+  call.header_bytes_ += name.size() + value.size() + kHeaderFieldOverhead;
+  if (call.header_bytes_ > limits_.max_header_bytes) {
+    memory_.recount(call);
+    return false;
+  }
+  call.fields_.add(name, value);
+  if (!is_trailer) {
+    call.handle_header(name, value, handler_, framing_.now());
+  }
+  return true;
 }
 
-void Http2Session::begin_frame(std::uint8_t type) {
-  // PRIORITY frames and frames of unknown type are ignored. Count them as control frames here, because no later
-  // callback sees them.
-  if (type == NGHTTP2_PRIORITY || type > NGHTTP2_CONTINUATION) {
-    count_control_frame();
+void InboundFlow::frame_received(ServerCall& call, const nghttp2_frame& frame) {
+  const bool ends_stream = (frame.hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
+  if (frame.hd.type == NGHTTP2_HEADERS) {
+    memory_.recount(call);
+    const bool is_trailers = frame.headers.cat != NGHTTP2_HCAT_REQUEST;
+    const bool has_early_trailers = is_trailers && !ends_stream;
+    if (!call.fields_.is_valid_call() || has_early_trailers) {
+      framing_.reset(call.stream_, NGHTTP2_PROTOCOL_ERROR);  // nghttp2 delivers no further frames of that stream
+      return;
+    }
+    if (!is_trailers) {
+      headers_complete(call);
+    }
+  }
+  if (ends_stream) {
+    request_ended(call);
   }
 }
 
-void Http2Session::begin_headers(const nghttp2_frame& frame) {
-  is_in_headers_ = true;
-  headers_began_ = now_;
-  if (frame.headers.cat != NGHTTP2_HCAT_REQUEST) {
-    return;
-  }
-  std::unique_ptr<ServerCall> call = ServerCall::take(*this, frame.hd.stream_id);
-  call->began_ = now_;
-  call->waits_since_ = now_;
-  call->progressed_ = now_;
-  call->index_ = calls_.size();
-  nghttp2_session_set_stream_user_data(session_, frame.hd.stream_id, call.get());
-  calls_.push_back(std::move(call));
-}
-
-int Http2Session::handle_header(const nghttp2_frame& frame, std::string_view name, std::string_view value) {
-  ServerCall* call = call_of(frame.hd.stream_id);
-  if (call == nullptr) {
-    return 0;
-  }
-  const std::size_t size = name.size() + value.size() + kHeaderFieldOverhead;
-  call->header_bytes_ += size;
-  if (call->header_bytes_ > limits_.max_header_bytes) {
-    recount(*call);
-    return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;  // nghttp2 resets the stream
-  }
-  call->fields_.add(name, value);
-  if (frame.headers.cat == NGHTTP2_HCAT_REQUEST) {
-    call->handle_header(name, value, handler_, now_);
-  }
-  return 0;
-}
-
-// Resets the stream of a malformed request. nghttp2 delivers no further frames of that stream.
-void Http2Session::reset_malformed(const ServerCall& call) {
-  nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, call.stream_, NGHTTP2_PROTOCOL_ERROR);
-}
-
-void Http2Session::headers_complete(ServerCall& call) {
+void InboundFlow::headers_complete(ServerCall& call) {
   call.fields_.end_block();
-  if (last_stream_ && call.stream_ > *last_stream_) {
-    nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, call.stream_, NGHTTP2_REFUSED_STREAM);
+  if (framing_.is_after_goaway(call.stream_)) {
+    framing_.reset(call.stream_, NGHTTP2_REFUSED_STREAM);
     return;
   }
   if (call.method_ == nullptr && !call.is_grpc_) {
@@ -75,11 +59,11 @@ void Http2Session::headers_complete(ServerCall& call) {
     return;
   }
   if (!call.is_post_) {
-    submit_http_error(call, "405", Code::internal, "quorate: gRPC calls are POST requests");
+    outbound_.submit_http_error(call, "405", Code::internal, "quorate: gRPC calls are POST requests");
     return;
   }
   if (!call.is_grpc_) {
-    submit_http_error(call, "415", Code::unknown, "invalid gRPC request content-type");
+    outbound_.submit_http_error(call, "415", Code::unknown, "invalid gRPC request content-type");
     return;
   }
   if (call.has_bad_timeout_) {
@@ -95,7 +79,7 @@ void Http2Session::headers_complete(ServerCall& call) {
   }
 }
 
-void Http2Session::handle_data(ServerCall& call, ByteView bytes) {
+void InboundFlow::handle_data(ServerCall& call, ByteView bytes) {
   const std::size_t size = bytes.size();
   if (call.http_ != nullptr) {
     handle_body(call, bytes);
@@ -108,13 +92,13 @@ void Http2Session::handle_data(ServerCall& call, ByteView bytes) {
   if (call.waits_for_slot_) {
     lend_window(call);
   }
-  recount(call);
+  memory_.recount(call);
   if (!left.empty()) {
     refuse_large_if_full(call);
   }
 }
 
-ByteView Http2Session::deliver_messages(ServerCall& call, ByteView bytes) {
+ByteView InboundFlow::deliver_messages(ServerCall& call, ByteView bytes) {
   const auto takes_messages = [&] { return call.is_dispatched_ && !call.is_finished_ && !call.holds_messages(); };
   while (!bytes.empty() && takes_messages()) {
     if (call.has_message_ && !call.method_->client_streams) {
@@ -129,9 +113,9 @@ ByteView Http2Session::deliver_messages(ServerCall& call, ByteView bytes) {
     const MessageReader::Event event = read_message(call, bytes, message);
     if (event == MessageReader::Event::needs_more) {
       if (was_at_boundary) {
-        call.waits_since_ = now_;
+        call.waits_since_ = framing_.now();
       }
-      reserve_if_large(call);
+      memory_.reserve_if_large(call);
       refuse_large_if_full(call);
       continue;
     }
@@ -145,7 +129,7 @@ ByteView Http2Session::deliver_messages(ServerCall& call, ByteView bytes) {
     if (call.is_short_lived()) {
       call.passed_bytes_ = message.size();
     } else {
-      end_reservation(call);  // others must not wait for a call that may last indefinitely
+      memory_.end_reservation(call);  // others must not wait for a call that may last indefinitely
     }
     if (call.kept_bytes_ > kept_before && refuse_large_if_full(call)) {
       break;
@@ -156,7 +140,7 @@ ByteView Http2Session::deliver_messages(ServerCall& call, ByteView bytes) {
   return call.holds_messages() && !call.is_finished_ ? bytes : ByteView();
 }
 
-MessageReader::Event Http2Session::read_message(ServerCall& call, ByteView& bytes, Buffer& message) {
+MessageReader::Event InboundFlow::read_message(ServerCall& call, ByteView& bytes, Buffer& message) {
   using Event = MessageReader::Event;
   MessageReader& reader = call.reader_;
   const bool decompresses = reader.is_in_compressed();
@@ -168,7 +152,7 @@ MessageReader::Event Http2Session::read_message(ServerCall& call, ByteView& byte
   return event == Event::compressed && call.encoding_ == "gzip" ? Event::needs_more : event;
 }
 
-void Http2Session::request_ended(ServerCall& call) {
+void InboundFlow::request_ended(ServerCall& call) {
   call.is_half_closed_ = true;
   if (call.http_ != nullptr) {
     exchange_ended(call);
@@ -186,7 +170,66 @@ void Http2Session::request_ended(ServerCall& call) {
   }
 }
 
-void Http2Session::refuse(ServerCall& call, Code code, std::string_view text) {
+// ---- HTTP requests that are not gRPC calls
+
+void InboundFlow::begin_exchange(ServerCall& call) {
+  static const Method kNoMethod{.server_streams = true};
+  HttpRequest request;
+  request.method = call.is_post_ ? "POST" : call.http_method_;
+  request.target = std::exchange(call.path_, {});
+  request.is_encrypted = output_.is_encrypted();
+  request.remote = output_.remote();
+  const std::string_view all = call.metadata_;
+  for (const ServerCall::Entry& entry : call.entries_) {
+    request.headers.emplace_back(all.substr(entry.name_begin, entry.name_size),
+                                 all.substr(entry.value_begin, entry.value_size));
+  }
+  if (!call.fields_.is_valid_request(request)) {
+    framing_.reset(call.stream_, NGHTTP2_PROTOCOL_ERROR);
+    return;
+  }
+  call.method_ = &kNoMethod;
+  call.http_ = std::make_shared<Http2Exchange>(call);
+  call.http_->request = std::move(request);
+  refuse_if_full(call);
+}
+
+void InboundFlow::handle_body(ServerCall& call, ByteView bytes) {
+  std::string& body = call.http_->request.body;
+  if (call.is_finished_) {
+    return;  // the request was refused
+  }
+  if (body.size() + bytes.size() > limits_.max_http_body_bytes) {
+    std::string().swap(body);
+    memory_.recount(call);
+    call.http_->respond({.status = 413, .body = "Content Too Large\n"});
+    return;
+  }
+  body.append(bytes);
+  memory_.reserve_if_large(call);
+  refuse_large_if_full(call);
+}
+
+void InboundFlow::exchange_ended(ServerCall& call) {
+  if (call.is_finished_) {
+    return;
+  }
+  if (has_announced_length(call.http_->request)) {
+    begin_or_wait(call);
+  } else {
+    framing_.reset(call.stream_, NGHTTP2_PROTOCOL_ERROR);
+  }
+}
+
+void InboundFlow::pass_request(ServerCall& call) {
+  const std::shared_ptr<Http2Exchange> exchange = call.http_;
+  call.passed_bytes_ = exchange->request.body.size();
+  http_.on_request(std::exchange(exchange->request, {}), exchange);
+}
+
+// ---- refusals
+
+void InboundFlow::refuse(ServerCall& call, Code code, std::string_view text) {
   if (call.is_dispatched_) {
     call.is_dispatched_ = false;
     handler_.on_call_gone(call);
@@ -195,11 +238,11 @@ void Http2Session::refuse(ServerCall& call, Code code, std::string_view text) {
     waiting_.erase(call.stream_);
   }
   call.reader_.reset();  // free the buffer now: the call exists until its client reads the refusal
-  recount(call);
+  memory_.recount(call);
   call.finish(code, text);
 }
 
-void Http2Session::refuse_message(ServerCall& call, MessageReader::Event reason) {
+void InboundFlow::refuse_message(ServerCall& call, MessageReader::Event reason) {
   if (reason == MessageReader::Event::too_large) {
     refuse(call, Code::resource_exhausted,
            "grpc: received message larger than max (" + std::to_string(call.reader_.length()) + " vs. " +
@@ -219,7 +262,7 @@ void Http2Session::refuse_message(ServerCall& call, MessageReader::Event reason)
   }
 }
 
-void Http2Session::refuse_unknown(ServerCall& call) {
+void InboundFlow::refuse_unknown(ServerCall& call) {
   std::string_view path = call.path_;
   if (path.starts_with('/')) {
     path.remove_prefix(1);
@@ -236,53 +279,42 @@ void Http2Session::refuse_unknown(ServerCall& call) {
       handler_.serves(service) ? "unknown method " + name + " for service " + service : "unknown service " + service);
 }
 
-void Http2Session::frame_received(const nghttp2_frame& frame) {
-  const bool ends_stream = (frame.hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
-  const bool is_ack = (frame.hd.flags & NGHTTP2_FLAG_ACK) != 0;
-  switch (frame.hd.type) {
-    case NGHTTP2_HEADERS:
-    case NGHTTP2_DATA: {
-      ServerCall* call = call_of(frame.hd.stream_id);
-      if (frame.hd.type == NGHTTP2_DATA) {
-        if (frame.hd.length == frame.data.padlen && !ends_stream) {
-          count_control_frame();
-        }
-      } else {
-        is_in_headers_ = false;
-        if (call != nullptr) {
-          recount(*call);
-        }
-        const bool is_trailers = frame.headers.cat != NGHTTP2_HCAT_REQUEST;
-        const bool has_early_trailers = is_trailers && !ends_stream;
-        if (call != nullptr && (!call->fields_.is_valid_call() || has_early_trailers)) {
-          reset_malformed(*call);
-          break;
-        }
-        if (call != nullptr && !is_trailers) {
-          headers_complete(*call);
-        }
-      }
-      if (call != nullptr && ends_stream) {
-        request_ended(*call);
-      }
-      break;
-    }
-    case NGHTTP2_SETTINGS:
-      has_settings_ = true;
-      if (!is_ack) {
-        count_control_frame();
-      }
-      break;
-    case NGHTTP2_PING:
-      if (!is_ack) {
-        on_ping(frame.ping.opaque_data);
-      } else if (is_draining_ && !last_stream_) {
-        go_away(NGHTTP2_NO_ERROR, {});
-      }
-      break;
-    case NGHTTP2_PRIORITY: count_control_frame(); break;
-    case NGHTTP2_RST_STREAM: count_reset(call_of(frame.hd.stream_id)); break;
-    default: break;
+bool InboundFlow::refuse_if_full(ServerCall& call, bool lasts) {
+  const std::string text = memory_.memory_refusal(lasts);
+  if (text.empty()) {
+    return false;
+  }
+  if (call.http_ == nullptr) {
+    refuse(call, Code::resource_exhausted, text);
+    return true;
+  }
+  std::string().swap(call.http_->request.body);
+  memory_.recount(call);
+  call.http_->respond({.status = 503, .body = text + "\n"});
+  return true;
+}
+
+bool InboundFlow::refuse_large_if_full(ServerCall& call) {
+  memory_.recount(call);
+  return call.request_bytes() > call.reserved_bytes_ + kSmallMessageBytes && refuse_if_full(call);
+}
+
+void InboundFlow::check_call(ServerCall& call) {
+  if (call.is_finished_) {
+    return;
+  }
+  const bool is_late = call.waits_for_client() && framing_.now() - call.waits_since_ > limits_.message_timeout;
+  if (call.http_ != nullptr && is_late) {
+    call.http_->respond({.status = 408, .body = "Request Timeout\n"});
+    return;
+  }
+  if (!call.is_dispatched_) {
+    return;
+  }
+  if (call.deadline_ != Instant::max() && framing_.now() - call.deadline_ >= kDeadlineGrace) {
+    refuse(call, Code::deadline_exceeded, "context deadline exceeded");
+  } else if (is_late) {
+    refuse(call, Code::deadline_exceeded, "quorate: the request's message did not arrive in time");
   }
 }
 

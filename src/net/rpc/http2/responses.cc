@@ -1,11 +1,13 @@
-// The response side of calls: scheduling, response headers and trailers.
+// The response of a call: its place in the order, its headers and its trailers.
 
 #include <algorithm>
 #include <array>
 #include <string_view>
 #include <utility>
+#include <vector>
 
-#include "net/rpc/http2/session.h"
+#include "base/text.h"
+#include "net/rpc/http2/outbound_flow.h"
 
 namespace quorate::rpc {
 namespace {
@@ -33,11 +35,31 @@ std::string_view digits(Code code) {
   return kDigits[static_cast<std::size_t>(code)];
 }
 
+nghttp2_nv copied_field(const std::string& name, const std::string& value) {
+  auto bytes = [](const std::string& text) {  // nghttp2 only reads the bytes, although its type is not const
+    return const_cast<std::uint8_t*>(reinterpret_cast<const std::uint8_t*>(text.data()));
+  };
+  return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
+}
+
 }  // namespace
+
+void OutboundFlow::enqueue(ServerCall& call, ServerCall::Piece piece) {
+  if (memory_ != nullptr) {
+    piece.shared = memory_->shared().add(piece.bytes);
+  }
+  if (piece.shared != nullptr) {
+    call.shared_bytes_ += piece.bytes.size();
+    shared_total_ += piece.bytes.size();
+  }
+  call.queued_bytes_ += piece.prefix_size + piece.bytes.size();
+  queued_total_ += piece.prefix_size + piece.bytes.size();
+  call.queue_.push_back(std::move(piece));
+}
 
 // Nothing overtakes bytes that are already in the kernel, which accepts several MiB. So its queue is limited once a
 // large response shares the connection with a bidirectional stream, as Kubernetes' lists and watches do.
-void Http2Session::keep_kernel_queue_short(const ServerCall& call) {
+void OutboundFlow::keep_kernel_queue_short(const ServerCall& call) {
   constexpr std::size_t kKernelQueueBytes = 512U << 10;
   if (call.method_->client_streams && call.method_->server_streams) {
     has_served_bidi_stream_ = true;
@@ -52,7 +74,7 @@ void Http2Session::keep_kernel_queue_short(const ServerCall& call) {
 // Sets the priority of the call's stream. Responses are sent round-robin, one frame each, so that a small one does not
 // wait for a large one. Bidirectional streams (watch events, lease renewals) go first, unless the client reads them too
 // slowly: they would then starve the other responses.
-void Http2Session::choose_priority(ServerCall& call) {
+void OutboundFlow::choose_priority(ServerCall& call) {
   keep_kernel_queue_short(call);
   const bool goes_first =
       call.method_->client_streams && call.method_->server_streams && call.queued_bytes_ <= kResumeBelowBytes;
@@ -64,81 +86,81 @@ void Http2Session::choose_priority(ServerCall& call) {
   constexpr std::uint32_t kFirst = NGHTTP2_EXTPRI_URGENCY_HIGH;
   constexpr std::uint32_t kDefault = NGHTTP2_EXTPRI_DEFAULT_URGENCY;
   const nghttp2_extpri place = {.urgency = goes_first ? kFirst : kDefault, .inc = 1};
-  nghttp2_session_change_extpri_stream_priority(session_, call.stream_, &place, 1);
+  nghttp2_session_change_extpri_stream_priority(framing_.nghttp2(), call.stream_, &place, 1);
 }
 
-void Http2Session::begin_response(ServerCall& call) {
+void OutboundFlow::begin_response(ServerCall& call) {
   call.is_submitted_ = true;
   const std::array<nghttp2_nv, 2> headers = {field(":status", "200"), field("content-type", "application/grpc")};
   submit_with_body(call, headers);
 }
 
-void Http2Session::submit_with_body(ServerCall& call, std::span<const nghttp2_nv> headers) {
+void OutboundFlow::submit_with_body(ServerCall& call, std::span<const nghttp2_nv> headers) {
   nghttp2_data_provider body;
   body.source.ptr = &call;
   body.read_callback = [](nghttp2_session*, std::int32_t, std::uint8_t*, std::size_t room, std::uint32_t* flags,
-                          nghttp2_data_source* source, void* owner) {
-    return static_cast<Http2Session*>(owner)->read_response(*static_cast<ServerCall*>(source->ptr), room, *flags);
+                          nghttp2_data_source* source, void*) {
+    ServerCall& responding = *static_cast<ServerCall*>(source->ptr);
+    return responding.outbound_->read_response(responding, room, *flags);
   };
-  nghttp2_submit_response(session_, call.stream_, headers.data(), headers.size(), &body);
+  nghttp2_submit_response(framing_.nghttp2(), call.stream_, headers.data(), headers.size(), &body);
 }
 
-void Http2Session::submit_trailers(ServerCall& call) {
+void OutboundFlow::submit_trailers(ServerCall& call) {
   const std::array<nghttp2_nv, 2> trailers = {field("grpc-status", digits(call.code_)),
                                               text_field("grpc-message", call.text_)};
-  nghttp2_submit_trailer(session_, call.stream_, trailers.data(), call.text_.empty() ? 1 : 2);
+  nghttp2_submit_trailer(framing_.nghttp2(), call.stream_, trailers.data(), call.text_.empty() ? 1 : 2);
 }
 
-void Http2Session::submit_trailers_only(ServerCall& call) {
+void OutboundFlow::submit_trailers_only(ServerCall& call) {
   call.is_submitted_ = true;
   const std::array<nghttp2_nv, 4> headers = {field(":status", "200"), field("content-type", "application/grpc"),
                                              field("grpc-status", digits(call.code_)),
                                              text_field("grpc-message", call.text_)};
-  nghttp2_submit_response(session_, call.stream_, headers.data(), call.text_.empty() ? 3 : 4, nullptr);
+  nghttp2_submit_response(framing_.nghttp2(), call.stream_, headers.data(), call.text_.empty() ? 3 : 4, nullptr);
 }
 
-void Http2Session::submit_http_error(ServerCall& call, std::string_view status, Code code, std::string_view text) {
+void OutboundFlow::submit_http_error(ServerCall& call, std::string_view status, Code code, std::string_view text) {
   call.is_submitted_ = true;
   call.is_finished_ = true;
   const std::array<nghttp2_nv, 4> headers = {field(":status", status), field("content-type", "application/grpc"),
                                              field("grpc-status", digits(code)), field("grpc-message", text)};
-  nghttp2_submit_response(session_, call.stream_, headers.data(), headers.size(), nullptr);
+  nghttp2_submit_response(framing_.nghttp2(), call.stream_, headers.data(), headers.size(), nullptr);
 }
 
-void Http2Session::message_queued(ServerCall& call) {
+void OutboundFlow::message_queued(ServerCall& call) {
   if (call.method_->server_streams) {
     part_queued(call);
   } else {
-    call.progressed_ = now_;  // only note the progress: a unary response is not sent until finish()
+    call.progressed_ = framing_.now();  // only note the progress: a unary response is not sent until finish()
   }
 }
 
-void Http2Session::part_queued(ServerCall& call) {
-  call.progressed_ = now_;
+void OutboundFlow::part_queued(ServerCall& call) {
+  call.progressed_ = framing_.now();
   choose_priority(call);
   if (!call.is_submitted_) {
     begin_response(call);
   } else if (call.is_deferred_) {
     call.is_deferred_ = false;
-    nghttp2_session_resume_data(session_, call.stream_);
+    nghttp2_session_resume_data(framing_.nghttp2(), call.stream_);
   }
-  request_flush();
+  framing_.request_flush();
 }
 
-void Http2Session::call_finished(ServerCall& call) {
-  release_slot(call);
-  call.progressed_ = now_;
-  if (is_broken_) {
+void OutboundFlow::call_finished(ServerCall& call) {
+  call.progressed_ = framing_.now();
+  if (framing_.is_broken()) {
     return;
   }
   if (call.is_refused_) {
-    nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, call.stream_, NGHTTP2_REFUSED_STREAM);
+    framing_.reset(call.stream_, NGHTTP2_REFUSED_STREAM);
   } else if (call.missing_bytes_ > 0) {  // the message is incomplete, so sending a status would be invalid
-    nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, call.stream_, NGHTTP2_INTERNAL_ERROR);
+    framing_.reset(call.stream_, NGHTTP2_INTERNAL_ERROR);
   } else if (call.is_submitted_) {
     if (call.is_deferred_) {
       call.is_deferred_ = false;
-      nghttp2_session_resume_data(session_, call.stream_);
+      nghttp2_session_resume_data(framing_.nghttp2(), call.stream_);
     }
   } else if (call.queued_bytes_ > 0) {
     choose_priority(call);
@@ -146,10 +168,10 @@ void Http2Session::call_finished(ServerCall& call) {
   } else {
     submit_trailers_only(call);
   }
-  request_flush();
+  framing_.request_flush();
 }
 
-ssize_t Http2Session::read_response(ServerCall& call, std::size_t room, std::uint32_t& flags) {
+ssize_t OutboundFlow::read_response(ServerCall& call, std::size_t room, std::uint32_t& flags) {
   const std::size_t size = std::min(room, call.queued_bytes_);
   if (size == 0 && !call.is_finished_) {
     call.is_deferred_ = true;
@@ -166,31 +188,36 @@ ssize_t Http2Session::read_response(ServerCall& call, std::size_t room, std::uin
   return static_cast<ssize_t>(size);
 }
 
-void Http2Session::frame_sent(const nghttp2_frame& frame) {
-  if (frame.hd.type == NGHTTP2_GOAWAY) {
-    output_.on_connection_ended(end_reason_.empty() ? nghttp2_http2_strerror(frame.goaway.error_code) : end_reason_);
+// ---- HTTP requests that are not gRPC calls
+
+void OutboundFlow::begin_http_response(ServerCall& call, const HttpResponse& head) {
+  call.is_submitted_ = true;
+  std::vector<std::pair<std::string, std::string>> fields = {{":status", std::to_string(head.status)},
+                                                             {"content-type", head.content_type}};
+  for (const auto& [name, value] : head.headers) {
+    fields.emplace_back(lower_case(name), value);
+  }
+  std::vector<nghttp2_nv> headers;
+  for (const auto& [name, value] : fields) {
+    headers.push_back(copied_field(name, value));
+  }
+  submit_with_body(call, headers);
+  framing_.request_flush();
+}
+
+void OutboundFlow::add_to_http_response(ServerCall& call, std::string chunk) {
+  if (chunk.empty() || call.http_method_ == "HEAD") {
     return;
   }
-  if (frame.hd.type == NGHTTP2_RST_STREAM) {
-    output_.on_stream_reset(nghttp2_http2_strerror(frame.rst_stream.error_code));
-    if (frame.rst_stream.error_code == NGHTTP2_REFUSED_STREAM) {
-      count_control_frame();  // not counted as a reset: the call was over the concurrency limit, so it caused no work
-    } else if (frame.rst_stream.error_code != NGHTTP2_NO_ERROR) {
-      count_reset(call_of(frame.hd.stream_id));
-    }
-    return;
-  }
-  if (frame.hd.type != NGHTTP2_HEADERS && frame.hd.type != NGHTTP2_DATA) {
-    return;
-  }
-  guard_.on_response_sent();
-  if ((frame.hd.flags & NGHTTP2_FLAG_END_STREAM) != 0) {
-    guard_.on_call_completed();
-    const ServerCall* call = call_of(frame.hd.stream_id);
-    if (call != nullptr && !call->is_half_closed_) {
-      // RFC 9113, 8.1: the response is complete before the request is, so the client need not send the rest.
-      nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, frame.hd.stream_id, NGHTTP2_NO_ERROR);
-    }
+  enqueue(call, {.bytes = Buffer::adopt(std::move(chunk))});
+  part_queued(call);
+}
+
+void OutboundFlow::abort(ServerCall& call) {
+  call.is_finished_ = true;
+  if (!framing_.is_broken()) {
+    framing_.reset(call.stream_, NGHTTP2_INTERNAL_ERROR);
+    framing_.request_flush();
   }
 }
 

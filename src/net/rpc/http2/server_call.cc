@@ -7,7 +7,8 @@
 
 #include "base/assert.h"
 #include "base/total_size.h"
-#include "net/rpc/http2/session.h"
+#include "net/rpc/http2/inbound_flow.h"
+#include "net/rpc/http2/outbound_flow.h"
 
 namespace quorate::rpc {
 namespace {
@@ -26,7 +27,8 @@ std::vector<std::unique_ptr<ServerCall>>& pool_of_this_thread() {
 
 }  // namespace
 
-std::unique_ptr<ServerCall> ServerCall::take(Http2Session& session, std::int32_t stream) {
+std::unique_ptr<ServerCall> ServerCall::take(InboundFlow& inbound, OutboundFlow& outbound, Output& output,
+                                             std::int32_t stream) {
   auto& pool = pool_of_this_thread();
   std::unique_ptr<ServerCall> call;
   if (pool.empty()) {
@@ -35,7 +37,9 @@ std::unique_ptr<ServerCall> ServerCall::take(Http2Session& session, std::int32_t
     call = std::move(pool.back());
     pool.pop_back();
   }
-  call->session_ = &session;
+  call->inbound_ = &inbound;
+  call->outbound_ = &outbound;
+  call->output_ = &output;
   call->stream_ = stream;
   return call;
 }
@@ -51,7 +55,9 @@ void ServerCall::give_back(std::unique_ptr<ServerCall> call) {
 
 void ServerCall::clear() {
   owner = nullptr;
-  session_ = nullptr;
+  inbound_ = nullptr;
+  outbound_ = nullptr;
+  output_ = nullptr;
   method_ = nullptr;
   deadline_ = Instant::max();
   metadata_.clear();
@@ -77,8 +83,8 @@ void ServerCall::clear() {
   text_.clear();
 }
 
-std::string_view ServerCall::remote() const { return session_->output_.remote(); }
-std::string_view ServerCall::peer_common_name() const { return session_->peer_common_name(); }
+std::string_view ServerCall::remote() const { return output_->remote(); }
+std::string_view ServerCall::peer_common_name() const { return output_->peer_common_name(); }
 
 std::string_view ServerCall::metadata(std::string_view key) const {
   const std::string_view all = metadata_;
@@ -165,24 +171,22 @@ std::size_t ServerCall::request_bytes() const {
   return (held_.empty() ? 0 : held_.capacity()) + partial_bytes() + kept_bytes_ + passed_bytes_;
 }
 
-void ServerCall::enqueue(Piece piece) {
-  if (session_->memory_ != nullptr) {
-    piece.shared = session_->memory_->shared().add(piece.bytes);
+bool ServerCall::waits_for_client() const {
+  if (is_finished_ || wanted_bytes_ > 0 || holds_messages()) {
+    return false;
   }
-  if (piece.shared != nullptr) {
-    shared_bytes_ += piece.bytes.size();
-    session_->shared_total_ += piece.bytes.size();
+  if (http_ != nullptr) {
+    return !is_half_closed_;
   }
-  queued_bytes_ += piece.prefix_size + piece.bytes.size();
-  session_->queued_total_ += piece.prefix_size + piece.bytes.size();
-  queue_.push_back(std::move(piece));
+  const bool lacks_request = is_dispatched_ && !has_message_ && !method_->client_streams;
+  return lacks_request || !reader_.at_boundary();
 }
 
 void ServerCall::begin_message(std::size_t size) {
   QUORATE_ASSERT(!is_finished_ && missing_bytes_ == 0, "one message after the other", stream_, missing_bytes_);
-  enqueue({.prefix_size = kMessagePrefixBytes, .prefix = message_prefix(size)});
+  outbound_->enqueue(*this, {.prefix_size = kMessagePrefixBytes, .prefix = message_prefix(size)});
   missing_bytes_ = size;
-  session_->part_queued(*this);
+  outbound_->part_queued(*this);
 }
 
 void ServerCall::add_part(Buffer bytes) {
@@ -192,8 +196,8 @@ void ServerCall::add_part(Buffer bytes) {
     return;
   }
   missing_bytes_ -= bytes.size();
-  enqueue({.bytes = std::move(bytes)});
-  session_->part_queued(*this);
+  outbound_->enqueue(*this, {.bytes = std::move(bytes)});
+  outbound_->part_queued(*this);
 }
 
 void ServerCall::send(std::span<const Buffer> parts) {
@@ -206,13 +210,13 @@ void ServerCall::send(std::span<const Buffer> parts) {
     first.bytes = parts.front();
     parts = parts.subspan(1);
   }
-  enqueue(std::move(first));
+  outbound_->enqueue(*this, std::move(first));
   for (const Buffer& part : parts) {
     if (!part.empty()) {
-      enqueue({.bytes = part});
+      outbound_->enqueue(*this, {.bytes = part});
     }
   }
-  session_->message_queued(*this);
+  outbound_->message_queued(*this);
 }
 
 void ServerCall::write_queued(std::size_t size, OutputBlocks& output) {
@@ -232,7 +236,6 @@ void ServerCall::write_queued(std::size_t size, OutputBlocks& output) {
       output.append(piece.bytes, begin, part);
       if (piece.shared != nullptr) {
         shared_bytes_ -= part;
-        session_->shared_total_ -= part;
       }
       head_offset_ += part;
       size -= part;
@@ -254,16 +257,16 @@ void ServerCall::write_queued(std::size_t size, OutputBlocks& output) {
 }
 
 std::size_t ServerCall::unsent_bytes() const {
-  const std::size_t unsent = session_->unsent_bytes_of(*this);
+  const std::size_t unsent = outbound_->unsent_bytes_of(*this);
   if (unsent > kResumeBelowBytes) {
-    session_->note_congestion(*this);
+    outbound_->note_congestion(*this);
   }
   return unsent;
 }
 
 void ServerCall::resume_messages() {
   if (std::exchange(is_paused_, false)) {
-    session_->deliver_later(*this);
+    inbound_->deliver_later(*this);
   }
 }
 
@@ -274,7 +277,8 @@ void ServerCall::finish(Code code, std::string_view text) {
   if (!text.empty()) {
     text_ = percent_encode(text.substr(0, kMaxTextBytes));
   }
-  session_->call_finished(*this);
+  inbound_->release_slot(*this);
+  outbound_->call_finished(*this);
 }
 
 void ServerCall::refuse(std::string_view text) {
@@ -282,6 +286,6 @@ void ServerCall::refuse(std::string_view text) {
   finish(Code::unavailable, text);
 }
 
-void ServerCall::send_client_away() { session_->output_.send_client_away(); }
+void ServerCall::send_client_away() { output_->send_client_away(); }
 
 }  // namespace quorate::rpc

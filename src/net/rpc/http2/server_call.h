@@ -25,11 +25,13 @@
 
 namespace quorate::rpc {
 
-class Http2Session;
+class InboundFlow;
+class OutboundFlow;
 
 class ServerCall final : public Call {
  public:
-  [[nodiscard]] static std::unique_ptr<ServerCall> take(Http2Session& session, std::int32_t stream);
+  [[nodiscard]] static std::unique_ptr<ServerCall> take(InboundFlow& inbound, OutboundFlow& outbound, Output& output,
+                                                        std::int32_t stream);
   static void give_back(std::unique_ptr<ServerCall> call);
 
   // ---- Call
@@ -55,7 +57,11 @@ class ServerCall final : public Call {
   [[nodiscard]] static std::string_view find_metadata(std::string_view text, std::string_view key);
 
  private:
+  friend class Http2Exchange;
   friend class Http2Session;
+  friend class InboundFlow;
+  friend class OutboundFlow;
+  friend class RequestMemory;
 
   /// One queued part of the response: gRPC's message prefix (only if a message begins here), followed by payload bytes.
   struct Piece {
@@ -78,12 +84,15 @@ class ServerCall final : public Call {
   [[nodiscard]] std::size_t request_bytes() const;
   /// The size of the incomplete message, or HTTP body, that has arrived so far.
   [[nodiscard]] std::size_t partial_bytes() const;
-  void enqueue(Piece piece);
+  /// True if the request is incomplete, and only the client holds it up.
+  [[nodiscard]] bool waits_for_client() const;
   /// Moves `size` of the queued bytes to `output`.
   void write_queued(std::size_t size, OutputBlocks& output);
   void clear();
 
-  Http2Session* session_ = nullptr;
+  InboundFlow* inbound_ = nullptr;
+  OutboundFlow* outbound_ = nullptr;
+  Output* output_ = nullptr;
   std::int32_t stream_ = 0;
   std::size_t index_ = 0;  ///< this call's index in the session's list of calls
   const Method* method_ = nullptr;
@@ -92,7 +101,7 @@ class ServerCall final : public Call {
   Instant waits_since_;  ///< when the call began to wait for a message, or for the rest of one
   Instant progressed_;   ///< when bytes of the response were last sent or queued
 
-  // ---- request
+  // ---- request: the state of InboundFlow and RequestMemory
   std::string metadata_;  ///< names and values without separators
   struct Entry {
     std::uint16_t name_begin, name_size, value_begin, value_size;
@@ -113,10 +122,10 @@ class ServerCall final : public Call {
   bool is_half_closed_ = false;       ///< the client sends no more
   bool is_paused_ = false;            ///< the handler has paused message delivery
   bool must_read_first_ = false;      ///< message delivery is paused until the client reads its responses
-  bool waits_for_slot_ = false;       ///< the call is waiting to begin; see Http2Session::may_begin()
-  bool waits_to_decompress_ = false;  ///< see Http2Session::may_decompress()
+  bool waits_for_slot_ = false;       ///< the call is waiting to begin; see InboundFlow::may_begin()
+  bool waits_to_decompress_ = false;  ///< see InboundFlow::may_decompress()
   bool is_resumed_ = false;           ///< delivery was resumed: the next flush delivers the messages in held_
-  bool is_counted_ = false;           ///< Http2Session::served_calls_ includes this call
+  bool is_counted_ = false;           ///< InboundFlow::served_calls_ includes this call
   std::string held_;                  ///< bytes held for later delivery; they count against the flow-control windows
   /// Bytes of held_ that were already returned to the connection's flow-control window, but still count against the
   /// stream's window.
@@ -130,9 +139,9 @@ class ServerCall final : public Call {
   std::size_t wanted_bytes_ = 0;        ///< the reservation for which the call waits
   std::size_t withheld_bytes_ = 0;      ///< received while it waits, and not yet returned to the stream's window
   std::size_t reserved_bytes_ = 0;      ///< the reservation that it has
-  std::size_t buffered_bytes_ = 0;      ///< this call's part of Http2Session::buffered_bytes_
+  std::size_t buffered_bytes_ = 0;      ///< this call's part of RequestMemory::buffered_bytes_
 
-  // ---- response
+  // ---- response: the state of OutboundFlow
   std::vector<Piece> queue_;
   std::size_t queue_head_ = 0;
   std::size_t head_offset_ = 0;  ///< bytes of the first queued Piece, including its prefix, already written
