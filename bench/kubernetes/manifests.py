@@ -137,7 +137,7 @@ def node(draft):
     name = draft.own(NODE_NAME)
     capacity = {"cpu": str(8 * draft.random.randint(1, 12)), "memory": f"{draft.fixed('6%%%%%%1')}Ki", "pods": "110"}
     images = [f"registry.example.com/{draft.words(1)}/{draft.words(2)}" for _ in draft.several(15, 40)]
-    conditions = [("MemoryPressure", "False", "KubeletHasSufficientMemory"), ("DiskPressure", "False", "KubeletHasNoDiskPressure"),
+    conditions = [("MemoryPressure", "False", "KubeletHasSufficientMemory"), ("Pressure", "False", "KubeletHasNoPressure"),
                   ("PIDPressure", "False", "KubeletHasSufficientPID"), ("Ready", "True", "KubeletReady")]
     return {
         "metadata": {"name": name, "labels": {"kubernetes.io/hostname": name, "kubernetes.io/os": "linux", "kubernetes.io/arch": "amd64",

@@ -286,7 +286,7 @@ std::optional<CanStopCheck::Shortfall> CanStopCheck::shortfall_of(GroupId group,
   return shortfall;
 }
 
-/// Any disk pressure is a defect, because writes are soon refused unless a quorum has none (disk_reserve.h).
+/// Any pressure is a defect, because writes are soon refused unless a quorum has none (resource_table.h).
 /// A defect that the target shares is ignored. The stop then takes no healthy voter away, and may be needed for the
 /// cure, such as a higher memory limit on all members.
 std::string_view CanStopCheck::defect_of(NodeId voter, GroupId group, bool has_log, const Message& request) const {
@@ -296,7 +296,7 @@ std::string_view CanStopCheck::defect_of(NodeId voter, GroupId group, bool has_l
   const group::ConditionMonitor& conditions = node_.host().conditions();
   const auto pressure_of = [&conditions](NodeId member) {
     const group::NodeCondition* const condition = conditions.find(member);
-    return condition != nullptr ? condition->disk.pressure : group::DiskPressure::none;
+    return condition != nullptr ? std::min(condition->pressure(), group::Pressure::exhausted) : group::Pressure::none;
   };
   const auto hangs = [&conditions](NodeId member) {
     const group::NodeCondition* const condition = conditions.find(member);

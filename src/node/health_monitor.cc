@@ -24,11 +24,15 @@ std::string span_text(Duration span) {
 }
 
 std::vector<health::ResourceUsage> data_resources(const group::ConditionMonitor& conditions) {
-  const auto usage_of = [](health::Resource resource, const group::Occupancy& state) {
+  const auto drops_entries = [&conditions](group::Pressure pressure) {
+    return conditions.own().drops_data && pressure >= group::Pressure::exhausted;
+  };
+  const auto usage_of = [&](health::Resource resource, const group::Occupancy& state) {
     return health::ResourceUsage{.resource = resource,
                                  .used = state.used,
                                  .limit = state.limit,
-                                 .is_full = state.pressure != group::DiskPressure::none};
+                                 .is_full = state.pressure != group::Pressure::none,
+                                 .drops_entries = drops_entries(state.pressure)};
   };
   const group::DiskState& disk = conditions.own().disk;
   std::vector<health::ResourceUsage> resources = {
@@ -36,7 +40,8 @@ std::vector<health::ResourceUsage> data_resources(const group::ConditionMonitor&
       {.resource = health::Resource::disk,
        .used = disk.total_bytes - std::min(disk.total_bytes, disk.free_bytes),
        .limit = disk.total_bytes - std::min(disk.total_bytes, disk.reserve_bytes),
-       .is_full = conditions.is_below_reserve()},
+       .is_full = conditions.is_below_reserve(),
+       .drops_entries = drops_entries(disk.pressure)},
       usage_of(health::Resource::inodes, conditions.inodes())};
   std::erase_if(resources, [](const health::ResourceUsage& usage) { return usage.limit == 0 && !usage.is_full; });
   return resources;
@@ -153,8 +158,8 @@ health::NodeReport HealthMonitor::report() {
     report.not_ready = starting_reason(report.services.front());
   } else if (std::string lag = node_.serving().unready_reason(); !lag.empty()) {
     report.not_ready = std::move(lag);
-  } else if (own.drops_data && own.disk.pressure == group::DiskPressure::exhausted) {
-    report.not_ready = "its disk is full, so it takes no entries";  // of ranges, which have no serving state
+  } else if (own.drops_data && own.is_exhausted()) {  // in ranges, which have no serving state
+    report.not_ready = "its " + std::string(group::shortage_text(own.shortage().resource)) + ", so it takes no entries";
   }
   trends_.complete(context_.clock.now(), report);
   load_.complete(report);

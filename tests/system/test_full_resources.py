@@ -11,10 +11,13 @@ import pytest
 from etcd_client import Client
 from floods import grpc_call, sent
 from processes import Cluster, wait_for
-from small_disks import small_disks
+from small_disks import fill, small_disks
+from test_back_pressure import ANY_VERSION, creation
 from test_costly_requests import NodeWithFewDescriptors
 from test_fair_shares import run
 from test_lasting_faults import needs_root
+from test_serving import TreeNode
+from zookeeper_wire import Link, data, text
 
 FOR_EVERY_PROTOCOL = False
 
@@ -69,6 +72,79 @@ def test_members_that_start_far_above_their_data_limit_delete_and_compact(tmp_pa
         client.compact(client.delete(b"k", range_end=b"l").header.revision, physical=True)
         wait_for(lambda: not any(gauge(node, "full", "memory") for node in nodes), 30, "room on all members")
         wait_for(lambda: not is_refused(client, b"new"), 30, "a write")
+
+
+SMALL_MEMORY = f"--memory-limit-bytes={32 << 20}"  # 13 MiB for data
+SMALL_RESERVE = f"--disk-reserve-bytes={64 << 20}"  # rations of 2 MiB
+ZNODE = bytes(500_000)
+
+
+@contextlib.contextmanager
+def member_with_too_little_memory(tmp_path):
+    """Yields that member, and a session on another one. The znodes /0 to /39 have 20 MB."""
+    with Cluster(tmp_path / "cluster", 3, [SMALL_RESERVE], node_type=TreeNode) as cluster:
+        other, _, small = cluster.nodes
+        small.extra_flags = [*small.extra_flags, "--leader-priority=0"]
+        cluster.start()
+        link = Link(other.port, 40_000)
+        for number in range(40):
+            assert link.ask(*creation(f"/{number}", ZNODE))[2] == 0
+        Link(small.port).close()  # it has applied them
+        small.stop()
+        small.extra_flags.append(SMALL_MEMORY)
+        small.start()
+        cluster.wait_healthy()
+        wait_for(lambda: gauge(small, "full", "memory"), 30, "a full member")
+        link.connect()
+        yield small, link
+
+
+def test_a_member_without_memory_takes_overwrites_and_returns_after_deletions(tmp_path):
+    with member_with_too_little_memory(tmp_path) as (small, link):
+        for _ in range(20):
+            assert link.ask(5, text("/0") + data(ZNODE) + ANY_VERSION, "")[2] == 0
+        for number in range(30):
+            assert link.ask(2, text(f"/{number}") + ANY_VERSION, "")[2] == 0
+        wait_for(lambda: not gauge(small, "full", "memory") and small.ready(), 60, "the member returns")
+
+
+def test_doctor_helps_a_member_whose_data_has_outgrown_its_memory(tmp_path):
+    with member_with_too_little_memory(tmp_path) as (small, link):
+        for number in range(40, 60):
+            assert link.ask(*creation(f"/{number}", ZNODE))[2] == 0
+        wait_for(lambda: "its memory is full" in str(small.get("/readyz")[1]), 60, "the probe names the memory")
+        wait_for(lambda: "replace this member" in " ".join(run(small, "doctor").stdout.split()), 60, "the advice")
+
+
+@needs_root
+def test_a_member_without_inodes_says_so(tmp_path):
+    with small_disks(tmp_path, [200], inodes=2000) as (disk,):
+        directories = [disk, tmp_path / "cluster/n2", tmp_path / "cluster/n3"]
+        with Cluster(tmp_path / "cluster", 3, data_dirs=directories) as cluster:
+            short, other, _ = cluster.nodes
+            short.extra_flags = [*short.extra_flags, "--leader-priority=0"]
+            cluster.start()
+            for number in range(os.statvfs(disk.parent).f_favail - 100):
+                (disk.parent / f"other{number}").touch()
+            wait_for(lambda: gauge(short, "full", "inodes"), 60, "the member notices")
+            client = Client(other.endpoint)
+            for _ in range(20):
+                client.put(b"large", ZNODE)
+            wait_for(lambda: "its disk is out of inodes" in str(short.get("/readyz")[1]), 60, "the probe names the inodes")
+            assert "memory is full" not in short.log()
+
+
+@needs_root
+def test_a_forwarded_write_is_charged_to_one_ration(tmp_path):
+    flags = [f"--disk-reserve-bytes={128 << 20}"]  # rations of 4 MiB
+    with small_disks(tmp_path, [300] * 3) as disks, Cluster(tmp_path / "cluster", 3, flags, data_dirs=disks) as cluster:
+        cluster.start()
+        for disk in disks:
+            fill(disk, 122)
+        wait_for(lambda: all(gauge(node, "full", "disk") for node in cluster.nodes), 60, "almost full disks")
+        first, second = (Client(node.endpoint) for node in cluster.nodes[:2])
+        assert any(is_refused(first, bytes(100_000)) for _ in range(100))
+        assert not any(is_refused(second, bytes(100_000)) for _ in range(10))
 
 
 @needs_root

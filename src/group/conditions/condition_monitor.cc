@@ -6,27 +6,23 @@
 #include "consensus/quorum/quorum.h"
 #include "group/conditions/leader_policy.h"
 #include "group/engine_writer.h"
-#include "group/range_groups.h"
 
 namespace quorate::group {
 namespace {
 
 constexpr int kSlowDiskFactor = 5;
-/// The free space is measured again after this part of the reserve was written. It is also a service's allowance.
+/// The free space is measured again after this part of the reserve was written. It is also the size of a ration.
 constexpr std::uint64_t kPartsOfTheReserve = 32;
-constexpr std::uint64_t kAllowanceWithoutReserveBytes = 8U << 20;
-constexpr std::uint64_t kOverheadOfAWriteBytes = 256;
-constexpr std::size_t kSmallMessageBytes = 64U << 10;
-constexpr std::uint64_t kTicksOfAnAllowance = 60;
+constexpr std::uint64_t kRationWithoutReserveBytes = 8U << 20;
 constexpr std::uint64_t kTicksToReleaseLog = 5;
-
-/// A key that is the same for all ranges of a key space, and different for each other group.
-std::uint64_t service_of(GroupId group) { return is_range(group) ? group.value() >> 32 << 32 : group.value(); }
 
 }  // namespace
 
 ConditionMonitor::ConditionMonitor(const HostConfig& config, HostContext& node, env::FileSystem& files)
-    : config_(config), node_(node), files_(files) {
+    : config_(config),
+      node_(node),
+      files_(files),
+      admission_(config.mesh.self, config.mesh.quorum_sizes.phase_2, [this](NodeId id) { return find_or_assume(id); }) {
   own_.leader_priority = config.leader_priority.value_or(own_.leader_priority);
   if (config.mesh.gossips) {  // otherwise no tick follows, and a first measurement would hold forever
     measure_space();
@@ -48,28 +44,19 @@ void ConditionMonitor::tick(ProgressReport progress) {
   if (own_.has_slow_disk && !before.has_slow_disk) {
     node_.traces.trace({"group.disk_slow"});
   }
-  const bool has_disk_changed =
-      own_.disk.pressure != before.disk.pressure || own_.has_slow_disk != before.has_slow_disk;
+  const bool has_disk_changed = own_.shortages() != before.shortages() || own_.has_slow_disk != before.has_slow_disk;
   const bool has_speed_changed =
       own_.is_slow != before.is_slow || (own_.write_stall > Duration()) != (before.write_stall > Duration());
   // The peers must not compare their disks with an outdated, better value.
   const bool has_slowed_down = own_.write_latency >= slow_write() && own_.write_latency > before.write_latency;
   publish(progress.has_news || has_disk_changed || has_speed_changed || has_slowed_down);
   // Deleted records take space until the engine compacts them, and without new writes it may never do that.
-  const bool is_critical = is_below_reserve() || inodes_.pressure != DiskPressure::none;
+  const bool is_critical = is_below_reserve() || inodes_.pressure != Pressure::none;
   if (++ticks_ % (is_critical ? 2 : 10) == 0) {
-    const bool is_low = own_.disk.free_bytes < own_.disk.reserve_bytes / 2 * 3;
-    const env::FreeSpace above_reserve = is_low ? env::FreeSpace::low : env::FreeSpace::ample;
+    const env::FreeSpace above_reserve = is_space_ample(own_.disk) ? env::FreeSpace::ample : env::FreeSpace::low;
     node_.records.reclaim_space(is_critical ? env::FreeSpace::critical : above_reserve);
   }
-  for (std::uint64_t& bytes : rewritten_bytes_) {
-    bytes -= std::min(bytes, allowance_bytes_);
-  }
-  // A service that writes little keeps going, as overwrites need no space. Ranges have no quota, so they stay stopped.
-  if (ticks_ % kTicksOfAnAllowance == 0) {
-    std::erase_if(added_bytes_,
-                  [this](const auto& one) { return !is_range(GroupId(one.first)) && one.second < allowance_bytes_; });
-  }
+  admission_.tick();
 }
 
 void ConditionMonitor::note_written(std::uint64_t bytes) {
@@ -77,22 +64,29 @@ void ConditionMonitor::note_written(std::uint64_t bytes) {
   const std::uint64_t before_bytes = std::exchange(engine_bytes_, node_.records.size_bytes());
   unmeasured_bytes_ += std::max(bytes, engine_bytes_ - std::min(engine_bytes_, before_bytes));
   if (own_.disk.reserve_bytes != 0 && unmeasured_bytes_ > own_.disk.reserve_bytes / kPartsOfTheReserve) {
-    const DiskPressure before = own_.disk.pressure;
+    const auto before = own_.shortages();
     measure_space();
-    publish(own_.disk.pressure != before);
+    publish(own_.shortages() != before);
   }
 }
 
 void ConditionMonitor::note_data_memory(std::uint64_t bytes) {
+  const auto lacks_memory = [](const auto& peer) { return peer.second.memory_pressure == Pressure::exhausted; };
+  own_.data_memory_bytes = has_pressure_ && std::ranges::any_of(peers_, lacks_memory) ? bytes : 0;
   const std::uint64_t max_bytes = config_.max_data_memory_bytes;
+  if (max_bytes == 0) {
+    return;
+  }
   const std::uint64_t lent_bytes = std::min(lent_memory_bytes_, max_bytes - 1);  // a limit of 0 would mean none
-  const DiskPressure before = data_memory_.pressure;
+  const Pressure before = data_memory_.pressure;
   data_memory_ = {.pressure = memory_pressure_of(bytes + lent_bytes, max_bytes, before),
                   .used = bytes,
                   .limit = max_bytes - lent_bytes};
   if (data_memory_.pressure != before) {
     measure_space();
     publish(/*is_urgent=*/true);
+  } else if (before == Pressure::exhausted) {
+    update_pressure();  // the admission follows the growth of the data
   }
 }
 
@@ -104,7 +98,7 @@ void ConditionMonitor::measure_space() {
       2 * node_.log.unsynced_bytes() + std::min(node_.engine->unflushed_log_bytes(), 8 * config_.log.segment_bytes);
   const auto state_of = [&](env::DiskSpace space, std::uint64_t released_bytes) {
     space.free_bytes = space.free_bytes - std::min(space.free_bytes, pending_bytes) + released_bytes;
-    return disk_state_of(space, config_.disk_reserve_bytes, disk_pressure_);
+    return disk_state_of(space, config_.disk_reserve_bytes, own_.disk.pressure);
   };
   const auto urgency = [](const DiskState& disk) {
     return std::pair(disk.pressure,
@@ -116,9 +110,9 @@ void ConditionMonitor::measure_space() {
   data_disk_ = state_of(data_space, data_space.total_bytes == log_space.total_bytes ? released_bytes : 0);
   const DiskState log = state_of(log_space, released_bytes);
   own_.disk = log.total_bytes != 0 && urgency(log) > urgency(data_disk_) ? log : data_disk_;
-  disk_pressure_ = own_.disk.pressure;
   measure_inodes();
-  own_.disk.pressure = std::max({disk_pressure_, inodes_.pressure, data_memory_.pressure});
+  own_.inode_pressure = inodes_.pressure;
+  own_.memory_pressure = data_memory_.pressure;
   unmeasured_bytes_ = 0;
   update_pressure();
 }
@@ -134,7 +128,7 @@ std::uint64_t ConditionMonitor::release_log_if_low(const DiskState& log_disk) {
     low_space_at_ = ticks_;
     node_.engine->discard_soon();
   }
-  if (ticks_ >= *low_space_at_ + kTicksToReleaseLog || log_disk.pressure == DiskPressure::exhausted) {
+  if (ticks_ >= *low_space_at_ + kTicksToReleaseLog || log_disk.pressure >= Pressure::exhausted) {
     return 0;
   }
   const std::uint64_t log_bytes = node_.log.stats().live_segments * config_.log.segment_bytes;
@@ -320,149 +314,65 @@ std::optional<Duration> ConditionMonitor::round_trip(const peer::Gossip& own, No
   return longer;
 }
 
-// ---- disk space ---------------------------------------------------------------------------------------------
+// ---- disk space, inodes and memory --------------------------------------------------------------------------
 
 void ConditionMonitor::update_pressure() {
-  std::uint64_t reserve_bytes = own_.disk.pressure == DiskPressure::none ? UINT64_MAX : own_.disk.reserve_bytes;
+  std::uint64_t reserve_bytes = own_.pressure() == Pressure::none ? UINT64_MAX : own_.disk.reserve_bytes;
   min_free_bytes_ = own_.disk.reserve_bytes == 0 ? UINT64_MAX : own_.disk.free_bytes;
   for (const auto& [peer, condition] : peers_) {
     if (const DiskState& disk = condition.disk; disk.reserve_bytes != 0) {  // an exhausted peer protects itself
       min_free_bytes_ = std::min(min_free_bytes_, std::max(disk.free_bytes, disk.reserve_bytes / 3));
     }
-    if (condition.disk.pressure != DiskPressure::none) {
+    if (condition.pressure() != Pressure::none) {
       reserve_bytes = std::min(reserve_bytes, condition.disk.reserve_bytes);
     }
   }
   has_pressure_ = reserve_bytes != UINT64_MAX;
   // A node without a reserve has pressure only for lack of memory.
-  allowance_bytes_ = reserve_bytes == 0 ? kAllowanceWithoutReserveBytes : reserve_bytes / kPartsOfTheReserve;
-  if (!has_pressure_) {
-    added_bytes_.clear();
-  }
-  if (own_.disk.pressure != DiskPressure::exhausted) {
-    taken_bytes_.clear();
-    own_.drops_data = own_.drops_data && has_hung_engine();
-  }
+  const std::uint64_t ration_bytes =
+      reserve_bytes == 0 ? kRationWithoutReserveBytes : reserve_bytes / kPartsOfTheReserve;
+  admission_.update(has_pressure_ ? std::optional(ration_bytes) : std::nullopt, data_memory_);
+  own_.drops_data = admission_.drops_data() || (own_.drops_data && has_hung_engine());
 }
 
-bool ConditionMonitor::has_quorum_within(GroupId group, const consensus::Membership& members, DiskPressure pressure,
-                                         std::optional<NodeId> without) const {
-  const auto counts = [&](NodeId voter) {
-    if (voter == without) {
-      return false;
-    }
-    const NodeCondition* const condition = find(voter);
-    return condition != nullptr ? condition->disk.pressure <= pressure
-                                : node_.mesh != nullptr && node_.mesh->is_up(voter);
-  };
-  return quorum::has_quorum({members.voters, members.outgoing_voters, members.weights}, counts) &&
-         (is_range(group) ||
-          std::cmp_greater_equal(std::ranges::count_if(members.voters, counts), config_.mesh.quorum_sizes.phase_2));
+const NodeCondition* ConditionMonitor::find_or_assume(NodeId node) const {
+  static const NodeCondition kHealthy;
+  if (const NodeCondition* const condition = find(node)) {
+    return condition;
+  }
+  return node_.mesh != nullptr && node_.mesh->is_up(node) ? &kHealthy : nullptr;
 }
 
-bool ConditionMonitor::admit_growth(GroupId group, const consensus::CoreStatus& status, std::size_t bytes) {
-  const consensus::Membership& members = status.membership;
-  // Without any quorum, the write waits and times out as usual.
-  if (!has_quorum_within(group, members, DiskPressure::exhausted)) {
-    return true;
+Admitted ConditionMonitor::admit_write(const WriteAdmission::Group& group, WriteKind kind, std::uint64_t bytes) {
+  const Admitted admitted = admission_.admit_write(group, kind, bytes);
+  if (!admitted) {
+    node_.traces.trace({"group.write_refused_for_space", group.id.value(), bytes});
   }
-  const NodeCondition* const leader = find(status.leader);
-  if (leader == nullptr || leader->disk.pressure != DiskPressure::exhausted) {
-    if (has_quorum_within(group, members, DiskPressure::none)) {
-      if (!is_range(group)) {
-        added_bytes_.erase(service_of(group));
-      }
-      return true;
-    }
-    std::uint64_t& added = added_bytes_[service_of(group)];
-    if (has_quorum_within(group, members, DiskPressure::almost_full) && added < allowance_bytes_) {
-      added += bytes + kOverheadOfAWriteBytes;
-      return true;
-    }
-  }
-  node_.traces.trace({"group.write_refused_for_space", group.value(), bytes});
-  return false;
+  return admitted;
 }
 
-/// Below 2/3 of the reserve, rewrites get one allowance per tick or less, so that the engine can free the old copies.
-/// The last fifth is for the engine alone.
-bool ConditionMonitor::admit_rewrite(GroupId group, const consensus::Membership& members, std::uint64_t bytes,
-                                     bool is_essential) {
-  if (is_essential && bytes <= kSmallMessageBytes) {
-    return true;  // the heartbeat or the end of a small transaction, whose locks would otherwise block others
-  }
-  const auto is_within = [&](DiskPressure pressure) {
-    return own_.disk.pressure != DiskPressure::exhausted && has_quorum_within(group, members, pressure);
-  };
-  const auto lacks_bytes = [this](NodeId voter) {
-    return find(voter) != nullptr && find(voter)->disk.free_bytes < find(voter)->disk.reserve_bytes;
-  };
-  if (is_within(DiskPressure::full) && std::ranges::none_of(members.voters, lacks_bytes)) {
-    return true;  // only memory or inodes are short, and a rewrite takes neither for long
-  }
-  // If most disks are nearly full, the fullest sets the rate. Otherwise it would lose the space to compact.
-  const auto is_full = [this](NodeId voter) {
-    return find(voter) != nullptr && find(voter)->disk.pressure >= DiskPressure::full;
-  };
-  const auto is_ample = [this](NodeId voter) {
-    return find(voter) != nullptr && find(voter)->disk.free_bytes >= find(voter)->disk.reserve_bytes / 2 * 3;
-  };
-  const bool awaits_voter = std::ranges::any_of(members.voters, is_full) &&
-                            !quorum::has_quorum({members.voters, members.outgoing_voters, members.weights}, is_ample);
-  if ((is_within(DiskPressure::almost_full) && !awaits_voter) ||
-      !has_quorum_within(group, members, DiskPressure::exhausted)) {
-    return true;
-  }
-  const bool is_exhausted = !is_within(DiskPressure::full);
-  std::uint64_t& rewritten = rewritten_bytes_[is_essential ? 1 : 0];
-  if (rewritten >= allowance_bytes_) {
-    return false;
-  }
-  const bool is_reserve_almost_gone = own_.disk.free_bytes < own_.disk.reserve_bytes / 5;
-  if ((is_exhausted && !is_essential) || is_reserve_almost_gone) {
-    return false;
-  }
-  rewritten += is_essential && !is_exhausted ? bytes : 4 * bytes;
-  return true;
-}
-
-/// If the others have no quorum without this node, then no write adds data, and deletions and elections must still be
-/// committed. Otherwise each service has an allowance. So a quiet one stays up to date, such as the range table that
-/// tells this node to delete replicas.
-bool ConditionMonitor::admit_data(GroupId group, const consensus::Membership& members, std::size_t bytes) {
+bool ConditionMonitor::admit_data(const WriteAdmission::Group& group, std::size_t bytes, bool is_snapshot) {
   // Entries would pile up before a hung engine. One that only waits for a long compaction still has room.
   const auto works = [this](NodeId voter) { return peers_.contains(voter) && is_engine_behind(peers_.at(voter)); };
   const bool is_engine_stuck = has_hung_engine() && !node_.records.accepts_small_writes();
+  const consensus::Membership& members = group.members;
   if (is_engine_stuck && config_.mesh.quorum_sizes.are_majorities() &&
       quorum::has_quorum({members.voters, members.outgoing_voters, members.weights}, works)) {
     own_.drops_data = true;
     return false;
   }
-  if (own_.disk.pressure != DiskPressure::exhausted) {
+  if (admission_.admit_data(
+          group, {.bytes = bytes, .is_snapshot = is_snapshot, .unsynced_bytes = node_.log.unsynced_bytes()})) {
     return true;
   }
-  const bool has_space = own_.disk.free_bytes >= own_.disk.reserve_bytes / 8;
-  const bool is_taken = has_quorum_within(group, members, DiskPressure::full)
-                            ? has_space && (taken_bytes_[service_of(group)] += bytes) <= allowance_bytes_
-                            : has_space || bytes <= kSmallMessageBytes;
-  if (!is_taken) {
-    own_.drops_data = true;
-    node_.traces.trace({"group.data_dropped_for_space", group.value(), bytes});
-  }
-  return is_taken;
+  own_.drops_data = true;
+  node_.traces.trace({"group.data_dropped_for_space", group.id.value(), bytes});
+  return false;
 }
 
-/// A snapshot may take half of the reserve. The engine needs the rest to flush the last chunks, and then to free them.
-/// If the group has no quorum without this node, it cannot even delete data, so only the engine's last fifth is kept.
-/// Small snapshots are exempt: after a deletion, one may replace a much larger state.
 bool ConditionMonitor::lacks_space_for_snapshot(GroupId group, const consensus::Membership& members,
                                                 std::uint64_t bytes) const {
-  const bool is_small = bytes <= data_disk_.reserve_bytes / 8;
-  if (is_small || data_disk_.free_bytes >= data_disk_.reserve_bytes / 2) {
-    return false;
-  }
-  const bool others_have_quorum = has_quorum_within(group, members, DiskPressure::full, /*without=*/config_.mesh.self);
-  return others_have_quorum || data_disk_.free_bytes < data_disk_.reserve_bytes / 5;
+  return !admission_.admit_snapshot({group, members}, data_disk_, bytes);
 }
 
 }  // namespace quorate::group

@@ -7,7 +7,6 @@
 // 2. Conditions are hints. They decide who leads and which writes are refused, but safety never depends on them.
 // Owned by the host, on the node's loop.
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -16,6 +15,7 @@
 
 #include "consensus/contract/core.h"
 #include "group/conditions/node_condition.h"
+#include "group/conditions/write_admission.h"
 #include "group/host_config.h"
 #include "group/host_context.h"
 
@@ -56,7 +56,7 @@ class ConditionMonitor {
   void tick(ProgressReport progress);
   /// Call it when the disk is about to get this many bytes. A fast writer is thus noticed between two ticks.
   void note_written(std::uint64_t bytes);
-  /// Reports the memory of the state machines. Call it only if HostConfig::max_data_memory_bytes is set.
+  /// Reports the memory of the state machines. Needed only with HostConfig::max_data_memory_bytes or has_pressure().
   void note_data_memory(std::uint64_t bytes);
   /// See Host::lend_data_memory(). It takes effect with the next note_data_memory().
   void set_lent_memory(std::uint64_t bytes) { lent_memory_bytes_ = bytes; }
@@ -93,20 +93,16 @@ class ConditionMonitor {
   /// True if this node's engine has been stalled for much longer than that of `peer`.
   [[nodiscard]] bool is_engine_behind(const NodeCondition& peer) const;
 
-  // ---- disk space
-  /// True if any node has disk pressure. If not, and the engine works, the next two functions return true.
+  // ---- disk space, inodes and memory
+  /// True if any node has pressure on a resource. If not, and the engine works, everything is admitted.
   [[nodiscard]] bool has_pressure() const { return has_pressure_; }
-  /// The three causes of this node's own pressure.
-  [[nodiscard]] bool is_below_reserve() const { return disk_pressure_ != DiskPressure::none; }
+  [[nodiscard]] bool is_below_reserve() const { return own_.disk.pressure != Pressure::none; }
   [[nodiscard]] const Occupancy& data_memory() const { return data_memory_; }
   /// is_space_low(), for the disk of the log.
   [[nodiscard]] bool has_low_log_space() const { return low_space_at_.has_value(); }
   [[nodiscard]] const Occupancy& inodes() const { return inodes_; }
-  /// True if a write may add `bytes` to `group`. The bytes then count against its service's allowance.
-  [[nodiscard]] bool admit_growth(GroupId group, const consensus::CoreStatus& status, std::size_t bytes);
-  /// See Replica::admit_rewrite() and Replica::min_free_disk_bytes().
-  [[nodiscard]] bool admit_rewrite(GroupId group, const consensus::Membership& members, std::uint64_t bytes,
-                                   bool is_essential);
+  /// See Replica::admit_write() and Replica::min_free_disk_bytes().
+  [[nodiscard]] Admitted admit_write(const WriteAdmission::Group& group, WriteKind kind, std::uint64_t bytes);
   [[nodiscard]] std::uint64_t min_free_bytes() const { return min_free_bytes_; }
   /// True if entries arrive faster than the log is synced, so that further ones would fill the memory. A member that
   /// a leader waits for stays below this limit, because the leader limits its uncommitted bytes.
@@ -116,7 +112,7 @@ class ConditionMonitor {
     return node_.log.unsynced_bytes() < config_.max_unsynced_bytes / 4;
   }
   /// False if this node must drop a message with `bytes` of entries or of a snapshot.
-  [[nodiscard]] bool admit_data(GroupId group, const consensus::Membership& members, std::size_t bytes);
+  [[nodiscard]] bool admit_data(const WriteAdmission::Group& group, std::size_t bytes, bool is_snapshot);
   /// True if this node must drop a partial snapshot, of which it has stored `bytes`, to get its space back.
   [[nodiscard]] bool lacks_space_for_snapshot(GroupId group, const consensus::Membership& members,
                                               std::uint64_t bytes) const;
@@ -132,9 +128,8 @@ class ConditionMonitor {
   [[nodiscard]] Duration engine_stall() const;
   [[nodiscard]] Duration stall_limit() const;
   [[nodiscard]] bool responds_slowly() const;
-  /// True if a quorum of `members` is connected and has at most this pressure. `without` does not count.
-  [[nodiscard]] bool has_quorum_within(GroupId group, const consensus::Membership& members, DiskPressure pressure,
-                                       std::optional<NodeId> without = std::nullopt) const;
+  /// Like find(), but a connected node that has not gossiped yet counts as healthy.
+  [[nodiscard]] const NodeCondition* find_or_assume(NodeId node) const;
   void update_pressure();
   void publish(bool is_urgent);
 
@@ -143,16 +138,12 @@ class ConditionMonitor {
   env::FileSystem& files_;
   NodeCondition own_;
   std::map<NodeId, NodeCondition> peers_;
-  DiskPressure disk_pressure_ = DiskPressure::none;
   DiskState data_disk_;  ///< `own_.disk` may describe the disk of the log instead
   Occupancy data_memory_;
   std::uint64_t lent_memory_bytes_ = 0;
   Occupancy inodes_;
   bool has_pressure_ = false;
-  std::uint64_t allowance_bytes_ = 0;
-  std::map<std::uint64_t, std::uint64_t> added_bytes_;  ///< by service, since its quorum became almost full
-  std::map<std::uint64_t, std::uint64_t> taken_bytes_;  ///< by service, since this node's disk became exhausted
-  std::array<std::uint64_t, 2> rewritten_bytes_{};      ///< charged by admit_rewrite(): ordinary, and essential
+  WriteAdmission admission_;
   std::uint64_t min_free_bytes_ = UINT64_MAX;
   std::uint64_t engine_bytes_ = 0;  ///< the engine's size at the last note_written()
   std::uint64_t unmeasured_bytes_ = 0;

@@ -1,6 +1,7 @@
 #include "group/conditions/disk_reserve.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "group/host_config.h"
 
@@ -15,27 +16,30 @@ std::uint64_t default_reserve_of(std::uint64_t total_bytes) {
   return std::min(total_bytes / 4, kMaxDefaultReserveBytes);
 }
 
-DiskPressure pressure_at(std::uint64_t free_bytes, std::uint64_t reserve_bytes) {
-  if (free_bytes >= reserve_bytes) {
-    return DiskPressure::none;
-  }
-  if (free_bytes >= reserve_bytes / 3 * 2) {
-    return DiskPressure::almost_full;
-  }
-  if (free_bytes >= reserve_bytes / 3) {
-    return DiskPressure::full;
-  }
-  return DiskPressure::exhausted;
-}
-
-DiskPressure next_pressure(std::uint64_t free, std::uint64_t reserve, DiskPressure before) {
+/// The levels after `exhausted` end at once, because they stop the writes that free space.
+Pressure next_pressure(std::uint64_t free, std::uint64_t reserve, Pressure before) {
   const std::uint64_t margin = std::min(free, reserve / 8);
-  return std::clamp(before, pressure_at(free, reserve), pressure_at(free - margin, reserve));
+  const Pressure lasting = std::min({before, pressure_at(free - margin, reserve), Pressure::exhausted});
+  return std::max(pressure_at(free, reserve), lasting);
 }
 
 }  // namespace
 
-DiskState disk_state_of(const env::DiskSpace& space, std::optional<std::uint64_t> configured, DiskPressure before) {
+Pressure pressure_at(std::uint64_t free_bytes, std::uint64_t reserve_bytes) {
+  const std::pair<Pressure, std::uint64_t> levels[] = {{Pressure::depleted, reserve_bytes / 8},
+                                                       {Pressure::critical, reserve_bytes / 5},
+                                                       {Pressure::exhausted, reserve_bytes / 3},
+                                                       {Pressure::full, reserve_bytes / 3 * 2},
+                                                       {Pressure::almost_full, reserve_bytes}};
+  for (const auto& [pressure, below_bytes] : levels) {
+    if (free_bytes < below_bytes) {
+      return pressure;
+    }
+  }
+  return Pressure::none;
+}
+
+DiskState disk_state_of(const env::DiskSpace& space, std::optional<std::uint64_t> configured, Pressure before) {
   const std::uint64_t reserve = space.total_bytes == 0 ? 0 : configured.value_or(default_reserve_of(space.total_bytes));
   return {.pressure = next_pressure(space.free_bytes, reserve, before),
           .free_bytes = space.free_bytes,
@@ -43,24 +47,26 @@ DiskState disk_state_of(const env::DiskSpace& space, std::optional<std::uint64_t
           .reserve_bytes = reserve};
 }
 
-Occupancy inode_state_of(const env::DiskSpace& space, std::optional<std::uint64_t> configured, DiskPressure before) {
+Occupancy inode_state_of(const env::DiskSpace& space, std::optional<std::uint64_t> configured, Pressure before) {
   const std::uint64_t reserve = configured == 0 ? 0 : std::min(space.total_inodes / 4, kMaxReserveInodes);
   const std::uint64_t free = std::min(space.free_inodes, space.total_inodes);
-  return {.pressure = next_pressure(free, reserve, before),
+  return {.pressure = std::min(next_pressure(free, reserve, before), Pressure::exhausted),
           .used = space.total_inodes - free,
           .limit = space.total_inodes - reserve};
 }
 
-DiskPressure memory_pressure_of(std::uint64_t bytes, std::uint64_t limit_bytes, DiskPressure before) {
-  const std::uint64_t margin = before == DiskPressure::none ? 0 : limit_bytes / 32;
+Pressure memory_pressure_of(std::uint64_t bytes, std::uint64_t limit_bytes, Pressure before) {
+  const std::uint64_t margin = before == Pressure::none ? 0 : limit_bytes / 32;
   if (bytes > limit_bytes / 4 * 5) {
-    return DiskPressure::exhausted;
+    return Pressure::exhausted;
   }
   if (bytes + margin > limit_bytes) {
-    return DiskPressure::full;
+    return Pressure::full;
   }
-  return DiskPressure::none;
+  return Pressure::none;
 }
+
+bool is_space_ample(const DiskState& disk) { return disk.free_bytes >= disk.reserve_bytes / 2 * 3; }
 
 bool is_space_low(const DiskState& disk) {
   return disk.free_bytes < disk.reserve_bytes + default_reserve_of(disk.total_bytes) / 2;

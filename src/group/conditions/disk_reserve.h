@@ -1,28 +1,25 @@
 #pragma once
-// The disk space that a node keeps free, so that it can always start, vote, delete and compact.
+// Measures the pressure on disk space, inodes and memory. resource_table.h says what follows from it.
 //
-//   free space >= reserve        none         everything works
-//   below the reserve            almost_full  each service may add a little more, so one cannot stop the others
-//   below 2/3 of the reserve     full         no write may add data
-//   below 1/3 of the reserve     exhausted    the node soon takes no entries that a quorum can commit without it
+// A node keeps a reserve of disk space, so that it can always start, vote, delete and compact.
 //
-// The first two limits stop writes only if no quorum of the group has more space. Inodes have a reserve with the same
-// levels. Pure functions.
+//   free space, as a part of the reserve   below 1       below 2/3   below 1/3   below 1/5   below 1/8
+//   pressure                               almost_full   full        exhausted   critical    depleted
+//
+// Inodes have a reserve with the first three levels. Pure functions.
 
 #include <cstdint>
 #include <optional>
 
 #include "env/files.h"
+#include "group/conditions/resource_table.h"
 
 namespace quorate::group {
 
 struct HostConfig;
 
-/// The numbers are sent between nodes and must not change.
-enum class DiskPressure : std::uint8_t { none = 0, almost_full = 1, full = 2, exhausted = 3 };
-
 struct DiskState {
-  DiskPressure pressure = DiskPressure::none;
+  Pressure pressure = Pressure::none;
   std::uint64_t free_bytes = 0;
   std::uint64_t total_bytes = 0;    ///< 0: unknown
   std::uint64_t reserve_bytes = 0;  ///< 0: there is never any pressure
@@ -31,22 +28,27 @@ struct DiskState {
 
 /// The use of inodes, or of the memory for data.
 struct Occupancy {
-  DiskPressure pressure = DiskPressure::none;
+  Pressure pressure = Pressure::none;
   std::uint64_t used = 0;
   std::uint64_t limit = 0;  ///< the pressure begins above it; 0: unknown, or not limited
 };
 
+[[nodiscard]] Pressure pressure_at(std::uint64_t free_bytes, std::uint64_t reserve_bytes);
+
 /// Judges a measurement. `configured` is HostConfig::disk_reserve_bytes. A level ends only a little above its limit, so
 /// that it does not change with every file: `before` is the level so far.
 [[nodiscard]] DiskState disk_state_of(const env::DiskSpace& space, std::optional<std::uint64_t> configured,
-                                      DiskPressure before);
+                                      Pressure before);
 
 /// Like disk_state_of(). The reserve is a quarter of the inodes, and at most 1,024. There is none if `configured` is 0.
 [[nodiscard]] Occupancy inode_state_of(const env::DiskSpace& space, std::optional<std::uint64_t> configured,
-                                       DiskPressure before);
+                                       Pressure before);
 
 /// The pressure that corresponds to `bytes` of data in memory: `full` above the limit, `exhausted` above 5/4 of it.
-[[nodiscard]] DiskPressure memory_pressure_of(std::uint64_t bytes, std::uint64_t limit_bytes, DiskPressure before);
+[[nodiscard]] Pressure memory_pressure_of(std::uint64_t bytes, std::uint64_t limit_bytes, Pressure before);
+
+/// True if at least 1.5 times the reserve is free.
+[[nodiscard]] bool is_space_ample(const DiskState& disk);
 
 /// True if the free space is so close to the reserve that the log of absent readers must be released.
 [[nodiscard]] bool is_space_low(const DiskState& disk);

@@ -16,6 +16,29 @@ Duration duration_of(std::uint64_t nanoseconds) {
   return Duration(static_cast<Duration::rep>(std::min(nanoseconds, kMaxNumber)));
 }
 
+Pressure pressure_of(std::uint64_t number, Pressure max) {
+  return static_cast<Pressure>(std::min<std::uint64_t>(number, std::to_underlying(max)));
+}
+
+/// `highest` is the highest of the three pressures. It is sent alone if only the disk has any, and by version 0.6.
+bool decode_pressures(ByteView bytes, std::uint64_t highest, NodeCondition& condition) {
+  std::uint64_t disk = 0;
+  std::uint64_t inodes = 0;
+  std::uint64_t memory = 0;
+  if (!codec::read_fields<32, 33, 34>(bytes, disk, inodes, memory)) {
+    return false;
+  }
+  if (inodes == 0 && memory == 0) {
+    // With ample space, version 0.6 lacks memory or inodes. The table treats these alike.
+    disk = is_space_ample(condition.disk) ? 0 : highest;
+    memory = highest - disk;
+  }
+  condition.disk.pressure = pressure_of(disk, Pressure::depleted);
+  condition.inode_pressure = pressure_of(inodes, Pressure::exhausted);
+  condition.memory_pressure = pressure_of(memory, Pressure::exhausted);
+  return true;
+}
+
 std::vector<ReplicaProgress> decode_progress(ByteView condition) {
   std::vector<ReplicaProgress> replicas;
   for (codec::FieldReader field(condition); field.next() && replicas.size() < kMaxReportedReplicas;) {
@@ -35,7 +58,7 @@ std::vector<ReplicaProgress> decode_progress(ByteView condition) {
 std::string encode_condition(const NodeCondition& condition) {
   const DiskState& disk = condition.disk;
   codec::FieldWriter out;
-  out.number_if_set(1, disk.pressure).number_if_set(2, disk.free_bytes).number_if_set(3, disk.total_bytes);
+  out.number_if_set(1, condition.pressure()).number_if_set(2, disk.free_bytes).number_if_set(3, disk.total_bytes);
   out.number_if_set(4, disk.reserve_bytes).number_if_set(5, condition.write_latency.count());
   out.number_if_set(6, condition.write_stall.count()).number_if_set(7, condition.has_slow_disk);
   out.number_if_set(8, condition.is_slow).number(9, condition.leader_priority);
@@ -47,6 +70,11 @@ std::string encode_condition(const NodeCondition& condition) {
   for (std::uint32_t reason = 0; reason < condition.move_penalties.size(); ++reason) {
     out.number_if_set(14 + reason, condition.move_penalties[reason]);
   }
+  if (condition.inode_pressure != Pressure::none || condition.memory_pressure != Pressure::none) {
+    out.number_if_set(32, disk.pressure).number_if_set(33, condition.inode_pressure);
+    out.number_if_set(34, condition.memory_pressure);
+  }
+  out.number_if_set(35, condition.data_memory_bytes);
   out.number_if_set(30, condition.drops_data);
   for (const auto& [group, applied, clients] : condition.progress) {
     out.bytes(
@@ -63,17 +91,18 @@ std::optional<NodeCondition> decode_condition(ByteView bytes) {
   std::uint64_t stall = 0;
   std::uint64_t engine_stall = 0;
   MovePenalties& penalties = condition.move_penalties;
-  if (!codec::read_fields<1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 13, 14, 15, 16, 17, 18, 30>(
+  if (!codec::read_fields<1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 13, 14, 15, 16, 17, 18, 30, 35>(
           bytes, pressure, disk.free_bytes, disk.total_bytes, disk.reserve_bytes, latency, stall,
           condition.has_slow_disk, condition.is_slow, condition.leader_priority, condition.move_pause.ticks,
           condition.move_pause.is_active, engine_stall, penalties[0], penalties[1], penalties[2], penalties[3],
-          penalties[4], condition.drops_data)) {
+          penalties[4], condition.drops_data, condition.data_memory_bytes)) {
     return std::nullopt;
   }
-  disk.pressure =
-      static_cast<DiskPressure>(std::min<std::uint64_t>(pressure, std::to_underlying(DiskPressure::exhausted)));
   disk.free_bytes = std::min(disk.free_bytes, kMaxNumber);
   disk.reserve_bytes = std::min(disk.reserve_bytes, kMaxNumber);
+  if (!decode_pressures(bytes, pressure, condition)) {
+    return std::nullopt;
+  }
   condition.write_latency = duration_of(latency);
   condition.write_stall = duration_of(stall);
   condition.engine_stall = duration_of(engine_stall);

@@ -2,6 +2,8 @@
 // A node reports its disk, its speed and its fitness to lead to its peers. docs/internals/formats/peer.md
 // describes the encoding. Value types.
 
+#include <algorithm>
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -63,16 +65,25 @@ struct NodeCondition {
   std::vector<ChosenLeader> chosen_leaders{};
   Duration engine_stall{};  ///< the longest time without progress of the storage engine, now or recently
   MovePenalties move_penalties{};
-  /// True if the node has dropped entries because of a full disk or a hung engine, and the cause remains.
+  /// True if the node has dropped entries because of a full resource or a hung engine, and the cause remains.
   bool drops_data = false;
   /// Some of its groups. A receiver keeps the earlier reports of the others.
   std::vector<ReplicaProgress> progress{};
+  Pressure inode_pressure = Pressure::none;
+  Pressure memory_pressure = Pressure::none;
+  /// The memory of its state machines. Reported only while the memory of a peer is exhausted; 0 otherwise.
+  std::uint64_t data_memory_bytes = 0;
 
-  [[nodiscard]] bool has_disk_trouble() const { return has_slow_disk || disk.pressure != DiskPressure::none; }
-  /// True if a leadership transfer to this node could not finish, because it may not write its log or apply it.
-  [[nodiscard]] bool cannot_lead() const {
-    return (has_slow_disk && write_stall > Duration()) || disk.pressure == DiskPressure::exhausted;
+  [[nodiscard]] std::array<Shortage, 3> shortages() const {
+    return {{{Resource::disk, disk.pressure}, {Resource::inodes, inode_pressure}, {Resource::memory, memory_pressure}}};
   }
+  /// The resource with the highest pressure.
+  [[nodiscard]] Shortage shortage() const { return std::ranges::max(shortages(), {}, &Shortage::pressure); }
+  [[nodiscard]] Pressure pressure() const { return shortage().pressure; }
+  [[nodiscard]] bool is_exhausted() const { return pressure() >= Pressure::exhausted; }
+  [[nodiscard]] bool has_disk_trouble() const { return has_slow_disk || pressure() != Pressure::none; }
+  /// True if a leadership transfer to this node could not finish, because it may not write its log or apply it.
+  [[nodiscard]] bool cannot_lead() const { return (has_slow_disk && write_stall > Duration()) || is_exhausted(); }
 
   friend bool operator==(const NodeCondition&, const NodeCondition&) = default;
 };

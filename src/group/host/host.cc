@@ -282,7 +282,7 @@ void HostImpl::on_tick(std::uint64_t) {
 }
 
 void HostImpl::measure_data_memory() {
-  if (config_.max_data_memory_bytes != 0) {
+  if (config_.max_data_memory_bytes != 0 || conditions_.has_pressure()) {
     conditions_.note_data_memory(groups_.memory_bytes());
   }
 }

@@ -192,7 +192,7 @@ bool LeaderMover::must_wait(const LeaderMove& move, const Led& led) const {
 /// The next leader would start the snapshot again, and the snapshot itself may be what slows this node down.
 bool LeaderMover::awaits_snapshot(const ReplicaImpl& replica, const Led& led) const {
   const NodeCondition& own = conditions_.own();
-  if (own.cannot_lead() || own.disk.pressure != DiskPressure::none) {
+  if (own.cannot_lead() || own.pressure() != Pressure::none) {
     return false;  // waiting could stop the writes
   }
   const bool is_long = replica.snapshot_sending_time() >= kTicksOfALongSnapshot * config_.mesh.silence_limit;

@@ -182,7 +182,7 @@ void MessageRouter::on_message(NodeId from, peer::Channel channel, GroupId group
     case peer::Channel::snapshot:
       if (const auto decoded = decode_snapshot_message(message, &unknown); decoded && hosted->replica != nullptr) {
         const std::size_t data_bytes = data_bytes_of(*decoded, message.size(), *hosted->replica);
-        if (data_bytes == 0 || !drops_data(*hosted->runtime, data_bytes)) {
+        if (data_bytes == 0 || !drops_data(*hosted->runtime, data_bytes, /*is_snapshot=*/true)) {
           hosted->replica->on_snapshot_message(from, *decoded);
         }
         return;
@@ -226,15 +226,18 @@ bool MessageRouter::admits(const HostedGroups::Hosted& hosted, NodeId from, std:
     node_.traces.trace({"group.data_dropped_for_memory", replica->group().value(), bytes});
     return false;
   }
-  return !drops_data(*replica, bytes) && replica->admit_entries(bytes);
+  return !drops_data(*replica, bytes, /*is_snapshot=*/false) && replica->admit_entries(bytes);
 }
 
 /// Heartbeats and votes still arrive, and the leader sends the rest again later.
-bool MessageRouter::drops_data(const CoreDriver& replica, std::size_t bytes) const {
+bool MessageRouter::drops_data(const CoreDriver& replica, std::size_t bytes, bool is_snapshot) const {
   ConditionMonitor& conditions = *node_.conditions;
   conditions.note_written(bytes);
-  return (conditions.has_pressure() || conditions.has_hung_engine()) &&
-         !conditions.admit_data(replica.group(), replica.core().status().membership, bytes);
+  if (!conditions.has_pressure() && !conditions.has_hung_engine()) {
+    return false;
+  }
+  const consensus::CoreStatus status = replica.core().status();
+  return !conditions.admit_data({replica.group(), status.membership, status.leader}, bytes, is_snapshot);
 }
 
 void MessageRouter::on_gossip(NodeId node) { node_.conditions->on_gossip(node); }

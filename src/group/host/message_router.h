@@ -79,7 +79,7 @@ class MessageRouter final : private peer::MeshEvents {
   /// True if the core may get `received_`, a message of this size. Completes its entries first.
   [[nodiscard]] bool admits(const HostedGroups::Hosted& hosted, NodeId from, std::size_t bytes);
   /// True if the disk has no space for the entries or the snapshot that this replica has received.
-  [[nodiscard]] bool drops_data(const CoreDriver& replica, std::size_t bytes) const;
+  [[nodiscard]] bool drops_data(const CoreDriver& replica, std::size_t bytes, bool is_snapshot) const;
   void end_listening(std::uint64_t);
   void on_incarnation_recorded(std::uint64_t, NodeId node);
   void on_incarnations_failed(std::uint64_t, const Error& reason);

@@ -16,6 +16,7 @@
 #include "base/time.h"
 #include "base/version.h"
 #include "consensus/contract/core.h"
+#include "group/conditions/resource_table.h"
 #include "group/replica/record_pins.h"
 #include "group/state_machine/state_view.h"
 
@@ -51,13 +52,11 @@ class Replica {
 
   /// True if the storage cannot take a write of `bytes` now. propose() checks only the size of the command itself.
   [[nodiscard]] virtual bool must_delay(std::uint64_t /*bytes*/) const { return false; }
-  /// True if some node is short of disk space. A service must then ask admit_growth() before each write that adds data.
-  [[nodiscard]] virtual bool has_disk_pressure() const { return false; }
-  /// False if the write must be refused, because no quorum has space for `bytes` more.
-  [[nodiscard]] virtual bool admit_growth(std::size_t /*bytes*/) { return true; }
-  /// Like admit_growth(), on the leader, for a write that needs its space only until the engine has compacted. An
-  /// essential one, such as a commit, may use more of the reserve.
-  [[nodiscard]] virtual bool admit_rewrite(std::uint64_t /*bytes*/, bool /*is_essential*/) { return true; }
+  /// True if some node is short of disk space, inodes or memory. A service must then ask admit_write() before each
+  /// write that needs space.
+  [[nodiscard]] virtual bool has_pressure() const { return false; }
+  /// Judges a client's write of about `bytes`, and charges it to a ration. The error says why it must be refused.
+  [[nodiscard]] virtual Admitted admit_write(WriteKind /*kind*/, std::uint64_t /*bytes*/) { return {}; }
   /// About the least free disk space among this node and its peers.
   [[nodiscard]] virtual std::uint64_t min_free_disk_bytes() const { return UINT64_MAX; }
 

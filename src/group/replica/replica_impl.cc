@@ -393,14 +393,14 @@ bool ReplicaImpl::could_be_elected(NodeId node) const {
   return std::cmp_greater_equal(std::ranges::count_if(status().membership.voters, is_reached), phase_1_quorum_);
 }
 
-bool ReplicaImpl::has_disk_pressure() const { return node_.conditions != nullptr && node_.conditions->has_pressure(); }
+bool ReplicaImpl::has_pressure() const { return node_.conditions != nullptr && node_.conditions->has_pressure(); }
 
-bool ReplicaImpl::admit_growth(std::size_t bytes) {
-  return !has_disk_pressure() || node_.conditions->admit_growth(group_, status(), bytes);
-}
-
-bool ReplicaImpl::admit_rewrite(std::uint64_t bytes, bool is_essential) {
-  return !has_disk_pressure() || node_.conditions->admit_rewrite(group_, status().membership, bytes, is_essential);
+Admitted ReplicaImpl::admit_write(WriteKind kind, std::uint64_t bytes) {
+  if (!has_pressure()) {
+    return {};
+  }
+  const CoreStatus now = status();
+  return node_.conditions->admit_write({group_, now.membership, now.leader}, kind, bytes);
 }
 
 std::uint64_t ReplicaImpl::min_free_disk_bytes() const {

@@ -109,9 +109,8 @@ class ReplicaImpl final : public CoreDriver,
   void transfer_leadership(NodeId to) override;
   void note_chosen_leader(NodeId node) override { node_.owner.on_leader_chosen(group_, node); }
   [[nodiscard]] bool must_delay(std::uint64_t bytes) const override { return node_.owner.has_backpressure(bytes); }
-  [[nodiscard]] bool has_disk_pressure() const override;
-  [[nodiscard]] bool admit_growth(std::size_t bytes) override;
-  [[nodiscard]] bool admit_rewrite(std::uint64_t bytes, bool is_essential) override;
+  [[nodiscard]] bool has_pressure() const override;
+  [[nodiscard]] Admitted admit_write(WriteKind kind, std::uint64_t bytes) override;
   [[nodiscard]] std::uint64_t min_free_disk_bytes() const override;
   void reconfigure(RequestId request_id, consensus::Membership target,
                    std::vector<consensus::MemberUrls> member_urls) override;

@@ -119,7 +119,7 @@ bool ReplicaImpl::is_urgent(NodeId node, LogIndex first) const {
   if (keeps_many_bytes || keeps_many_entries) {
     return true;
   }
-  if (node_.owner.log_usage().is_full || has_disk_pressure()) {
+  if (node_.owner.log_usage().is_full || has_pressure()) {
     return true;
   }
   return is_needed_for_quorum(node);

@@ -37,9 +37,10 @@ void Calls::submit(const Operation& operation, Done<std::string> done) {
     done(no_room());
     return;
   }
-  if (lacks_space(operation)) {
-    done(v1::Error{v1::ErrorCode::not_done,
-                   "the disks of " + group_text(context_.group) + " are full; the call had no effect"});
+  if (const group::Admitted admitted = admit(operation); !admitted) {
+    done(v1::Error{v1::ErrorCode::not_done, "the members of " + group_text(context_.group) + " have no space: the " +
+                                                std::string(group::shortage_text(admitted.error().resource)) +
+                                                "; the call had no effect"});
     return;
   }
   const Kind kind = operation.kind == Operation::Kind::command ? Kind::plain : Kind::repeatable;
@@ -83,14 +84,15 @@ std::string Calls::timeout_reason(const Waiting& batch) const {
   return context_.leadership.has_leader() ? "" : ": it has no leader";
 }
 
-bool Calls::lacks_space(const Operation& operation) const {
+group::Admitted Calls::admit(const Operation& operation) const {
   const bool is_command =
       operation.kind != Operation::Kind::open_session && operation.kind != Operation::Kind::close_session;
-  if (!is_command || !context_.replica->has_disk_pressure()) {
-    return false;
+  if (!is_command || !context_.replica->has_pressure()) {
+    return {};
   }
   const bool frees_space = config_.frees_space && config_.frees_space(number_of(context_.group), operation.command);
-  return !frees_space && !context_.replica->admit_growth(operation.command.size());
+  return frees_space ? group::Admitted()
+                     : context_.replica->admit_write(group::WriteKind::growth, operation.command.size());
 }
 
 bool Calls::has_room(std::size_t bytes) {

@@ -91,7 +91,7 @@ class Calls {
 
   [[nodiscard]] bool needs_read_index(ReadKind kind) const;
   [[nodiscard]] std::string timeout_reason(const Waiting& batch) const;
-  [[nodiscard]] bool lacks_space(const Operation& operation) const;
+  [[nodiscard]] group::Admitted admit(const Operation& operation) const;
   [[nodiscard]] bool has_room(std::size_t bytes);
   [[nodiscard]] v1::Error no_room() const;
   [[nodiscard]] Callers& open_batch(Kind kind, std::size_t bytes);

@@ -104,6 +104,7 @@ void each_field(ResourceUsage& usage, const auto& visit) {
   visit(3, usage.limit);
   visit(4, usage.is_full);
   visit(5, usage.is_nearly_full);
+  visit(6, usage.drops_entries);
 }
 
 void each_field(NodeReport& node, const auto& visit) {

@@ -152,6 +152,7 @@ struct ResourceUsage {
   std::uint64_t limit = 0;  ///< refusals begin here
   bool is_full = false;
   bool is_nearly_full = false;  ///< also if it is full; set by Trends
+  bool drops_entries = false;   ///< the node drops log entries for lack of it, so no deletion reaches it
 
   friend bool operator==(const ResourceUsage&, const ResourceUsage&) = default;
 };

@@ -70,6 +70,22 @@ Finding resource_finding(const NodeReport& node, const ResourceUsage& usage, con
           .is_server_advice = usage.resource != Resource::inodes};
 }
 
+/// The usual advice is to delete data, but a member that drops entries drops the deletions too.
+void advise_on_dropped_entries(const NodeReport& node, Resource resource, Finding& finding) {
+  const ResourceUsage* const usage = node.find_resource(resource);
+  if (usage == nullptr || !usage->drops_entries) {
+    return;
+  }
+  finding.impact = "the member takes no entries, so it falls behind and deletions do not reach it. It still votes";
+  const std::string replace =
+      ". Or delete data through the other members, and then replace this member with an empty one";
+  if (resource == Resource::memory) {
+    finding.advice = "raise the container's limit or --memory-limit-bytes, and restart the member" + replace;
+  } else if (resource == Resource::disk) {
+    finding.advice = "free disk space or enlarge the disk; the member then catches up by itself" + replace;
+  }
+}
+
 }  // namespace
 
 Finding full_disk_finding(const std::string& where, const DiskReport& disk) {
@@ -97,11 +113,13 @@ void evaluate_resources(const NodeReport& node, std::vector<Finding>& findings) 
     const ResourceUsage* const usage = node.find_resource(words.resource);
     if (usage != nullptr && usage->is_nearly_full) {
       findings.push_back(resource_finding(node, *usage, words));
+      advise_on_dropped_entries(node, words.resource, findings.back());
     }
   }
   if (node.disk.is_nearly_full) {  // its finding also has the reserve and the time left
     findings.push_back(full_disk_finding("member " + node.name, node.disk));
     findings.back().member = node.self;
+    advise_on_dropped_entries(node, Resource::disk, findings.back());
   }
 }
 

@@ -28,5 +28,21 @@ TEST(ResourceFindings, AnnounceEachResourceBeforeItIsFull) {
   }
 }
 
+TEST(ResourceFindings, DoNotAdviseDeletionsToAMemberThatDropsThem) {
+  for (const bool drops : {false, true}) {
+    NodeReport node{.self = NodeId(1), .disk = {.is_nearly_full = true, .is_below_reserve = true}};
+    for (const Resource resource : {Resource::memory, Resource::disk}) {
+      node.resources.push_back({.resource = resource, .is_full = true, .is_nearly_full = true, .drops_entries = drops});
+    }
+    node.services.emplace_back();
+    std::vector<Finding> findings;
+    evaluate_resources(decode_report(encode_report(node)).value(), findings);
+    ASSERT_EQ(findings.size(), 2U);
+    for (const Finding& finding : findings) {
+      EXPECT_EQ(finding.advice.contains("replace this member"), drops) << finding.advice;
+    }
+  }
+}
+
 }  // namespace
 }  // namespace quorate::health

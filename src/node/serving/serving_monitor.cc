@@ -99,8 +99,12 @@ service::Obstacle ServingMonitor::obstacle_of(GroupId group, const consensus::Co
   if (is_excluded && find(group)->has_caught_up()) {
     return service::Obstacle::removal;
   }
-  if (conditions.own().disk.pressure == group::DiskPressure::exhausted) {
-    return conditions.is_below_reserve() ? service::Obstacle::full_disk : service::Obstacle::full_memory;
+  if (conditions.own().is_exhausted()) {
+    switch (conditions.own().shortage().resource) {
+      case group::Resource::disk: return service::Obstacle::full_disk;
+      case group::Resource::inodes: return service::Obstacle::full_inodes;
+      case group::Resource::memory: return service::Obstacle::full_memory;
+    }
   }
   if (replica.receives_snapshot_since()) {
     return service::Obstacle::snapshot;

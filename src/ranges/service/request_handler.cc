@@ -18,8 +18,10 @@ Reply too_many_replies() {
   return {.code = ReplyCode::busy, .reason = "too many large replies are pending on this node"};
 }
 
-Reply disks_full(RangeId range) {
-  return {.code = ReplyCode::no_space, .reason = "the disks of range " + std::to_string(range.value()) + " are full"};
+Reply no_space_for(RangeId range, group::Resource resource) {
+  return {.code = ReplyCode::no_space,
+          .reason = "the members of range " + std::to_string(range.value()) + " have no space: the " +
+                    std::string(group::shortage_text(resource))};
 }
 
 bool may_serve_as_follower(const Request& request, const LocalRange& range) {
@@ -145,18 +147,23 @@ bool RequestHandler::admit(Waiting& waiting, group::Replica& replica) {
     unreserved_.insert(waiting.ticket);
     return false;
   }
-  if (!replica.has_disk_pressure()) {
+  if (!replica.has_pressure()) {
     return true;
   }
   constexpr std::uint64_t kSmallWriteBytes = 2 * kMaxKeyBytes + 2;  // any EraseRange, but no write with a budget
   const std::uint64_t bytes = write.size_bytes() + waiting.budget_bytes;
-  const bool has_space = write.adds_data()
-                             ? replica.admit_growth(static_cast<std::size_t>(bytes))
-                             : bytes <= kSmallWriteBytes || replica.admit_rewrite(bytes, is_essential(write));
-  if (!has_space && (write.adds_data() || !is_essential(write))) {
-    finish(waiting, disks_full(write.range));
+  group::WriteKind kind = group::WriteKind::growth;
+  if (!write.adds_data()) {
+    if (bytes <= kSmallWriteBytes) {
+      return true;
+    }
+    kind = is_essential(write) ? group::WriteKind::essential_rewrite : group::WriteKind::rewrite;
   }
-  return has_space;
+  const group::Admitted admitted = replica.admit_write(kind, bytes);
+  if (!admitted && kind != group::WriteKind::essential_rewrite) {
+    finish(waiting, no_space_for(write.range, admitted.error().resource));
+  }
+  return admitted.has_value();
 }
 
 void RequestHandler::release(Ticket ticket) {
@@ -238,7 +245,7 @@ void RequestHandler::on_command_applied(const group::RequestOrigin& origin, Repl
       place(*waiting);
       return;
     }
-    reply = waiting->budget_bytes < limits.memory_bytes ? disks_full(range->id) : reply;
+    reply = waiting->budget_bytes < limits.memory_bytes ? no_space_for(range->id, group::Resource::disk) : reply;
   }
   ++context_.counts.writes;
   finish(*waiting, std::move(reply));

@@ -89,7 +89,7 @@ void RequestEngine::on_tick(const ServingFacts& facts) {
   context_.serving_state.on_tick(facts, context_.clock.now());
   if (was_serving && !serving().is_serving()) {
     refuse_waiting_reads();
-    if (facts.obstacle == Obstacle::full_disk || facts.obstacle == Obstacle::full_memory) {
+    if (is_full_resource(facts.obstacle)) {
       time_out_writes(context_.requests, writes_);
     }
   }

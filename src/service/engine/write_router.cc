@@ -17,6 +17,10 @@ Ticket WriteRouter::submit(std::uint8_t kind, Buffer request, Instant deadline, 
   if (refused == Outcome::ok && !context_.state.slows_clients() && is_behind()) {
     refused = Outcome::too_many_requests;
   }
+  // Only here is a write charged to the ration, however often it is retried or forwarded.
+  if (refused == Outcome::ok && lacks_space(kind, request.view(), group::WriteKind::growth)) {
+    refused = Outcome::no_space;
+  }
   const Instant now = context_.clock.now();
   Request* added = nullptr;
   if (refused == Outcome::ok) {
@@ -68,12 +72,12 @@ bool WriteRouter::is_too_early(const Request& request) const {
          !context_.knows_command(request.operation, request.bytes.view(), context_.replica->cluster_version());
 }
 
-bool WriteRouter::lacks_space(std::uint8_t kind, ByteView request) const {
-  if (!context_.replica->has_disk_pressure()) {
+bool WriteRouter::lacks_space(std::uint8_t kind, ByteView request, group::WriteKind growth) const {
+  if (!context_.replica->has_pressure()) {
     return false;
   }
   const std::size_t bytes = context_.state.growth_of(kind, request);
-  return bytes > 0 && !context_.replica->admit_growth(bytes);
+  return bytes > 0 && !context_.replica->admit_write(growth, bytes);
 }
 
 /// True from the start of a member's removal. It would never learn the result of a write that is appended after that.
@@ -99,7 +103,8 @@ void WriteRouter::route(Request& request) {
   } else if (is_too_early(request)) {
     context_.trace(TracePoint::write_waits, leader.value());
     wait(request);
-  } else if (!request.is_internal && lacks_space(request.operation, request.bytes.view())) {
+  } else if (!request.is_internal &&
+             lacks_space(request.operation, request.bytes.view(), group::WriteKind::admitted_growth)) {
     context_.finish(request, Outcome::no_space);
   } else if (context_.leadership.is_leader()) {
     propose(request);
@@ -294,7 +299,7 @@ void WriteRouter::on_forwarded(NodeId from, Incarnation incarnation, const Item&
            Refusal::busy);  // the sender runs a newer version; it retries until a leader knows the command
     return;
   }
-  if (lacks_space(item.detail, item.bytes)) {
+  if (lacks_space(item.detail, item.bytes, group::WriteKind::admitted_growth)) {
     refuse(from, incarnation, item, Refusal::busy);  // the sender refuses it at its next attempt, unless it is older
     return;
   }

@@ -78,7 +78,7 @@ class WriteRouter {
   /// True if this node's applied index is too far behind to accept client writes (etcd's gap of 5,000 entries).
   [[nodiscard]] bool is_behind() const;
   [[nodiscard]] bool is_too_early(const Request& request) const;
-  [[nodiscard]] bool lacks_space(std::uint8_t kind, ByteView request) const;
+  [[nodiscard]] bool lacks_space(std::uint8_t kind, ByteView request, group::WriteKind growth) const;
   [[nodiscard]] bool is_leaving(NodeId member) const;
   void route(Request& request);
   void propose(Request& request);

@@ -34,6 +34,7 @@ std::string_view explanation_of(Obstacle obstacle) {
     case Obstacle::quarantine: break;
     case Obstacle::log_repair: return ": its log is being repaired";
     case Obstacle::full_disk: return ": its disk is full, so it takes no entries";
+    case Obstacle::full_inodes: return ": its disk is out of inodes, so it takes no entries";
     case Obstacle::full_memory: return ": its memory is full, so it takes no entries";
     case Obstacle::slow_disk: return ": its disk is slow or hangs";
     case Obstacle::snapshot: return ": it is receiving a snapshot";
@@ -149,8 +150,7 @@ bool ServingState::is_far_behind(Instant now) const {
 bool ServingState::sends_clients_away(Instant now) const { return is_far_behind(now) || phase_ == Phase::on_probation; }
 
 bool ServingState::holds_new_clients(Instant now) const {
-  const bool needs_operator =
-      obstacle_ == Obstacle::full_disk || obstacle_ == Obstacle::full_memory || obstacle_ == Obstacle::slow_disk;
+  const bool needs_operator = is_full_resource(obstacle_) || obstacle_ == Obstacle::slow_disk;
   const bool may_be_stuck =
       phase_ == Phase::awaiting_leader || is_behind_since_start() || (phase_ == Phase::catching_up && needs_operator);
   if (may_be_stuck) {

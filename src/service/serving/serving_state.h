@@ -33,12 +33,18 @@ enum class Obstacle : std::uint8_t {
   quarantine,
   log_repair,
   full_disk,
+  full_inodes,
   full_memory,
   slow_disk,
   snapshot,
   removal,
   slow_link
 };
+
+/// True if the member drops entries, because a resource is exhausted.
+[[nodiscard]] inline bool is_full_resource(Obstacle obstacle) {
+  return obstacle == Obstacle::full_disk || obstacle == Obstacle::full_inodes || obstacle == Obstacle::full_memory;
+}
 
 /// The node's observations for one tick.
 struct ServingFacts {

@@ -174,15 +174,15 @@ void ClientConnection::submit(std::int32_t xid, std::int32_t operation, Buffer b
 
 bool ClientConnection::has_space_for(const ClientRequest& write) {
   group::Replica& replica = *node_.tree.context().replica;
-  if (!replica.has_disk_pressure() || !tree::is_write(write.operation)) {
+  if (!replica.has_pressure() || !tree::is_write(write.operation)) {
     return true;
   }
   const tree::Growth growth = growth_of(node_.tree.store().tree(), static_cast<Operation>(write.operation),
                                         write.body.view(), tree::Caller(*identities_));
-  if (growth == tree::Growth::rewrite && replica.admit_rewrite(write.body.size(), /*is_essential=*/false)) {
+  if (growth == tree::Growth::rewrite && replica.admit_write(group::WriteKind::rewrite, write.body.size())) {
     return true;
   }
-  return growth == tree::Growth::none || replica.admit_growth(write.body.size());
+  return growth == tree::Growth::none || replica.admit_write(group::WriteKind::growth, write.body.size());
 }
 
 void ClientConnection::refuse(std::int32_t xid, ErrorCode error) {

@@ -67,7 +67,7 @@ def test_exceptions_of_callbacks_are_logged_and_ignored(guest):
     guest.call("submit 1 add")
     guest.close()
     guest.start("throwing", "full")
-    assert "are full" in guest.ask("submit 1 add")
+    assert "the disk is full" in guest.ask("submit 1 add")
     guest.wait_for_log("a callback threw: frees_space")
 
 
