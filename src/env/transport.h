@@ -12,6 +12,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "base/time.h"
+#include "env/socket_activity.h"
 
 namespace quorate::env {
 
@@ -75,6 +76,8 @@ class Stream {
   [[nodiscard]] virtual NodeId relay() const { return {}; }
   /// The IP address of this end of an open stream; empty if it has none.
   [[nodiscard]] virtual std::string local_ip() const { return {}; }
+  /// Costs system calls. On a client thread's stream, it is up to a second old. All zero if there is no socket.
+  [[nodiscard]] virtual SocketActivity activity() const { return {}; }
 };
 
 /// Receives accepted streams, on the loop.

@@ -145,8 +145,6 @@ class Link:
             if xid == -1:
                 events.append((fields.zxid(zxid), fields.i(), fields.i(), fields.b(), fields.content))
                 continue
-            if (xid, zxid) == (-2, -1):  # the server keeps a waiting client from timing out
-                continue
             assert xid == wanted, (xid, wanted)
             values = [getattr(fields, field)() for field in answer] if error == 0 else []
             return events, fields.zxid(zxid), error, values, fields.content

@@ -6,7 +6,10 @@
 #include <cstring>
 #include <utility>
 
+#include <linux/sock_diag.h>
+#include <linux/sockios.h>
 #include <netinet/tcp.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -18,6 +21,20 @@ namespace quorate::posix {
 namespace {
 
 constexpr std::size_t kChunksPerWrite = 256;
+
+/// The length of one of a socket's queues in the kernel; 0 if it has no such queue.
+std::uint64_t queued_bytes(int descriptor, unsigned int queue) {
+  int bytes = 0;
+  return ::ioctl(descriptor, queue, &bytes) == 0 ? static_cast<std::uint64_t>(std::max(bytes, 0)) : 0;
+}
+
+/// Linux closes the receive window only if more than half of the buffer is used. True if the kernel does not tell.
+bool may_have_closed_window(int descriptor) {
+  std::array<std::uint32_t, SK_MEMINFO_VARS> memory{};
+  socklen_t size = sizeof memory;
+  return ::getsockopt(descriptor, SOL_SOCKET, SO_MEMINFO, memory.data(), &size) != 0 ||
+         memory[SK_MEMINFO_RMEM_ALLOC] >= memory[SK_MEMINFO_RCVBUF] / 2;
+}
 constexpr std::size_t kKeptChunks = 64;  // the maximum capacity that the output queue keeps when it is empty
 
 env::CloseReason reason_of(int system_error) {
@@ -245,6 +262,17 @@ void TcpStream::set_reading(bool reads) {
   paused_ = !reads;
 }
 
+env::SocketActivity TcpStream::activity() const {
+  const std::uint64_t unread = queued_bytes(descriptor_, SIOCINQ);
+  const std::uint64_t untransmitted = queued_bytes(descriptor_, SIOCOUTQNSD);
+  const std::uint64_t written = written_bytes_.load(std::memory_order_relaxed);
+  return {.arrived_bytes = received_bytes_ + unread,
+          .taken_bytes = written - std::min(written, untransmitted),
+          .has_unread = unread > 0,
+          .is_window_closed = unread > 0 && may_have_closed_window(descriptor_),
+          .has_backlog = untransmitted > 0 || blocked_};
+}
+
 void TcpStream::receive() {
   const SourceId id = id_;
   EventLoop& loop = loop_;
@@ -254,6 +282,7 @@ void TcpStream::receive() {
     const ssize_t got = ::recv(descriptor_, space.data(), space.size(), 0);
     if (got > 0) {
       const auto size = static_cast<std::size_t>(got);
+      received_bytes_ += size;
       events_->on_bytes(blocks_->take(size));
       if (loop.find(id) != this || state_ != State::open) {
         return;
@@ -392,6 +421,7 @@ void TcpStream::end_output() {
 
 void TcpStream::consume(std::size_t size) {
   unsent_bytes_ -= size;
+  written_bytes_.store(written_bytes_.load(std::memory_order_relaxed) + size, std::memory_order_relaxed);
   if (unsent_bytes_ == 0) {
     out_.clear();
     first_out_ = sent_of_first_ = 0;

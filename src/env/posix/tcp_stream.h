@@ -51,6 +51,7 @@ class TcpStream final : public env::Stream, private Source {
   void send_now(const Buffer& chunk) override;
   void set_reading(bool reads) override;
   void limit_kernel_queue(std::size_t bytes) override;
+  [[nodiscard]] env::SocketActivity activity() const override;
   [[nodiscard]] bool limits_opening() const override { return true; }
   [[nodiscard]] std::string local_ip() const override;
 
@@ -111,19 +112,21 @@ class TcpStream final : public env::Stream, private Source {
   bool blocked_ = false;  ///< the system's buffer is full: wait until writable
   bool paused_ = false;   ///< see set_reading()
   bool hung_up_ = false;  ///< epoll reported a hang-up or an error: read until recv() reports it too
-  int write_error_ = 0;   ///< errno of a failed write, after which nothing more is sent
+  std::uint64_t received_bytes_ = 0;
+  int write_error_ = 0;  ///< errno of a failed write, after which nothing more is sent
   /// The reason to report to on_closed; set in State::closing.
   env::CloseReason pending_reason_ = env::CloseReason::local;
 
   Watchdog::Registration keepalive_;
-  /// Guards the next five members against send_now().
+  /// Guards the next six members against send_now().
   std::mutex output_mutex_;
   bool has_output_ended_ = false;
   /// The chunks to send, from index first_out_ on. sent_of_first_ bytes of the first such chunk are already sent.
   std::vector<Buffer> out_;
   std::size_t first_out_ = 0;
   std::size_t sent_of_first_ = 0;
-  std::atomic<std::size_t> unsent_bytes_ = 0;  ///< may be read without the lock
+  std::atomic<std::size_t> unsent_bytes_ = 0;     ///< may be read without the lock
+  std::atomic<std::uint64_t> written_bytes_ = 0;  ///< accepted by the kernel; may be read without the lock
 
   std::string name_;
   std::string detail_;                    ///< why the last address failed, or why the stream closes

@@ -23,6 +23,7 @@
 
 #include "base/bytes.h"
 #include "base/time.h"
+#include "env/socket_activity.h"
 
 namespace quorate::rpc {
 
@@ -273,6 +274,8 @@ class Output {
   [[nodiscard]] virtual bool reserve(std::size_t /*bytes*/) { return true; }
   /// Charges Connection::memory_use() now, and not only after the next read or flush.
   virtual void count_memory() {}
+  /// See env::Stream::activity().
+  [[nodiscard]] virtual env::SocketActivity activity() const { return {}; }
 };
 
 /// The memory of a connection in bytes, without what it has passed to its Output. See ClientMemory::Account.

@@ -32,6 +32,7 @@ class RemoteStream final : public env::Stream {
   void send(std::span<const Buffer> chunks) override;
   [[nodiscard]] std::size_t unsent_bytes() const override { return queued_bytes_ + socket_bytes_; }
   void set_reading(bool reads) override;
+  [[nodiscard]] env::SocketActivity activity() const override { return activity_; }
   [[nodiscard]] std::string_view peer_common_name() const override { return accepted_.common_name; }
   [[nodiscard]] bool is_encrypted() const override { return accepted_.is_encrypted; }
 
@@ -47,6 +48,7 @@ class RemoteStream final : public env::Stream {
   void handle(const event::Http2Began& began);
   void handle(const event::Checkpoint& checkpoint);
   void handle(const event::Report& report);
+  void handle(const event::Activity& activity) { activity_ = activity.socket; }
   void handle(const event::Reserve& reserve);
   void handle(const event::Aborted& aborted);
   void handle(const event::Closed& closed);
@@ -57,6 +59,7 @@ class RemoteStream final : public env::Stream {
   RemoteSession* session_ = nullptr;  ///< null unless the thread runs HTTP/2; destroyed before this stream
   std::size_t queued_bytes_ = 0;      ///< in commands that the thread has not reported yet
   std::size_t socket_bytes_ = 0;      ///< unsent, as last reported
+  env::SocketActivity activity_;      ///< as last reported
 };
 
 class LoopSide {

@@ -58,6 +58,11 @@ struct Report {
   std::size_t unsent_bytes = 0;  ///< see env::Stream::unsent_bytes()
   rpc::MemoryUse memory{};
 };
+/// See env::Stream::activity(). Sent once a second for a connection that has no flow control, unless it is idle.
+struct Activity {
+  Id connection;
+  env::SocketActivity socket;
+};
 /// See rpc::Output::reserve(). The loop answers with command::Grant.
 struct Reserve {
   Id connection;
@@ -115,8 +120,9 @@ struct Task {
 
 struct Events {
   using Event = std::variant<event::Accepted, event::Received, event::Http2Began, event::Checkpoint, event::Report,
-                             event::Reserve, event::Aborted, event::Closed, event::CallBegan, event::HttpRequested,
-                             event::Message, event::HalfClosed, event::Acknowledged, event::CallGone, event::Task>;
+                             event::Activity, event::Reserve, event::Aborted, event::Closed, event::CallBegan,
+                             event::HttpRequested, event::Message, event::HalfClosed, event::Acknowledged,
+                             event::CallGone, event::Task>;
   std::vector<Event> list;
   std::string bytes;
   std::size_t weight = 0;  ///< about the bytes of memory that the events and their requests hold

@@ -121,6 +121,7 @@ void ThreadConnection::on_request(rpc::HttpRequest request, std::shared_ptr<rpc:
 void ThreadConnection::send(std::span<const Buffer> chunks) {
   if (!closed_) {
     stream_->send(chunks);
+    needs_sample_ = true;
   }
 }
 
@@ -193,6 +194,15 @@ void ThreadConnection::report() {
   report_.taken_bytes = report_.granted_bytes = report_.received_bytes = report_.sent_bytes = 0;
 }
 
+void ThreadConnection::report_activity() {
+  const bool is_grpc_port = side_.grpc_.has_value();
+  if (!is_grpc_port && !closed_ && (needs_sample_ || !loop_reads_)) {
+    const env::SocketActivity socket = stream_->activity();
+    needs_sample_ = socket.has_backlog || socket.has_unread;
+    side_.emit(event::Activity{id_, socket});
+  }
+}
+
 void ThreadConnection::on_connection_ended(std::string_view reason) {
   side_.emit_lazily(event::Aborted{id_, reason}, 0);
 }
@@ -205,6 +215,7 @@ void ThreadConnection::on_stream_reset(std::string_view reason) {
 
 void ThreadConnection::check_timeouts(Instant now) {
   request_report();  // a socket that accepts only a part of the output causes no event
+  report_activity();
   if (session_ != nullptr && !session_->check_timeouts(now)) {
     on_closed(env::CloseReason::local, "timed out");
   }

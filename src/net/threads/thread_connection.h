@@ -76,6 +76,7 @@ class ThreadConnection final : public env::StreamEvents,
   [[nodiscard]] bool is_in_lockstep() const;
   [[nodiscard]] std::size_t read_ahead_bytes() const;
   void update_reading();
+  void report_activity();
   void request_report();
   void on_next_iteration(std::uint64_t) { request_flush(); }
 
@@ -96,6 +97,7 @@ class ThreadConnection final : public env::StreamEvents,
   bool is_closing_ = false;  ///< the session has ended, but the rest of its output must still be sent
   bool awaits_flush_ = false;
   bool awaits_report_ = false;
+  bool needs_sample_ = false;  ///< it has sent since the last event::Activity, or that one showed waiting bytes
 };
 
 }  // namespace quorate::threads

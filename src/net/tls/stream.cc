@@ -255,6 +255,10 @@ void TlsStream::limit_kernel_queue(std::size_t bytes) {
   }
 }
 
+env::SocketActivity TlsStream::activity() const {
+  return inner_ != nullptr ? inner_->activity() : env::SocketActivity();
+}
+
 void TlsStream::set_reading(bool reads) {
   is_paused_ = !reads;
   if (inner_ != nullptr) {

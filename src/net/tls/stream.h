@@ -76,6 +76,7 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
   void send_now(const Buffer& chunk) override;
   void set_reading(bool reads) override;
   void limit_kernel_queue(std::size_t bytes) override;
+  [[nodiscard]] env::SocketActivity activity() const override;
   [[nodiscard]] std::string_view peer_common_name() const override;
   [[nodiscard]] const env::MemberCertificate* member_certificate() const override {
     return session_ == nullptr ? nullptr : session_->member_certificate();

@@ -22,6 +22,7 @@ class PartitionableTransport::Stream final : public env::Stream, public env::Str
   void set_keepalive(const env::Keepalive& keepalive) override { below->set_keepalive(keepalive); }
   void set_reading(bool reads) override { below->set_reading(reads); }
   void limit_kernel_queue(std::size_t bytes) override { below->limit_kernel_queue(bytes); }
+  [[nodiscard]] env::SocketActivity activity() const override { return below->activity(); }
   [[nodiscard]] std::string_view peer_common_name() const override { return below->peer_common_name(); }
   [[nodiscard]] const env::MemberCertificate* member_certificate() const override {
     return below->member_certificate();

@@ -86,6 +86,9 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
       stream_->limit_kernel_queue(bytes);
     }
   }
+  [[nodiscard]] env::SocketActivity activity() const override {
+    return stream_ == nullptr ? env::SocketActivity() : stream_->activity();
+  }
   void set_reading(bool reads) override {
     if (stream_ != nullptr && !gone_) {
       stream_->set_reading(reads);

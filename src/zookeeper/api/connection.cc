@@ -1,7 +1,6 @@
 #include "zookeeper/api/connection.h"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <optional>
 #include <utility>
@@ -10,57 +9,25 @@
 #include "zookeeper/api/auth/credentials.h"
 #include "zookeeper/api/four_letter_words.h"
 #include "zookeeper/tree/clickhouse_keeper.h"
-#include "zookeeper/tree/frozen_nodes.h"
-#include "zookeeper/tree/long_response.h"
 #include "zookeeper/tree/write_request.h"
 
 namespace quorate::zookeeper {
 namespace {
 
-constexpr std::size_t kHeaderBytes = 8;         // RequestHeader
-constexpr std::size_t kReplyHeaderBytes = 16;   // ReplyHeader
 constexpr std::size_t kMaxConnectBytes = 1024;  // a ConnectRequest has 45 bytes
 constexpr std::size_t kPasswordBytes = 16;
-constexpr std::size_t kCopyBelow = 2048;  // copying a smaller response is cheaper than sending it as a separate chunk
-constexpr std::size_t kMaxReservedBytes = 4096;  // most buffer space to reserve for pending responses
 // A response to a four-letter word that is longer than this counts toward FrontEnd::long_text_bytes_.
 constexpr std::size_t kShortTextBytes = 64U << 10;
-// Above either of these two limits, the server stops reading from the client's socket.
-constexpr std::size_t kMaxInFlightBytes = 16U << 20;
-constexpr std::size_t kMaxUnsentBytesToRead = 4U << 20;
-// Small messages are collected in blocks of this size. While memory is short, it also replaces the limit above.
-constexpr std::size_t kOutputBlockBytes = 32U << 10;
-constexpr std::size_t kCopiesOfRequest = 2;       // the frame, and the command
-constexpr std::size_t kBytesBesideRequest = 256;  // its entries in the queues of the connection and the service
 // Time for the client of a closing connection to read the remaining output.
 constexpr Duration kTimeToRead = std::chrono::seconds(10);
 constexpr Duration kLinger = std::chrono::seconds(2);
-constexpr Duration kMaxPause = std::chrono::seconds(60);
-
-// Less than in the other APIs, because requests are pipelined and batched.
-constexpr Duration kCostOfZnodeRead = std::chrono::microseconds(1);
-constexpr Duration kCostOfZnodeWrite = std::chrono::microseconds(3);
+constexpr Duration kTimeToReadLongOutput = std::chrono::seconds(60);
+constexpr Duration kLivenessCheckInterval = std::chrono::seconds(1);  // of rpc::Connection::check_timeouts()
 
 constexpr std::int32_t kPing = std::to_underlying(tree::Operation::ping);
 constexpr std::int32_t kEventXid = -1;
 constexpr std::int32_t kPingXid = -2;
 constexpr std::int32_t kSyncConnected = 3;  // the state in a WatcherEvent
-
-/// True for pings and session closes, which bypass the fair queue and the request throttle. A delayed ping could let a
-/// live session expire, and a delayed close would keep a session open after its client has gone.
-bool is_about_session(std::int32_t operation) {
-  return operation == kPing || operation == std::to_underlying(tree::Operation::close_session);
-}
-
-/// True if the request throttle may reject this operation. `set_watches` is exempt, because clients do not retry it
-/// after an error and would lose their watches.
-bool may_be_refused(std::int32_t operation) {
-  return !is_about_session(operation) && operation != std::to_underlying(tree::Operation::set_watches) &&
-         operation != std::to_underlying(tree::Operation::set_watches2);
-}
-
-/// The bytes of a request that need a reservation: all or none.
-std::size_t large_part_of(std::size_t bytes) { return bytes > rpc::kSmallMessageBytes ? bytes : 0; }
 
 /// Empty if the request does not begin with a path.
 ByteView first_path_of(std::int32_t operation, ByteView body) {
@@ -88,8 +55,8 @@ Connection::Connection(FrontEnd& front_end, rpc::Output& output)
       output_(output),
       number_(++front_end.connections_made_),
       identities_{identity_of_address(output.remote())},
-      last_heard_(front_end.clock_.now()),
-      state_since_(last_heard_),
+      liveness_(front_end.clock_.now()),
+      state_since_(liveness_.heard()),
       established_(front_end.clock_.wall()) {
   if (const std::string_view subject = output_.peer_common_name(); !subject.empty()) {
     add_identity({.scheme = "x509", .id = std::string(subject)});
@@ -105,7 +72,7 @@ Connection::Connection(FrontEnd& front_end, rpc::Output& output)
 }
 
 Connection::~Connection() {
-  const std::optional<std::int32_t> length = input_.incomplete_length();
+  const std::optional<std::int32_t> length = inbound_.frames().incomplete_length();
   const bool expects_requests = state_ != State::closing && state_ != State::listing && !is_draining_;
   if (length && expects_requests) {
     report_broken("only part of a request arrived", *length, front_end_.config_.max_frame_bytes);
@@ -116,10 +83,7 @@ Connection::~Connection() {
   if (state_ != State::closing && !has_timed_out_) {
     ++front_end_.traffic_.dropped_connections;
   }
-  drop_throttled();
   front_end_.long_text_bytes_ -= long_text_bytes_;
-  front_end_.outstanding_requests_ -= counted_requests_;
-  front_end_.request_throttle_.wake(front_end_.outstanding_requests_);
   front_end_.remove_connection(identities_.front().id);
   front_end_.connections_.erase(this);
 }
@@ -127,13 +91,13 @@ Connection::~Connection() {
 // ---- input
 
 bool Connection::receive(Buffer bytes, Instant now) {
-  last_heard_ = now;
+  liveness_.on_read(now);
   front_end_.traffic_.received_bytes += bytes.size();
-  if (!throttled_) {
-    throttled_for_ = {};
+  if (service_ != nullptr) {
+    service_->touch();
   }
   if (state_ != State::closing) {
-    input_.add(std::move(bytes));
+    inbound_.add(std::move(bytes), now);
     is_calling_ = true;
     read_frames();
     is_calling_ = false;
@@ -150,78 +114,30 @@ std::size_t Connection::max_frame_bytes() const {
 }
 
 void Connection::read_frames() {
-  submit_throttled();
-  while (may_read() && reserve_next_frame()) {
-    const std::optional<Buffer> frame = input_.next(max_frame_bytes());
+  inbound_.retry_throttled();
+  while (may_read()) {
+    const std::optional<Buffer> frame = inbound_.next_frame(max_frame_bytes());
     if (!frame) {
-      if (const std::optional<std::int32_t> length = input_.refused_length()) {
+      if (const std::optional<std::int32_t> length = inbound_.frames().refused_length()) {
         refuse_frame(*length);
       }
       break;
     }
-    reserved_frame_bytes_ = 0;
     if (state_ == State::fresh) {
       connect(*frame);
     } else {
       handle_request(*frame);
     }
   }
-  count_held_requests();
-  update_reading();
-}
-
-void Connection::count_held_requests() {
-  // Do not count the requests of a client that is not reading its responses; they would throttle other clients.
-  const std::size_t requests = accepts_responses() ? in_flight_.size() : 0;
-  front_end_.outstanding_requests_ += requests - counted_requests_;
-  counted_requests_ = requests;
-  front_end_.request_throttle_.wake(front_end_.outstanding_requests_);
-}
-
-std::size_t Connection::outstanding_requests() const {
-  return front_end_.outstanding_requests_ - counted_requests_ + (accepts_responses() ? in_flight_.size() : 0);
+  // Stop reading while a four-letter word's long response is pending. A client such as `nc` half-closes the socket
+  // after the word, and reading that EOF would close the connection and truncate the response.
+  const bool awaits_text = state_ == State::listing || long_text_bytes_ > 0;
+  inbound_.set_reading(!awaits_text && (inbound_.frames().held_bytes() == 0 || may_read()));
 }
 
 bool Connection::may_read() const {
   const bool takes_requests = !is_draining_ && (state_ == State::fresh || state_ == State::open);
-  const bool has_waiting_request = kerberos_xid_ || waiter_.is_waiting() || throttled_ || awaits_reservation_;
-  if (!takes_requests || has_waiting_request) {
-    return false;
-  }
-  if (state_ == State::fresh) {
-    return true;
-  }
-  if (service_->is_full() || in_flight_bytes_ >= kMaxInFlightBytes) {
-    return false;
-  }
-  return accepts_responses() && !must_wait_for_responses();
-}
-
-bool Connection::must_wait_for_responses() const {
-  const std::size_t limit = front_end_.config_.max_outstanding_requests;
-  if (in_flight_.empty()) {
-    return false;
-  }
-  const bool lacks_memory = memory_ != nullptr && !memory_->may_keep(in_flight_bytes_ - large_in_flight_bytes_);
-  return lacks_memory || (limit != 0 && outstanding_requests() > limit);
-}
-
-bool Connection::accepts_responses() const {
-  if (!long_responses_.empty() || response_waiter_.is_waiting()) {
-    return false;
-  }
-  const std::size_t unsent = unsent_bytes();
-  return unsent < kOutputBlockBytes || (unsent < kMaxUnsentBytesToRead && !is_short_of_memory());
-}
-
-void Connection::update_reading() {
-  // Stop reading while a four-letter word's long response is pending. A client such as `nc` half-closes the socket
-  // after the word, and reading that EOF would close the connection and truncate the response.
-  const bool awaits_text = state_ == State::listing || long_text_bytes_ > 0;
-  const bool reads = !awaits_text && (state_ == State::closing || input_.held_bytes() == 0 || may_read());
-  if (reads != std::exchange(is_reading_, reads)) {
-    output_.set_reading(reads);
-  }
+  return takes_requests && !kerberos_xid_ && inbound_.takes_frames();
 }
 
 /// Handles a frame with an invalid length. This includes four-letter words, which arrive in place of the first frame's
@@ -254,7 +170,7 @@ void Connection::handle_four_letter_word(const std::string& word) {
   std::string argument;
   if (word == "stmk" && rejection.empty()) {
     constexpr std::size_t kMaskBytes = 8;
-    argument = input_.peek(word.size() + kMaskBytes).substr(word.size());
+    argument = inbound_.frames().peek(word.size() + kMaskBytes).substr(word.size());
     if (argument.size() < kMaskBytes) {
       return;  // this is called again when more bytes arrive
     }
@@ -292,8 +208,8 @@ void Connection::write_text(std::string text) {
   ++front_end_.traffic_.sent;
   long_text_bytes_ = text.size() > kShortTextBytes ? text.size() : 0;
   front_end_.long_text_bytes_ += long_text_bytes_;
-  append(Buffer::adopt(std::move(text)));
-  write_output();  // writes at once, because the client may have half-closed the socket already
+  outbound_.add_bytes(Buffer::adopt(std::move(text)));
+  outbound_.write();  // writes at once, because the client may have half-closed the socket already
   close_after_output("four_letter_word", false);
 }
 
@@ -312,7 +228,7 @@ void Connection::connect(const Buffer& frame) {
   }
   knows_read_only_ = !in.at_end();
   request.may_be_read_only = knows_read_only_ && in.boolean();
-  if (!front_end_.connection_throttle_.admit(request.session == 0, last_heard_)) {
+  if (!front_end_.connection_throttle_.admit(request.session == 0, inbound_.read_at())) {
     ++front_end_.traffic_.rejected_connections;
     close_after_output("connection_throttle", false);
     return;
@@ -322,6 +238,7 @@ void Connection::connect(const Buffer& frame) {
   front_end_.traffic_.continued_sessions += request.session == 0 ? 0 : 1;
   state_ = State::connecting;
   service_ = &front_end_.service_.connect(request, identities_, *this);
+  inbound_.open(*service_);
 }
 
 void Connection::handle_request(const Buffer& frame) {
@@ -351,37 +268,26 @@ void Connection::handle_request(const Buffer& frame) {
     write_response(xid, 0, tree::ErrorCode::authentication_required, {});
     close_after_output("authentication_required", true);
   } else {
-    admit({operation == kPing ? kPingXid : xid, operation, frame.slice(kHeaderBytes, frame.size() - kHeaderBytes),
-           last_heard_});
+    constexpr std::size_t kHeaderBytes = InboundFlow::kHeaderBytes;
+    inbound_.admit({.xid = operation == kPing ? kPingXid : xid,
+                    .operation = operation,
+                    .body = frame.slice(kHeaderBytes, frame.size() - kHeaderBytes),
+                    .since = inbound_.read_at()},
+                   fair_share());
   }
 }
 
-void Connection::admit(Request&& request) {
-  if (front_end_.config_.scheduler != nullptr && !is_about_session(request.operation)) {
-    service::FairQueue& queue = front_end_.config_.scheduler->requests;
-    if (flow_ == nullptr) {
-      // Anybody can claim any name in the scheme `digest`, so such a name earns no share.
-      const bool is_verified =
-          identities_.size() > 1 && (identities_[1].scheme == "x509" || identities_[1].scheme == "sasl");
-      flow_ = queue.flow_of(is_verified ? usage_source({}).user : "", output_.remote());
-    }
-    const Duration estimate = (tree::is_write(request.operation) ? kCostOfZnodeWrite : kCostOfZnodeRead) +
-                              service::cost_of({.written_bytes = request.body.size()});
-    request.permit = queue.try_admit(*flow_, estimate);
-    if (!request.permit) {
-      queued_ = std::move(request);
-      queue.enqueue(*flow_, estimate, waiter_,
-                    Callback<service::FairQueue::Permit>::to<&Connection::on_admitted>(this));
-      service_->touch();
-      return;
-    }
+service::FairQueue::Flow* Connection::fair_share() {
+  if (flow_ == nullptr && front_end_.config_.scheduler != nullptr) {
+    // Anybody can claim any name in the scheme `digest`, so such a name earns no share.
+    const bool is_verified =
+        identities_.size() > 1 && (identities_[1].scheme == "x509" || identities_[1].scheme == "sasl");
+    flow_ = front_end_.config_.scheduler->requests.flow_of(is_verified ? usage_source({}).user : "", output_.remote());
   }
-  throttle(std::move(request));
+  return flow_.get();
 }
 
-void Connection::on_admitted(std::uint64_t, service::FairQueue::Permit permit) {
-  queued_.permit = std::move(permit);
-  throttle(std::exchange(queued_, {}));
+void Connection::on_admitted(std::uint64_t) {
   read_frames();
   output_.request_flush();
 }
@@ -400,104 +306,14 @@ void Connection::add_watches(service::UsageTables& watches, std::size_t samples)
   }
 }
 
-void Connection::throttle(Request&& request) {
-  if (front_end_.config_.request_throttle.max_requests == 0 || is_about_session(request.operation) ||
-      front_end_.request_throttle_.admits(output_, outstanding_requests())) {
-    submit(std::move(request));
-    return;
-  }
-  throttled_ = std::make_unique<Request>(std::move(request));
-  throttled_since_ = front_end_.clock_.now();
-  front_end_.request_throttle_.enter(output_);
-  ++front_end_.traffic_.throttle_waits;
-  service_->touch();
-}
-
-void Connection::submit_throttled() {
-  if (throttled_ && front_end_.request_throttle_.admits(output_, outstanding_requests())) {
-    front_end_.request_throttle_.leave(output_);
-    throttled_for_ += front_end_.clock_.now() - throttled_since_;
-    submit(std::move(*std::exchange(throttled_, nullptr)));
-  }
-}
-
-void Connection::drop_throttled() {
-  if (std::exchange(throttled_, nullptr)) {
-    front_end_.request_throttle_.leave(output_);
-    ++front_end_.traffic_.dropped_requests;
-  }
-}
-
-/// True if the request must fail because it has waited too long in the throttle. The connection's waiting time
-/// (throttled_for_) is not enough to decide that, because this request may have arrived partway through the wait.
-bool Connection::has_waited_too_long(const Request& request) const {
-  const Duration limit = front_end_.config_.request_throttle.wait_time;
-  if (limit == Duration() || throttled_for_ <= limit) {
-    return false;
-  }
-  return front_end_.clock_.now() - request.since > limit && may_be_refused(request.operation);
-}
-
-void Connection::submit(Request&& request) {
-  const std::size_t bytes = kHeaderBytes + request.body.size();
-  in_flight_.push_back({.bytes = bytes,
-                        .operation = request.operation,
-                        .since = request.since,
-                        .body = request.body,
-                        .permit = std::move(request.permit)});
-  in_flight_bytes_ += bytes;
-  large_in_flight_bytes_ += large_part_of(bytes);
-  if (has_waited_too_long(request)) {
-    ++front_end_.traffic_.throttled_requests;
-    service_->refuse(request.xid, tree::ErrorCode::throttled);
-  } else {
-    service_->submit(request.xid, request.operation, std::move(request.body));
-  }
-}
-
 // ---- memory
 
 rpc::MemoryUse Connection::memory_use() const {
-  const std::size_t waiting = queued_.body.size() + (throttled_ != nullptr ? throttled_->body.size() : 0);
-  const std::size_t large = large_in_flight_bytes_ + large_part_of(waiting);
-  const std::size_t small = in_flight_bytes_ + waiting - large;
-  const std::size_t input = input_.held_bytes() - std::min(input_.held_bytes(), reserved_frame_bytes_);
-  rpc::MemoryUse use{.kept = input + kCopiesOfRequest * small + in_flight_.size() * kBytesBesideRequest +
-                             (service_ != nullptr ? service_->held_bytes() : 0),
-                     .reserved = kCopiesOfRequest * (reserved_frame_bytes_ + large),
-                     .incomplete = is_reading_ ? kCopiesOfRequest * reserved_frame_bytes_ : 0};
-  if (long_responses_.empty()) {
-    use.responses = unwritten_bytes_;
-  } else {  // this output drains only after further slices, which need room among the responses
-    use.kept += unwritten_bytes_ + long_responses_.waiting_bytes() + long_responses_.view_bytes();
-  }
-  if (const std::size_t unsent = output_.unsent_bytes(); unsent > 0 && unsent < largest_chunk_bytes_) {
-    use.responses += largest_chunk_bytes_ - unsent;  // a chunk is freed only with its last byte
-  }
+  rpc::MemoryUse use = inbound_.memory_use();
+  const rpc::MemoryUse output = outbound_.memory_use();
+  use.kept += output.kept + (service_ != nullptr ? service_->held_bytes() : 0);
+  use.responses += output.responses;
   return use;
-}
-
-bool Connection::reserve_next_frame() {
-  const std::size_t length = large_part_of(input_.next_length());
-  if (length == 0 || length > max_frame_bytes() || reserved_frame_bytes_ != 0) {
-    return true;
-  }
-  awaits_reservation_ = !output_.reserve(kCopiesOfRequest * length);
-  reserved_frame_bytes_ = awaits_reservation_ ? 0 : length;
-  return !awaits_reservation_;
-}
-
-void Connection::on_reserved() {
-  awaits_reservation_ = false;
-  reserved_frame_bytes_ = input_.next_length();
-}
-
-bool Connection::is_short_of_memory() const {
-  return memory_ != nullptr && memory_->is_short(rpc::ClientMemory::Account::responses);
-}
-
-bool Connection::admit_response(std::size_t bytes) {
-  return bytes <= rpc::kSmallMessageBytes || response_waiter_.has_room();
 }
 
 void Connection::on_room_for_response(std::uint64_t) {
@@ -508,34 +324,40 @@ void Connection::on_room_for_response(std::uint64_t) {
 }
 
 bool Connection::admit_watches(bool are_restored) {
-  if (memory_ == nullptr) {
+  const rpc::ClientMemory* const memory = output_.memory();
+  if (memory == nullptr) {
     return true;
   }
   const std::size_t own_bytes = service_->held_bytes();
-  const bool has_room = are_restored ? memory_->may_buffer(own_bytes) : memory_->may_keep(own_bytes);
+  const bool has_room = are_restored ? memory->may_buffer(own_bytes) : memory->may_keep(own_bytes);
   if (!has_room && front_end_.config_.on_refused_watch) {
     front_end_.config_.on_refused_watch(output_.remote());
   }
   return has_room;
 }
 
-/// The client's pings are unread, or queued behind the request that waits. It gives up after 2/3 of the session timeout
-/// without a message, so it gets the response to a ping in advance.
-void Connection::keep_client_waiting(Instant now) {
-  constexpr Duration kCheckInterval = std::chrono::seconds(1);
-  last_heard_ = now;
-  service_->touch();
-  const bool is_due = now + kCheckInterval - last_.at >= std::chrono::milliseconds(timeout_ms_) / 3;
-  if (is_due && service_->is_confirmed() && !long_responses_.is_inside_frame()) {
-    tree::JuteWriter ping;  // without a zxid, because it may overtake events
-    ping.integers(static_cast<std::int32_t>(kReplyHeaderBytes), kPingXid, std::int64_t{-1}, std::int32_t{0});
-    output_.write(std::array{Buffer::adopt(ping.take())});
+// ---- the session
+
+bool Connection::check_liveness(Instant now) {
+  const bool is_congested = !inbound_.is_reading() || !accepts_responses() || output_.unsent_bytes() > 0;
+  const bool needs_sample = is_congested || liveness_.needs_sample();
+  if (liveness_.on_sample(needs_sample ? std::optional(output_.activity()) : std::nullopt, now)) {
+    service_->touch();
   }
+  return !liveness_.is_dead(now);
 }
 
-/// The limit for the point-in-time views of all long responses.
-std::size_t Connection::max_view_bytes() const {
-  return memory_ != nullptr ? memory_->limit_bytes() / 4 : tree::FrozenReaders::kMaxBytes;
+/// Clients give up after 2/3 of the session timeout without a message.
+void Connection::hurry_oldest_request(Instant now) {
+  const Instant since = std::max(last_.at, inbound_.oldest_since().value_or(last_.at));
+  const bool is_waiting = outbound_.has_long_response() || inbound_.oldest_since();
+  const bool is_late = is_waiting && now + kLivenessCheckInterval - since >= std::chrono::milliseconds(timeout_ms_) / 3;
+  // A client that has not read its earlier responses waits for itself, and not for us.
+  const bool is_overdue = is_late && output_.unsent_bytes() == 0 && !liveness_.has_backlog();
+  if (is_overdue && inbound_.hurry()) {
+    output_.request_flush();
+  }
+  outbound_.set_overdue(is_overdue);
 }
 
 // ---- callbacks from the service
@@ -544,24 +366,18 @@ void Connection::on_connected(const ZnodeSession& session) {
   state_ = State::open;
   session_ = session.id;
   timeout_ms_ = session.timeout_ms;
+  liveness_.set_timeout(std::chrono::milliseconds(timeout_ms_));
   last_ = {.operation = kConnectOperation, .xid = 0, .at = front_end_.clock_.now()};
   write_connect_response(session);  // also requests a flush, which reads the frames after the ConnectRequest
 }
 
 void Connection::on_response(const ZnodeResponse& response) {
-  if (response.xid == kPingXid) {  // a ping's response may overtake other responses
-    const auto ping = std::ranges::find(in_flight_, kPing, &InFlight::operation);
-    std::rotate(in_flight_.begin(), ping, ping == in_flight_.end() ? ping : ping + 1);
-  }
-  InFlight request = std::move(in_flight_.front());
-  in_flight_.pop_front();
-  in_flight_bytes_ -= request.bytes;
-  large_in_flight_bytes_ -= large_part_of(request.bytes);
+  InboundFlow::Request request = inbound_.complete(response.xid);
   if (request.permit) {
     const Duration surplus = service::cost_of({.read_bytes = response.body.size(), .work = response.work});
     request.permit.settle(surplus);
     front_end_.config_.scheduler->usage.count(
-        1, request.permit.estimate() + surplus, request.bytes + response.body.size(),
+        1, request.permit.estimate() + surplus, request.bytes() + response.body.size(),
         [&] { return usage_source(first_path_of(request.operation, request.body.view())); });
   }
   const Instant now = front_end_.clock_.now();
@@ -579,7 +395,8 @@ void Connection::on_response(const ZnodeResponse& response) {
            .at = now,
            .latency = latency};
   if (response.long_body != nullptr) {
-    begin_long_response(response);
+    outbound_.add_long_response(response);
+    request_flush();
   } else {
     write_response(response.xid, response.zxid, response.error, response.body);
   }
@@ -590,7 +407,7 @@ void Connection::on_event(const ZnodeEvent& event) {
   body.int32(static_cast<std::int32_t>(event.type));
   body.int32(kSyncConnected);
   body.string(event.path);
-  front_end_.traffic_.event_bytes += kReplyHeaderBytes + body.size();
+  front_end_.traffic_.event_bytes += ReplyHeader::kBytes + body.size();
   if (service::ClientScheduler* const scheduler = front_end_.config_.scheduler; scheduler != nullptr) {
     scheduler->usage.count(0, service::kCostOfEvent, body.size(), [&] { return usage_source(event.path); });
   }
@@ -617,7 +434,7 @@ void Connection::on_closed(DisconnectReason reason) {
       close_after_output("client_has_seen_more", false);
       break;
     case DisconnectReason::unavailable:
-      front_end_.traffic_.failed_requests += in_flight_.size();
+      front_end_.traffic_.failed_requests += inbound_.in_flight();
       close_after_output("unavailable", false);
       break;
     case DisconnectReason::refused: close_after_output("refused_request", true); break;
@@ -638,7 +455,8 @@ void Connection::write_connect_response(const ZnodeSession& session) {
   }
   count_sent(out.size());
   out.patch_int32(0, static_cast<std::int32_t>(out.size() - sizeof(std::int32_t)));
-  append(Buffer::adopt(out.take()));
+  outbound_.add_bytes(Buffer::adopt(out.take()));
+  request_flush();
 }
 
 void Connection::count_received() {
@@ -655,86 +473,42 @@ void Connection::count_sent(std::size_t bytes) {
 }
 
 void Connection::write_response(std::int32_t xid, std::int64_t zxid, tree::ErrorCode error, const Buffer& body) {
-  count_sent(kReplyHeaderBytes + body.size());
-  // Reserve buffer space for the other in-flight requests: their responses usually follow at once, with similar sizes.
-  if (small_.size() == 0) {
-    const std::size_t bytes = sizeof(std::int32_t) + kReplyHeaderBytes + (body.size() < kCopyBelow ? body.size() : 0);
-    small_.reserve(std::min(bytes * (in_flight_.size() + 1), kMaxReservedBytes));
-  }
-  small_.integers(static_cast<std::int32_t>(kReplyHeaderBytes + body.size()), xid, zxid, std::to_underlying(error));
-  unwritten_bytes_ += sizeof(std::int32_t) + kReplyHeaderBytes;
-  append(body);
+  count_sent(ReplyHeader::kBytes + body.size());
+  outbound_.add_response({xid, zxid, error}, body, inbound_.in_flight());
+  request_flush();
 }
 
-void Connection::append(const Buffer& bytes) {
-  unwritten_bytes_ += bytes.size();
-  if (bytes.size() < kCopyBelow) {
-    small_.encoded(bytes.view());
-    if (small_.size() >= kOutputBlockBytes) {
-      chunks_.push_back(Buffer::copy_of(small_.take()));  // without its spare capacity
-    }
-  } else {
-    chunks_.push_back(Buffer::copy_of(small_.take()));
-    chunks_.push_back(bytes);
-    largest_chunk_bytes_ = std::max(largest_chunk_bytes_, bytes.size());
-    output_.count_memory();
-  }
-  if (!is_calling_) {
-    output_.request_flush();
-  }
-}
-
-void Connection::begin_long_response(const ZnodeResponse& response) {
-  response.long_body->view().set_shared_limit(max_view_bytes());
-  if (unwritten_bytes_ > 0) {
-    chunks_.push_back(Buffer::adopt(small_.take()));
-  }
-  long_responses_.add(std::exchange(chunks_, {}), response);
-  unwritten_bytes_ = 0;
+void Connection::request_flush() {
   if (!is_calling_) {
     output_.request_flush();
   }
 }
 
 void Connection::continue_long_response() {
-  if (long_responses_.is_lost()) {
-    if (state_ != State::closing) {
-      report_broken("the znodes in a large response changed too much before the client read it",
-                    static_cast<std::int64_t>(unsent_bytes()), max_view_bytes());
-      close_after_output("long_answer_lost", false);
-    }
-    drops_output_ = true;
-  } else if (long_responses_.may_make_slice()) {
-    // Reset the timeouts: the client is reading the response, or is waiting for this server.
-    last_heard_ = state_since_ = front_end_.clock_.now();
-    largest_chunk_bytes_ = std::max(largest_chunk_bytes_, tree::LongResponse::kSliceBytes);
-    if (is_short_of_memory() && !response_waiter_.has_room()) {
-      long_responses_.give_way();
-    } else if (const std::optional<std::size_t> bytes = long_responses_.make_slice()) {
-      count_sent(*bytes);
-      if (service::ClientScheduler* const scheduler = front_end_.config_.scheduler; scheduler != nullptr) {
-        scheduler->usage.count(0, service::cost_of({.written_bytes = *bytes}), *bytes,
-                               [this] { return usage_source({}); });
-      }
-    }
+  if (outbound_.has_long_response() && outbound_.may_make_slice()) {
+    state_since_ = front_end_.clock_.now();  // a closing connection stays open while its client reads the response
   }
-}
-
-void Connection::write_output() {
-  if (unwritten_bytes_ > 0 && long_responses_.empty()) {
-    chunks_.push_back(Buffer::adopt(small_.take()));
-    output_.write(chunks_);
-    chunks_.clear();
-    unwritten_bytes_ = 0;
+  if (const std::optional<std::size_t> bytes = outbound_.continue_long_response()) {
+    count_sent(*bytes);
+    if (service::ClientScheduler* const scheduler = front_end_.config_.scheduler; scheduler != nullptr) {
+      scheduler->usage.count(0, service::cost_of({.written_bytes = *bytes}), *bytes,
+                             [this] { return usage_source({}); });
+    }
   }
 }
 
 bool Connection::flush() {
-  if (unsent_bytes() == 0) {
-    largest_chunk_bytes_ = 0;
+  if (outbound_.is_lost()) {
+    if (state_ != State::closing) {
+      report_broken("the znodes in a large response changed too much before the client read it",
+                    static_cast<std::int64_t>(outbound_.unsent_bytes()), outbound_.max_view_bytes());
+      close_after_output("long_answer_lost", false);
+    }
+    return false;
   }
-  if (!long_responses_.empty() && !drops_output_) {
-    continue_long_response();
+  continue_long_response();
+  if (state_ == State::open && !inbound_.is_reading() && liveness_.awaits_sample(front_end_.clock_.now())) {
+    service_->touch();  // a session of a second or less could expire between two samples
   }
   if (state_ != State::closing) {
     is_calling_ = true;
@@ -746,31 +520,23 @@ bool Connection::flush() {
     read_frames();  // the responses just produced may have made room for buffered requests
     is_calling_ = false;
   }
-  const bool is_drained = in_flight_.empty() && !waiter_.is_waiting();
-  if (is_draining_ && state_ != State::closing && is_drained) {
+  if (is_draining_ && state_ != State::closing && inbound_.is_drained()) {
     close_after_output("NO_ERROR", false);
   }
-  if (drops_output_) {
-    return false;
-  }
   const bool was_full = !accepts_responses();
-  write_output();
+  outbound_.write();
   if (was_full && accepts_responses()) {
     output_.request_flush();  // the service may have held back responses while the output was full
   }
-  if (!long_responses_.empty()) {
-    if (!response_waiter_.is_waiting()) {
-      long_responses_.request_slice();
-    }
-    return true;
-  }
-  return state_ != State::closing || lets_client_read_ || output_.unsent_bytes() > 0;
+  const bool has_output = outbound_.has_long_response() || output_.unsent_bytes() > 0;
+  return state_ != State::closing || lets_client_read_ || has_output;
 }
 
 /// Called when the socket has sent all output. Returns true if a flush is needed. A flush costs another loop iteration,
 /// so it is skipped if the client already has all its responses.
 bool Connection::on_drained() {
-  return state_ != State::open || !in_flight_.empty() || input_.held_bytes() > 0 || !long_responses_.empty();
+  return state_ != State::open || inbound_.in_flight() > 0 || inbound_.frames().held_bytes() > 0 ||
+         outbound_.has_long_response();
 }
 
 // ---- closing
@@ -782,19 +548,11 @@ void Connection::close_after_output(std::string_view reason, bool lets_client_re
   state_ = State::closing;
   state_since_ = front_end_.clock_.now();
   lets_client_read_ = lets_client_read;
-  input_ = {};
   kerberos_.reset();
   listed_.reset();
-  waiter_.cancel();
-  drop_throttled();
-  in_flight_ = {};
-  in_flight_bytes_ = large_in_flight_bytes_ = reserved_frame_bytes_ = 0;
-  queued_ = {};
-  count_held_requests();
+  inbound_.close();
   output_.on_connection_ended(reason);
-  if (!is_calling_) {
-    output_.request_flush();
-  }
+  request_flush();
 }
 
 void Connection::shut_down() { is_draining_ = true; }
@@ -805,7 +563,7 @@ void Connection::leave() {
 }
 
 bool Connection::check_timeouts(Instant now) {
-  if (long_responses_.is_lost()) {
+  if (outbound_.is_lost()) {
     output_.request_flush();
   }
   switch (state_) {
@@ -819,19 +577,14 @@ bool Connection::check_timeouts(Instant now) {
     case State::listing: return true;     // no timeout: the server is still building a four-letter word's output
     case State::connecting: return true;  // the service enforces its own connect timeout
     case State::open:
-      if (const bool waits_for_server = waits_for_memory() || !long_responses_.empty();
-          waits_for_server && output_.unsent_bytes() == 0) {
-        keep_client_waiting(now);
+      has_timed_out_ = !check_liveness(now);
+      if (!has_timed_out_) {
+        hurry_oldest_request(now);
       }
-      if (!is_reading_ && now - last_heard_ < std::chrono::milliseconds(timeout_ms_) + kMaxPause) {
-        service_->touch();  // keep the session alive: reading is paused, so the client's pings are unread
-      }
-      has_timed_out_ =
-          now - last_heard_ >= std::chrono::milliseconds(timeout_ms_) + (is_reading_ ? Duration() : kMaxPause);
       return !has_timed_out_;
     case State::closing:
-      if (long_text_bytes_ > 0 || !long_responses_.empty()) {
-        return now - state_since_ < kMaxPause;
+      if (long_text_bytes_ > 0 || outbound_.has_long_response()) {
+        return now - state_since_ < kTimeToReadLongOutput;
       }
       return now - state_since_ < (output_.unsent_bytes() > 0 ? kTimeToRead : kLinger);
   }
@@ -848,14 +601,14 @@ ConnectionReport Connection::report() const {
   return {.number = number_,
           .remote = std::string(output_.remote()),
           .traffic = traffic_,
-          .pending = in_flight_.size(),
-          .is_read = is_reading_,
-          .has_unsent = unsent_bytes() > 0,
+          .pending = inbound_.in_flight(),
+          .is_read = inbound_.is_reading(),
+          .has_unsent = outbound_.unsent_bytes() > 0,
           .session = session_,
           .timeout_ms = timeout_ms_,
           .established = established_,
           .last = last_,
-          .remaining = std::max(Duration(), last_heard_ + timeout - front_end_.clock_.now())};
+          .remaining = std::max(Duration(), liveness_.heard() + timeout - front_end_.clock_.now())};
 }
 
 }  // namespace quorate::zookeeper

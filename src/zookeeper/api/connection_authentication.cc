@@ -44,7 +44,6 @@ void Connection::authenticate(std::int32_t xid, tree::JuteReader packet) {
     close_after_output("authentication_failed", true);
     return;
   }
-  service_->touch();
   add_session_identity(std::move(*identity));
   write_response(xid, 0, tree::ErrorCode::ok, {});
 }
@@ -54,7 +53,6 @@ void Connection::authenticate(std::int32_t xid, tree::JuteReader packet) {
 void Connection::check_ensemble(std::int32_t xid, ByteView name) {
   const FrontEndConfig& config = front_end_.config_;
   if (name.empty() || config.ensemble_names->empty() || std::ranges::count(*config.ensemble_names, name) > 0) {
-    service_->touch();
     write_response(xid, 0, tree::ErrorCode::ok, {});
     return;
   }
@@ -66,7 +64,6 @@ void Connection::check_ensemble(std::int32_t xid, ByteView name) {
 
 void Connection::continue_sasl(std::int32_t xid, tree::JuteReader request) {
   const ByteView token = request.string();
-  service_->touch();
   if (front_end_.config_.kerberos != nullptr) {
     continue_kerberos(xid, token);
   } else if (front_end_.config_.sasl_users) {

@@ -40,7 +40,6 @@ struct FakeSession final : ZnodeConnection {
     }
   }
   void touch() override { ++touches; }
-  [[nodiscard]] bool is_confirmed() const override { return has_confirmation; }
   void resume() override { ++resumptions; }
   [[nodiscard]] bool is_full() const override { return requests.size() >= max_pending; }
   [[nodiscard]] std::size_t pending() const override { return requests.size(); }
@@ -62,7 +61,6 @@ struct FakeSession final : ZnodeConnection {
   std::int64_t zxid = 0;
   int touches = 0;
   int resumptions = 0;
-  bool has_confirmation = true;
   bool responds_at_once = false;
 };
 
@@ -138,7 +136,8 @@ struct FakeServerInfo final : ServerInfo {
 /// The client side of a connection.
 class FakeClient final : public rpc::Output {
  public:
-  FakeClient(FrontEnd& front_end, FakeClock& clock) : clock_(clock), connection(front_end.accept(*this)) {}
+  FakeClient(FrontEnd& front_end, FakeClock& clock, rpc::ClientMemory* memory = nullptr)
+      : clock_(clock), memory_(memory), connection(front_end.accept(*this)) {}
 
   [[nodiscard]] std::string_view remote() const override { return "10.0.0.7:4711"; }
   [[nodiscard]] std::string_view peer_common_name() const override { return common_name; }
@@ -149,6 +148,8 @@ class FakeClient final : public rpc::Output {
   }
   [[nodiscard]] std::size_t unsent_bytes() const override { return unread.size(); }
   void set_reading(bool server_reads) override { is_read = server_reads; }
+  [[nodiscard]] env::SocketActivity activity() const override { return socket; }
+  [[nodiscard]] rpc::ClientMemory* memory() const override { return memory_; }
   bool reserve(std::size_t /*bytes*/) override { return grants_reservations; }
   void request_flush() override { ++flushes; }
   void on_connection_ended(std::string_view reason) override { ended = reason; }
@@ -197,6 +198,7 @@ class FakeClient final : public rpc::Output {
   std::string received;
   std::string unread;  ///< output that is stuck in the server because the client does not read
   std::string_view ended;
+  env::SocketActivity socket;
   bool grants_reservations = true;
   bool reads = true;
   bool is_read = true;
@@ -205,6 +207,7 @@ class FakeClient final : public rpc::Output {
 
  private:
   FakeClock& clock_;
+  rpc::ClientMemory* const memory_;
 
  public:
   std::unique_ptr<rpc::Connection> connection;

@@ -5,7 +5,7 @@
 //   1. It allocates at most twice the bytes that have arrived, and never more than their frame needs.
 //   2. A returned frame of less than 4 KiB is a copy, so that a small request does not keep a large block of received
 //      bytes alive.
-// Owned by a Connection.
+// Owned by an InboundFlow.
 
 #include <cstddef>
 #include <cstdint>

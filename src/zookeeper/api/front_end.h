@@ -108,6 +108,7 @@ class FrontEnd {
 
  private:
   friend class Connection;
+  friend class InboundFlow;
   struct Address {
     std::size_t connections = 0;
     /// True once a refused connection from this address was reported; reset when it is below its limit again.

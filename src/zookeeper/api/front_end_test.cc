@@ -326,11 +326,24 @@ TEST_F(FrontEndTest, AClientThatDoesNotReadIsNotRead) {
   EXPECT_TRUE(session().requests.empty());
   EXPECT_FALSE(client->is_read);
   EXPECT_TRUE(client->is_open);
-  EXPECT_TRUE(client->connection->check_timeouts(clock.time));
-  EXPECT_EQ(session().touches, 1) << "its pings wait in the socket, so the session must not end";
+
+  const int touches = session().touches;
+  const auto is_open_after = [this](int elapsed) {
+    clock.time += std::chrono::seconds(elapsed);
+    const bool is_open = client->connection->check_timeouts(clock.time);
+    client->flush();
+    return is_open;
+  };
+  EXPECT_TRUE(is_open_after(3));
+  EXPECT_EQ(session().touches, touches) << "waiting is no sign of life";
+  client->socket = {.arrived_bytes = 100, .has_unread = true};
+  EXPECT_TRUE(is_open_after(3));
+  EXPECT_GT(session().touches, touches) << "a ping waits in the socket";
+  EXPECT_TRUE(is_open_after(9));
+  EXPECT_FALSE(is_open_after(1));
 }
 
-TEST_F(FrontEndTest, ALargeRequestWaitsForItsReservationAndKeepsItsSession) {
+TEST_F(FrontEndTest, ALargeRequestWaitsForItsReservation) {
   connect();
   client->grants_reservations = false;
   const std::string large = FakeClient::framed(FakeClient::request(2, kCreate, std::string(100'000, 'x')));
@@ -340,13 +353,10 @@ TEST_F(FrontEndTest, ALargeRequestWaitsForItsReservationAndKeepsItsSession) {
   EXPECT_FALSE(client->is_read);
   EXPECT_EQ(client->connection->memory_use().incomplete, 0U) << "the client is not to blame";
 
-  clock.time += std::chrono::minutes(5);
+  clock.time += std::chrono::seconds(7);
   EXPECT_TRUE(client->connection->check_timeouts(clock.time));
-  EXPECT_GT(session().touches, 0);
-  EXPECT_EQ(client->next_frame(), header(-2, -1));
-  session().has_confirmation = false;
-  EXPECT_TRUE(client->connection->check_timeouts(clock.time));
-  EXPECT_EQ(client->received, "") << "the session may have expired";
+  client->flush();
+  EXPECT_EQ(client->received, "") << "no response without a request";
 
   client->connection->on_reserved();
   client->flush();
@@ -486,17 +496,6 @@ TEST_F(FrontEndTest, TooManyNewSessionsAreSentAway) {
   FakeClient later(*front_end, clock);
   later.send_frame(FakeClient::connect_request());
   EXPECT_EQ(service.sessions.size(), 2U);
-}
-
-TEST_F(FrontEndTest, APingMayOvertakeOtherRequests) {
-  connect();
-  client->send_frame(FakeClient::request(1, kCreate, "12345678"));
-  client->send_frame(FakeClient::request(-2, static_cast<std::int32_t>(tree::Operation::ping)));
-  std::swap(session().requests.front(), session().requests.back());
-  session().respond("");
-  client->flush();
-  EXPECT_EQ(client->next_frame(), header(-2, 1));
-  EXPECT_EQ(front_end->report().connections.at(0).last.operation, static_cast<std::int32_t>(tree::Operation::ping));
 }
 
 TEST_F(FrontEndTest, XidsMayWrapAround) {

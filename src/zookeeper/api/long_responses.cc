@@ -19,10 +19,6 @@ std::size_t LongResponses::view_bytes() const {
   return bytes;
 }
 
-bool LongResponses::is_inside_frame() const {
-  return !responses_.empty() && responses_.front().response.long_body->is_measured();
-}
-
 void LongResponses::add(std::vector<Buffer> before, const ZnodeResponse& response) {
   for (const Buffer& bytes : before) {
     waiting_bytes_ += bytes.size();

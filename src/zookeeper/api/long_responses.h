@@ -6,7 +6,7 @@
 //   2. A slice is built only after the socket has accepted most or all of the previous one.
 //   3. The connections of a port wait in one queue, and each slice gets its own loop iteration, so a ping waits for at
 //      most one slice.
-// Owned by a connection, on the loop.
+// Owned by an OutboundFlow, on the loop.
 
 #include <cstddef>
 #include <cstdint>
@@ -32,8 +32,6 @@ class LongResponses {
   [[nodiscard]] std::size_t waiting_bytes() const { return waiting_bytes_; }
   /// The memory of the responses' point-in-time views.
   [[nodiscard]] std::size_t view_bytes() const;
-  /// True if a part of a frame has been written.
-  [[nodiscard]] bool is_inside_frame() const;
   /// True if the first queued response was invalidated and can never be completed.
   [[nodiscard]] bool is_lost() const;
 

@@ -90,7 +90,7 @@ TEST_F(RequestThrottleTest, ClientsTakeTurnsAboveTheLimit) {
 
 TEST_F(RequestThrottleTest, ASessionGoesOnAndEndsWithoutWaiting) {
   send(0, {Operation::create, Operation::create, Operation::create});
-  EXPECT_EQ(service.sessions[0]->touches, 1) << "the request that waits";
+  EXPECT_EQ(service.sessions[0]->touches, 1) << "for the bytes that arrived";
   send(1, {Operation::ping});
   send(2, {Operation::close_session});
   EXPECT_EQ(submitted(), "211");

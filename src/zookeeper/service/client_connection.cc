@@ -121,13 +121,6 @@ void ClientConnection::submit(std::int32_t xid, std::int32_t operation, Buffer b
     return;
   }
   QUORATE_ASSERT(session_ != 0, "requests come after on_connected()", number_);
-  touch();
-  if (operation == std::to_underlying(Operation::ping) &&
-      std::ranges::any_of(operations_, &ClientRequest::changes_members)) {
-    // Reply to the ping at once, or the client would time out during the reconfig and drop the connection.
-    respond(xid, node_.tree.store().zxid(), ErrorCode::ok);
-    return;
-  }
   operations_.push_back({.xid = xid, .operation = operation, .kind = kind_of(operation), .body = std::move(body)});
   ClientRequest& request = operations_.back();
   if (request.kind == Kind::write &&
@@ -187,7 +180,6 @@ bool ClientConnection::has_space_for(const ClientRequest& write) {
 
 void ClientConnection::refuse(std::int32_t xid, ErrorCode error) {
   if (client_ != nullptr) {
-    touch();
     operations_.push_back({.xid = xid, .kind = Kind::local, .error = error});
     run();
   }

@@ -9,8 +9,7 @@
 //
 // A write is not proposed while an earlier sync is pending; otherwise, in "sync, get, set", the get could see the set.
 // Writes also wait behind many or large reads, and behind a read that is blocked by a slow client. A write that reaches
-// the leader out of order has no effect. It is resent, with all later writes, when the earlier requests are done. Only
-// pings may overtake a `reconfig`, because it may take longer than the client's timeout.
+// the leader out of order has no effect. It is resent, with all later writes, when the earlier requests are done.
 //
 // Invariants:
 //   1. The invariants of connection_interface.h.
@@ -69,7 +68,6 @@ class ClientConnection final : public ZnodeConnection {
   void submit(std::int32_t xid, std::int32_t operation, Buffer body) override;
   void refuse(std::int32_t xid, tree::ErrorCode error) override;
   void touch() override;
-  [[nodiscard]] bool is_confirmed() const override;
   void resume() override { run(); }
   [[nodiscard]] bool is_full() const override;
   [[nodiscard]] std::size_t pending() const override { return operations_.size(); }
@@ -143,6 +141,8 @@ class ClientConnection final : public ZnodeConnection {
   [[nodiscard]] bool may_watch(ByteView path);
   void watch(ByteView path, WatchKind kind);
 
+  /// True if the leader has confirmed the session recently. Only then may the client get any message.
+  [[nodiscard]] bool is_confirmed() const;
   void renew();
   void on_renewed(const service::Response& response);
   void hold(Held held);
@@ -172,7 +172,7 @@ class ClientConnection final : public ZnodeConnection {
   bool is_waiting_ = false;               ///< the first pending request is a read, delayed by must_wait()
   bool is_running_ = false;
 
-  Instant heard_;      ///< when the client's last message arrived
+  Instant heard_;      ///< when the client last showed that it is alive
   Instant requested_;  ///< when the last session renewal was requested
   Instant confirmed_;  ///< when the last successful session renewal was requested
   Ticket renewal_ = 0;

@@ -150,6 +150,7 @@ class TestClient final : public ZnodeClient {
 
   /// Returns the request's xid.
   std::int32_t submit(tree::Operation operation, ByteView body) {
+    connection->touch();
     connection->submit(++last_xid, std::to_underlying(operation), Buffer::copy_of(body));
     return last_xid;
   }
@@ -161,7 +162,10 @@ class TestClient final : public ZnodeClient {
   void read(tree::Operation operation, ByteView path, bool watch = false) {
     submit(operation, tree::test::read_body(path, watch));
   }
-  void ping() { connection->submit(-2, std::to_underlying(tree::Operation::ping), {}); }
+  void ping() {
+    connection->touch();
+    connection->submit(-2, std::to_underlying(tree::Operation::ping), {});
+  }
   /// The data in the response to a getData.
   [[nodiscard]] std::string data(std::size_t response) const {
     tree::JuteReader in(responses.at(response).body.view());

@@ -5,8 +5,8 @@
 // RequestHeader, unchanged. A response has the fields of the ReplyHeader and the bytes after it.
 //
 // Invariants, for one connection:
-//   1. Responses are delivered in request order, except that a ping may complete earlier. Requests also take effect in
-//      that order: a read sees the writes before it, and not those after it.
+//   1. Responses are delivered in request order, also those to pings. Requests take effect in that order
+//      too: a read sees the writes before it, and not those after it.
 //   2. An event is reported before the response to any read that can observe its change, and before the response to the
 //      write that caused it. Events are delivered in zxid order.
 //   3. After on_closed(), and after close(), nothing is reported.
@@ -115,10 +115,9 @@ class ZnodeConnection {
   /// Rejects a request instead of submitting it. The client gets `error` after the responses to earlier requests.
   virtual void refuse(std::int32_t xid, tree::ErrorCode error) = 0;
 
-  /// Reports that the client is alive. Needed only for messages that do not go through submit(), such as auth packets.
+  /// Reports that the client is alive (client_liveness.h). Nothing else renews the session: a request may be submitted
+  /// long after it arrived.
   virtual void touch() = 0;
-  /// True if the leader has confirmed the session recently. Only then may the client get any message.
-  [[nodiscard]] virtual bool is_confirmed() const { return true; }
 
   /// Resumes serving reads. Call it when ZnodeClient::accepts_responses() becomes true again.
   virtual void resume() = 0;

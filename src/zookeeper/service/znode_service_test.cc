@@ -594,7 +594,7 @@ TEST(znode_service, responds_to_pings_while_the_servers_change) {
   client.submit(Operation::reconfigure, {});
   client.read(Operation::exists, "/a");
   client.ping();
-  EXPECT_EQ(client.hear(), Strings{"ok -2"}) << "the others wait";
+  EXPECT_EQ(client.hear(), Strings{}) << "no response overtakes another";
 }
 
 TEST(znode_service, a_refused_reconfig_takes_a_zxid) {  // as in ZooKeeper, like every write that fails

@@ -140,6 +140,7 @@ void ZnodeTestClient::on_connected(const zookeeper::ZnodeSession& session) {
 void ZnodeTestClient::send_request(Purpose what, zookeeper::tree::Operation operation, std::string body) {
   requested_.push_back({what, deps_.history.newest_zxid});
   sent_ = now();
+  connection_->touch();
   connection_->submit(0, std::to_underlying(operation), Buffer::adopt(std::move(body)));
 }
 

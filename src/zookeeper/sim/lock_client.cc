@@ -103,6 +103,7 @@ void LockClient::on_closed(zookeeper::DisconnectReason reason) {
 
 void LockClient::send_request(zookeeper::tree::Operation operation, std::string body, Purpose purpose) {
   if (is_connected_) {
+    connection_->touch();
     connection_->submit(std::to_underlying(purpose), std::to_underlying(operation), Buffer::adopt(std::move(body)));
   }
 }

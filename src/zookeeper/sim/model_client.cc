@@ -82,6 +82,7 @@ void ZnodeModelClient::act(std::uint64_t) {
   } else if (is_connected_ && !pending_) {
     pending_ = draw_request();
     waiting_since_ = cluster_.now();
+    connection_->touch();
     connection_->submit(0, std::to_underlying(pending_->operation), Buffer::adopt(body_of_request(*pending_)));
   } else if (cluster_.now() - waiting_since_ > std::chrono::milliseconds(kModelSessionTimeoutMs / 2)) {
     disconnect();

@@ -11,6 +11,7 @@
 #include "zookeeper/sim/client.h"
 #include "zookeeper/sim/model_client.h"
 #include "zookeeper/sim/requests.h"
+#include "zookeeper/sim/stalled_session.h"
 #include "zookeeper/sim/tree_service.h"
 
 namespace quorate::sim {
@@ -29,6 +30,7 @@ class OneRequest final : public zookeeper::ZnodeClient {
     zookeeper::ZnodeConnection& connection = tree_of(member).connect({.timeout_ms = 1000, .password = {}}, {}, *this);
     const auto is_open = [&, process = member.process()] { return !is_closed_ && member.runs(process.incarnation); };
     if (cluster.run_until(limit, [&] { return is_connected_ || !is_open(); }) && is_open()) {
+      connection.touch();
       connection.submit(1, std::to_underlying(operation), Buffer::copy_of(body));
       cluster.run_until(limit, [&] { return error_ || !is_open(); });
     }
@@ -113,6 +115,7 @@ class WritingSession final : private zookeeper::ZnodeClient {
     while (has_session_ && !is_closed_ && !unsent_.empty()) {
       Buffer body = std::move(unsent_.front());
       unsent_.pop_front();
+      connection_->touch();
       connection_->submit(++xid_, std::to_underlying(zookeeper::tree::Operation::create), std::move(body));
     }
   }
@@ -191,6 +194,9 @@ class ZnodeWorkload final : public Workload {
                            [&] { return std::ranges::all_of(cluster_.servers(), has_no_session); })) {
       require_expiry();
       compare_trees();
+      if (Random own = Random(random_).split("stalled session"); own.chance(1, 6) && settings_.products.size() == 1) {
+        check_stalled_session(cluster_, own);
+      }
     } else {
       cluster_.fail("V-11: a session without a client did not end" + cluster_.describe());
     }

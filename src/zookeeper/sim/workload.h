@@ -16,6 +16,8 @@
 //   ZK-10 A backup restores the tree and the sessions of one moment, which is not before the backup was requested.
 //   ZK-11 Each response agrees with a sequential model (zookeeper/sim/tree_model.h). Containers and TTL nodes are never
 //         deleted early, and are deleted after the faults if they are due.
+//   ZK-12 While the server does not read from it, its session lasts as long as it shows that it is alive, and no
+//   longer.
 
 #include "testing/runs/run.h"
 

@@ -30,6 +30,7 @@ TEST_P(ZnodeRuns, GiveClientsWhatZooKeeperPromises) {
   EXPECT_GT(search.count_of("sim.znode_lock"), kRuns);
   EXPECT_GT(search.count_of("sim.znode_session_lost"), kRuns / 10);
   EXPECT_GT(search.count_of("sim.znode_model_response"), kRuns);
+  EXPECT_GT(search.count_of("sim.znode_stalled_session"), 0U);
 }
 
 }  // namespace
