@@ -325,7 +325,8 @@ node::ReplicaFacts LocalRanges::facts_of(RangeId range) {
   }
   facts.is_set_aside = is_set_aside(range);
   const bool is_due = !facts.is_needed || (facts.is_set_aside && facts.placement == Facts::Placement::here);
-  facts.proof = is_due ? proofs_.take_proof_for(*local) : node::Proof::unknown;
+  const node::Proof proof = is_due || local->kept.for_proof ? proofs_.take_proof_for(*local) : node::Proof::unknown;
+  facts.proof = is_due ? proof : node::Proof::unknown;
   local->kept.for_proof = is_due && facts.proof != node::Proof::given;
   return facts;
 }

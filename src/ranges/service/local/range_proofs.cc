@@ -71,10 +71,12 @@ bool RangeProofs::were_all_keys_recovered(const LocalRange& range, std::uint64_t
 void RangeProofs::ask(const LocalRange& range) { events_.ask_for_proof(claim_of(range).range, range.id); }
 
 /// Only a current voter counts. Otherwise two former members could each erase their copy because the other has one.
+/// A response to an earlier replica's request is dropped, or it would be outdated when this one needs proof.
 void RangeProofs::on_testimony(NodeId from, RangeId range, RangeId asker, std::string history) {
   const RangeEntry* const entry = range_table_.find(range);
   const LocalRange* const local = replicas_.running(group_of(asker));
-  if (local != nullptr && claim_of(*local).range == range && entry != nullptr && entry->descriptor.has_voter(from)) {
+  if (local != nullptr && claim_of(*local).range == range && entry != nullptr && entry->descriptor.has_voter(from) &&
+      local->kept.for_proof) {
     testimonies_[asker] = std::move(history);
   }
 }

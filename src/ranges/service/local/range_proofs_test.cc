@@ -45,6 +45,13 @@ TEST(RangeProofs, EraseAReplicaThatHasLeftOnlyIfAVoterTestifies) {
       {"the leader has its entries", "tombstone", [](LocalNode& n) { testify(n, held(9)); }},
       {"the leader lacks one", "set aside", [](LocalNode& n) { testify(n, held(2)); }},
       {"the leader has another history", "set aside", [](LocalNode& n) { testify(n, held(9, false, 8)); }},
+      {"the response was to an earlier departure", "running",
+       [](LocalNode& n) {
+         testify(n, held(2));
+         return_as(n, "123");
+         testify(n, held(2));
+         n.report({with_members(kWhole, "234", 12)}).reconcile();
+       }},
       {"a former member responds", "running", [](LocalNode& n) { testify(n, held(9), 5); }},
       {"the response is about another range", "running",
        [](LocalNode& n) {
