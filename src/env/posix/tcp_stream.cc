@@ -35,6 +35,23 @@ bool may_have_closed_window(int descriptor) {
   return ::getsockopt(descriptor, SOL_SOCKET, SO_MEMINFO, memory.data(), &size) != 0 ||
          memory[SK_MEMINFO_RMEM_ALLOC] >= memory[SK_MEMINFO_RCVBUF] / 2;
 }
+
+/// Shorter writes are no burst. This is about TCP's initial window.
+constexpr std::size_t kMinBurstBytes = 16U << 10;
+
+/// Makes the kernel spread a socket's packets over the round trip, if the path is long. A sender that pauses, as a link
+/// with its own window does, otherwise sends its whole congestion window at once. That overflows the queue at the
+/// bottleneck, and each overflow costs a third of the rate for many seconds. On a short path pacing only adds timers.
+void pace_if_path_is_long(int descriptor) {
+  constexpr std::uint32_t kLongRoundTripUs = 10'000;
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  if (::getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 && info.tcpi_rtt >= kLongRoundTripUs) {
+    const std::uint64_t no_real_limit = UINT64_MAX - 1;  // any limit but the default enables pacing
+    (void)::setsockopt(descriptor, SOL_SOCKET, SO_MAX_PACING_RATE, &no_real_limit, sizeof no_real_limit);
+  }
+}
+
 constexpr std::size_t kKeptChunks = 64;  // the maximum capacity that the output queue keeps when it is empty
 
 env::CloseReason reason_of(int system_error) {
@@ -384,6 +401,9 @@ bool TcpStream::write_some() {
 }
 
 int TcpStream::write_queue() {
+  if (unsent_bytes_ >= kMinBurstBytes) {
+    pace_if_path_is_long(descriptor_);
+  }
   while (unsent_bytes_ > 0) {
     std::array<iovec, kChunksPerWrite> parts;
     std::size_t count = 0;

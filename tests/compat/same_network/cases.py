@@ -20,6 +20,7 @@ ETCD_CASES = {
     "large-writes": Scenario("etcd", all_links(Link(30, 5)), LARGE_WRITES),
     "steady-writes": Scenario("etcd", all_links(Link(30, 5)), [Write(0, 100, 100, 1)]),
     "forwarded-writes": Scenario("etcd", all_links(Link(200, 3)), [Write(2, 30, 73, 32)]),
+    "bursts": Scenario("etcd", remote_site(Link(200, 5)), [Write(1, 300, 5, 2), Pause(3), Write(0, 1000, 3, 3), Pause(3), Write(2, 100, 36, 16)]),
     "quiet-member": Scenario("etcd", remote_site(Link(30, 3)), [Write(0, 1000), Pause(10)], quiet_sites=(2,), max_link_megabytes=3.3),
     "hiccups": Scenario("etcd", all_links(Link(2, 100)), 3 * [Dropout(1, 1.5), Pause(8)]),
     "wrong-mtu": Scenario("etcd", all_links(Link(30, 100)), [WrongMtu(), Pause(3)], quiet_sites=(0,)),
