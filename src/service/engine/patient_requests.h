@@ -1,6 +1,7 @@
 #pragma once
 // A request is patient if its caller sets no deadline, and its service slows clients instead of refusing them. It does
-// not time out while it only waits for this member to apply committed entries. Otherwise it times out as usual.
+// not time out while it only waits for this member to receive or apply committed entries. Otherwise it times out as
+// usual.
 
 #include "service/engine/engine_context.h"
 
@@ -19,7 +20,9 @@ namespace quorate::service {
   constexpr int kMaxTimeouts = 6;  // by default, a little more than ZooKeeper's longest session timeout
   const bool may_wait = is_patient(context, request) && context.leadership.has_leader() &&
                         now - request.began < kMaxTimeouts * context.config.request_timeout;
-  if (may_wait && context.replica->applied() < context.replica->committed()) {
+  const bool makes_progress =
+      context.replica->applied() < context.replica->committed() || context.serving().waits_for_link();
+  if (may_wait && makes_progress) {
     request.deadline = now + context.config.election_timeout;  // it may need a round trip after the last entry
   }
   return may_wait && now < request.deadline;

@@ -82,6 +82,8 @@ class ServingState {
   }
   /// True if the group has removed this member. It counts as behind, because it gets no further entries.
   [[nodiscard]] bool is_removed() const { return phase_ == Phase::behind && obstacle_ == Obstacle::removal; }
+  /// True if entries arrive as fast as the link from the leader allows.
+  [[nodiscard]] bool waits_for_link() const { return obstacle_ == Obstacle::slow_link; }
   /// `ok` if has_caught_up(). Otherwise `waits_for_leader` or `catching_up`.
   [[nodiscard]] Outcome catch_up_state() const;
   /// Until this time, local reads wait for has_caught_up(). Later ones are refused at once.
