@@ -66,6 +66,7 @@ struct DetachedRange final : RangeEvents {
   void on_leader_changed(LocalRange&) override {}
   void on_changed(LocalRange&) override {}
   void on_leaving(LocalRange&) override {}
+  void ask_for_proof(RangeId, RangeId) override {}
   bool on_split_child(LocalRange&, const Descriptor&, LogIndex) override { return false; }
   bool may_split(LocalRange&, const Split&, Callback<>) override { return false; }
   bool may_install_snapshot(LocalRange&, const Descriptor&) override { return false; }
