@@ -28,7 +28,8 @@ Result<InputFile> InputFile::open_at(int folder, const std::string& name, const 
     return S_ISREG(about.st_mode) ? Status() : fail(ErrorCode::corrupt, "'" + path + "' is not a regular file");
   };
   // Look before opening, which can start a device. Look again afterwards, because the file may have been replaced.
-  QUORATE_TRY(check(::fstatat(folder, name.c_str(), &about, follows_link ? 0 : AT_SYMLINK_NOFOLLOW) == 0));
+  const int stat_flags = follows_link ? 0 : AT_SYMLINK_NOFOLLOW;
+  QUORATE_TRY(check(::fstatat(folder, name.c_str(), &about, stat_flags) == 0));
   InputFile file;
   file.path_ = path;
   const int flags = O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC | (follows_link ? 0 : O_NOFOLLOW);
