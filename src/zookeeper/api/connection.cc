@@ -278,11 +278,11 @@ void Connection::handle_request(const Buffer& frame) {
 }
 
 service::FairQueue::Flow* Connection::fair_share() {
-  if (flow_ == nullptr && front_end_.config_.scheduler != nullptr) {
+  if (flow_ == nullptr && front_end_.config_.admission != nullptr) {
     // Anybody can claim any name in the scheme `digest`, so such a name earns no share.
     const bool is_verified =
         identities_.size() > 1 && (identities_[1].scheme == "x509" || identities_[1].scheme == "sasl");
-    flow_ = front_end_.config_.scheduler->requests.flow_of(is_verified ? usage_source({}).user : "", output_.remote());
+    flow_ = front_end_.config_.admission->requests.flow_of(is_verified ? usage_source({}).user : "", output_.remote());
   }
   return flow_.get();
 }
@@ -376,7 +376,7 @@ void Connection::on_response(const ZnodeResponse& response) {
   if (request.permit) {
     const Duration surplus = service::cost_of({.read_bytes = response.body.size(), .work = response.work});
     request.permit.settle(surplus);
-    front_end_.config_.scheduler->usage.count(
+    front_end_.config_.admission->usage.count(
         1, request.permit.estimate() + surplus, request.bytes() + response.body.size(),
         [&] { return usage_source(first_path_of(request.operation, request.body.view())); });
   }
@@ -408,8 +408,8 @@ void Connection::on_event(const ZnodeEvent& event) {
   body.int32(kSyncConnected);
   body.string(event.path);
   front_end_.traffic_.event_bytes += ReplyHeader::kBytes + body.size();
-  if (service::ClientScheduler* const scheduler = front_end_.config_.scheduler; scheduler != nullptr) {
-    scheduler->usage.count(0, service::kCostOfEvent, body.size(), [&] { return usage_source(event.path); });
+  if (service::Admission* const admission = front_end_.config_.admission; admission != nullptr) {
+    admission->usage.count(0, service::kCostOfEvent, body.size(), [&] { return usage_source(event.path); });
   }
   write_response(kEventXid, event.zxid, tree::ErrorCode::ok, Buffer::adopt(body.take()));
 }
@@ -490,8 +490,8 @@ void Connection::continue_long_response() {
   }
   if (const std::optional<std::size_t> bytes = outbound_.continue_long_response()) {
     count_sent(*bytes);
-    if (service::ClientScheduler* const scheduler = front_end_.config_.scheduler; scheduler != nullptr) {
-      scheduler->usage.count(0, service::cost_of({.written_bytes = *bytes}), *bytes,
+    if (service::Admission* const admission = front_end_.config_.admission; admission != nullptr) {
+      admission->usage.count(0, service::cost_of({.written_bytes = *bytes}), *bytes,
                              [this] { return usage_source({}); });
     }
   }

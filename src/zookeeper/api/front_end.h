@@ -19,7 +19,7 @@
 
 #include "env/clock.h"
 #include "net/rpc/server.h"
-#include "service/clients/client_scheduler.h"
+#include "service/clients/admission.h"
 #include "zookeeper/api/auth/digest_md5.h"
 #include "zookeeper/api/auth/kerberos.h"
 #include "zookeeper/api/connection_throttle.h"
@@ -44,7 +44,7 @@ struct FrontEndConfig {
   std::string version = "3.9.5";  ///< shown by four-letter words; clients read its first three numbers
   std::vector<std::string> allowed_words = default_allowed_words();  ///< four-letter words; "*": all
   std::size_t max_frame_bytes = 0xfffff;                             ///< ZooKeeper's jute.maxbuffer
-  service::ClientScheduler* scheduler = nullptr;                     ///< null: no request waits in a fair queue
+  service::Admission* admission = nullptr;                           ///< null: no request waits in a fair queue
   /// Limits the total size of long responses to four-letter words.
   std::size_t max_long_text_bytes = 64U << 20;
   std::size_t max_connections_per_address = 60;         ///< 0: no limit

@@ -143,7 +143,7 @@ void InboundFlow::count_requests(std::size_t requests) {
 
 void InboundFlow::admit(Request&& request, service::FairQueue::Flow* share) {
   if (share != nullptr && !is_about_session(request.operation)) {
-    service::FairQueue& queue = front_end_.config_.scheduler->requests;
+    service::FairQueue& queue = front_end_.config_.admission->requests;
     const Duration estimate = (tree::is_write(request.operation) ? kCostOfZnodeWrite : kCostOfZnodeRead) +
                               service::cost_of({.written_bytes = request.body.size()});
     request.permit = queue.try_admit(*share, estimate);

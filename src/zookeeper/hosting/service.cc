@@ -253,7 +253,7 @@ Status ZookeeperService::listen() {
                                                                        {"left-out", std::to_string(*suppressed)}});
     }
   };
-  config.scheduler = &context_.admission;
+  config.admission = &context_.admission;
   front_end_ = std::make_unique<FrontEnd>(*tree_, context_, settings_, group_, recovery_, std::move(config));
   if (settings_.allows_reconfig && !settings_.dynamic_file.empty() && !context_.member.force_new_cluster) {
     front_end_->dynamic_file = std::make_unique<DynamicFile>(settings_, *tree_, *context_.resources.loop, context_.log);
