@@ -122,9 +122,9 @@ TEST_F(KnownIncarnationsTest, DamageInOneCopyIsRepairedFromTheOther) {
 TEST_F(KnownIncarnationsTest, AddedFieldsOfALaterVersionAreSkippedUnlessTheyAreCritical) {
   for (const bool is_critical : {false, true}) {
     codec::Writer fields;
-    codec::write_added_field(fields, 3, "skipped");
+    codec::write_added_field(fields, 13, "skipped");
     if (is_critical) {
-      codec::write_critical_field(fields, 4, 9, "");
+      codec::write_critical_field(fields, 14, 9, "");
     }
     codec::Writer writer;
     writer.bytes("quorlife");
@@ -143,7 +143,7 @@ TEST_F(KnownIncarnationsTest, AddedFieldsOfALaterVersionAreSkippedUnlessTheyAreC
     ASSERT_EQ(instances.has_value(), !is_critical);
     if (is_critical) {
       EXPECT_EQ(instances.error().code, ErrorCode::newer_format);
-      EXPECT_NE(instances.error().text.find("field 4, which version 9 has added"), std::string::npos)
+      EXPECT_NE(instances.error().text.find("field 14, which version 9 has added"), std::string::npos)
           << instances.error().text;
     } else {
       EXPECT_EQ(*(*instances)->find(NodeId(1)), kIncarnation);
