@@ -13,8 +13,18 @@
 
 namespace quorate::group {
 
-/// The highest revision, zxid or timestamp that a file may bring. The rest is for bumps and later writes.
-inline constexpr std::int64_t kMaxRestoredVersion = std::int64_t{5} << 60;
+/// The highest revision, zxid or timestamp that a file may bring. The rest is for later writes. A zxid begins
+/// with the low half of a term, so a genuine one can be almost this high.
+inline constexpr std::int64_t kMaxRestoredVersion = INT64_MAX - (std::int64_t{1} << 31);
+
+/// Fails if `version` is too high to be raised by `bump`.
+[[nodiscard]] inline Status check_bump(std::int64_t version, std::int64_t bump) {
+  if (bump > 0 && version > kMaxRestoredVersion - bump) {
+    return fail(ErrorCode::invalid, "the revision or zxid " + std::to_string(version) + " cannot be bumped by " +
+                                        std::to_string(bump) + "; the limit is " + std::to_string(kMaxRestoredVersion));
+  }
+  return {};
+}
 
 /// The counter with which a znode numbers its sequential children.
 struct NameCounter {

@@ -190,11 +190,7 @@ Result<ImportStats> Importer::finish() {
                           " is missing or incomplete; the compacted revision is " +
                           std::to_string(stats_.compact_revision));
   }
-  if (bump_ > group::kMaxRestoredVersion - stats_.revision) {
-    return fail(ErrorCode::invalid, "revision " + std::to_string(stats_.revision) + " cannot be bumped by " +
-                                        std::to_string(bump_) + "; the limit is " +
-                                        std::to_string(group::kMaxRestoredVersion));
-  }
+  QUORATE_TRY(group::check_bump(stats_.revision, bump_));
   if (bump_ > 0) {
     stats_.revision += bump_;
     stats_.compact_revision = stats_.revision;

@@ -75,6 +75,7 @@ class OfflineStore final : public group::OfflineState, private store::StoreObser
 
   Status begin_timeline(LogIndex index, int bumps) override {
     using Kind = store::RecordKind;
+    QUORATE_TRY(group::check_bump(version(), bumps * kRevisionBump));
     QUORATE_TRY(store::erase_partial_revision(records, space, version()));
     const auto first_of = [this](int kind) {
       return Buffer::adopt(std::string(space.first().view()) + static_cast<char>(kind));

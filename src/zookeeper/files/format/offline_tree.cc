@@ -85,6 +85,7 @@ class OfflineTree final : public group::OfflineState, private tree::StoreObserve
 
   /// Sessions get new passwords, so that no client resumes one with its cache and its locks from a later time.
   Status begin_timeline(LogIndex index, int bumps) override {
+    QUORATE_TRY(group::check_bump(version(), bumps * kZxidBump));
     while (store_.has_partial_records()) {
       store_.skip(store_.applied().next());  // the store saves the rest of a session's end only with a later entry
       env::RecordBatch rest;
