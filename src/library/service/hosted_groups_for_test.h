@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <source_location>
 
+#include "group/replica/log_reader.h"
 #include "library/service/members_for_test.h"
+#include "node/replicas/erasure_proof.h"
 
 namespace quorate::library::hosted_groups_test {
 
@@ -145,8 +147,14 @@ class HostedGroups : public NewMembers {
     until([this] { return view(4).is_moving(); });
   }
   void replace(std::string_view voters, GroupId origin = {}, LogIndex origin_end = {}) {
-    write(MemberTable::replacing(view().id, view().epoch(), successor_of(view().id),
-                                 {.wanted = {ids_of(voters), {}, {}}, .origin = origin, .origin_end = origin_end}));
+    node::GroupPlacement step{.wanted = {ids_of(voters), {}, {}}, .origin = origin, .origin_end = origin_end};
+    const std::uint64_t source = voters.empty() ? 0U : static_cast<std::uint64_t>(voters.front() - '0');
+    if (source != 0 && !origin.is_none() && table().version() >= node::MemberGroup::kEndVersion &&
+        nodes[source - 1].process != nullptr && has_replica(source, origin)) {
+      step.end =
+          node::encode_held_history({group::LogReader::of(server(source).host().replica(origin)).history().lineage});
+    }
+    write(MemberTable::replacing(view().id, view().epoch(), successor_of(view().id), step));
   }
   /// Member 4 begins to copy the group for a recovery, and cannot finish.
   void begin_copy() {

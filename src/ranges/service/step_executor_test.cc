@@ -24,7 +24,9 @@ class Leader final : public ServiceNode {
     if (!log.changes.empty() || next == Instant::max()) {
       return next;
     }
-    approvals.on_response({{context.incarnation, 0, range.id, context.new_ticket() - 1}, Term(9), nodes_of(members)});
+    const Ticket later = context.new_ticket();
+    const Ticket announcement = later - (context.new_ticket() - later);
+    approvals.on_response({{context.incarnation, 0, range.id, announcement}, Term(9), nodes_of(members)});
     return steps.advance_move(range);
   }
   void begin_merge() { steps.begin(range, {.kind = Step::Kind::merge, .source = kRight.id}); }

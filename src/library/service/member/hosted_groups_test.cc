@@ -49,7 +49,7 @@ struct GroupsWithoutGossip : HostedGroups {
 TEST_F(HostedGroups, AFormerHostIsReleasedOnlyAfterItHasDeletedItsFiles) {
   process(3).held = {Worker::saving};
   begin_move("4");
-  until([this] { return !view().is_moving(); });
+  until([this] { return !view().is_moving() && view().placed->leaving.size() == 1; });
   run(20);
   EXPECT_EQ(view().placed->leaving, std::set{id_of(3)});
   EXPECT_EQ(state_of(call(3)), "stopped");
@@ -502,7 +502,7 @@ TEST_F(HostedGroups, AStepEndsIfItsReplicaWasErasedMeanwhile) {
   stand_still(3);
   announce_move("3", "");
   run(2);
-  write(MemberTable::settling(kFirstTimeline, view().epoch()));  // as a later leader would
+  replace("");  // a deletion needs no proof from the stalled group
   until([this] { return !has_replica(4); });
   go_on(3);
   until([this] { return view().placed->leaving.empty(); });
@@ -575,7 +575,7 @@ TEST_F(HostedGroups, AGroupThatLeavesWhileItIsOpenedStaysOpen) {
   Awaited<void> opened;
   groups(3).open_group(2, counter(/*fails=*/true), opened.done());
   begin_move("4", "", 2);
-  run(30);
+  until([this] { return !has_replica(3, group_of(2)); });
   process(3).held = {};
   EXPECT_TRUE(await(opened));
   run(5);

@@ -114,6 +114,7 @@ node::Proof MemberGroups::proof_for(GroupId id) const {
       return number_of(one.first) == number_of(id) && other != nullptr && !other->end.empty();
     };
     const bool is_recovered = successor != table().groups().end() && successor->second.voters.empty() &&
+                              !view_of(number_of(id)).placed->is_deleted() &&
                               std::none_of(table().groups().begin(), successor, is_earlier_end);
     return is_set_aside(id) || is_recovered ? node::Proof::lacking : node::Proof::given;
   }
