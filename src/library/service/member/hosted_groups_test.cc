@@ -264,11 +264,19 @@ TEST_F(HostedGroups, ARemovedMemberWithAnOldTableGivesAReplacedTimelineNoQuorum)
   stand_still(4);  // it gets the placement together with its removal, and crashes before it stores their commit
   move("234", "1");
   groups(3).mover().close();  // it is cut off before it drops the removed member
+  const LogIndex before = end_of_table_log();
+  for (std::size_t i = 0; i < 3; ++i) {
+    nodes[i].disk_delay = 20ms;  // a member stores the commit of a removal at once
+  }
   process(1).member->changes().remove("4", [](const v1::Result<void>&) {});
-  until([this] { return table().members().size() == 3; });
+  until([&] { return end_of_table_log() > before; });
   go_on(4);
-  run(1);
+  run(5);
   kill(4);
+  for (std::size_t i = 0; i < 3; ++i) {
+    nodes[i].disk_delay = {};
+  }
+  until([this] { return table().members().size() == 3; });
   network.cut = {3};
   run(10);
   replace("2", kFirstTimeline);
