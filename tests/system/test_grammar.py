@@ -11,8 +11,8 @@ FOR_EVERY_PROTOCOL = False
 
 WORDS = {
     "noun": "backup bench dev man member paxos protocol range replica sim snapshot ui user",
-    "verb": """abort add apply bootstrap break can check compare create cutover diff drain explore export gc generate heal import learn list
-               merge migrate move play promote propose prune put recover rejoin release remove reset restore run save serve set show
+    "verb": """abort acknowledge add apply bootstrap break can check compare create cutover delete diff drain explore export gc generate heal import learn list
+               merge migrate move play promote propose prune put read recover rejoin release remove reset restore run save serve set show
                shrink split start stop undo undrain update verify wait
                completion doctor down env logs status top up version""",  # the last line: established by other tools
     "target": "etcd zookeeper leader link disk",
@@ -21,7 +21,7 @@ KINDS = {word: kind for kind, words in WORDS.items() for word in words.split()}
 FORMS = {"noun verb", "noun verb target", "verb", "verb target", "verb target verb"}
 #: All flags without a value. Before you add one, make sure that it does not choose the action.
 SWITCHES = """accept-data-loss all apply assume-stopped digits dry-run ephemeral follow full hex insecure-skip-tls-verify insecure-transport
-              keep-revisions mark-compacted no-wait overwrite peer-skip-client-san-verification remove skip-hash-check stages trace ui-write
+              keep-revisions mark-compacted no-wait overwrite peer-skip-client-san-verification remove skip-hash-check stages to-end trace ui-write
               unreduced without-quorum yes"""
 NOT_IN_HELP = {("group", "backup")}  # the first line of a file
 
