@@ -28,13 +28,13 @@ namespace quorate::fuzz::backup_repository {
 
 using namespace archive;  // NOLINT(google-build-using-namespace)
 
-enum Tag : unsigned { manifest, key, value, command, object, sealed_object, listing, tags };
+enum PartKind : unsigned { manifest, key, value, command, object, sealed_object, listing, tags };
 
 std::string id_of(int number) { return backup_id(1000 * number, 0); }
 
 class Forger {
  public:
-  void add(Tag tag, ByteView bytes) {
+  void add(PartKind tag, ByteView bytes) {
     if (tag == manifest) {
       finish();
       store.objects["manifests/" + id_of(++backups_)] = bytes;
@@ -172,7 +172,7 @@ const std::string kKey(32, 'k');
 void run(ByteView input) {
   Forger forger;
   for (const Buffer& part : split(input)) {
-    const auto tag = static_cast<Tag>(tag_of(part.view()) % tags);
+    const auto tag = static_cast<PartKind>(tag_of(part.view()) % tags);
     const ByteView bytes = part.view().substr(1);
     if (tag == sealed_object) {
       unpack(bytes, "");
@@ -192,7 +192,7 @@ void run(ByteView input) {
 
 // ---- seeds
 
-std::string and_part(Tag tag, ByteView bytes) { return join({"-", tagged(tag, bytes)}).substr(1); }
+std::string and_part(PartKind tag, ByteView bytes) { return join({"-", tagged(tag, bytes)}).substr(1); }
 std::string and_record(ByteView name, ByteView bytes) { return and_part(key, name) + and_part(value, bytes); }
 std::string and_backup(int number, Part part) {
   part.backup = id_of(number);
@@ -293,7 +293,7 @@ Seeds seeds() {
           and_backup(1, {.service = "ranges", .splits = {{"m", true}}}) + pairs,
           and_backup(1, {.service = "transactions", .version = 1 << 20}) + pairs +
               and_backup(2, {.service = "transactions", .version = 2 << 20, .parent = id_of(1)}) + and_record("a", ""),
-          and_backup(1, {.service = "x\n/../../../../outside/planted"}),
+          and_backup(1, {.service = "x\n/../../../../outside/forged"}),
           and_backup(1, {.service = "etcd", .chunks = UINT64_MAX}),
           sealed(""),
           sealed(kKey),

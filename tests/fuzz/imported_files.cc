@@ -34,7 +34,7 @@ using zookeeper::files::adler32;
 using zookeeper::tree::JuteWriter;
 using zookeeper::tree::Operation;
 
-enum Tag : unsigned {
+enum PartKind : unsigned {
   etcd_record,     ///< a type, and data
   etcd_snapshot,   ///< the .snap file
   tree_snapshot,   ///< up to its first checksum
@@ -47,7 +47,7 @@ enum Tag : unsigned {
   follower_state,
   tags
 };
-using Parts = std::map<Tag, std::vector<ByteView>>;
+using Parts = std::map<PartKind, std::vector<ByteView>>;
 
 void write_to(const std::filesystem::path& path, ByteView bytes) {
   std::filesystem::create_directories(path.parent_path());
@@ -191,10 +191,10 @@ void run(ByteView input) {
   Parts parts;
   for (const Buffer& part : all) {
     if (part.size() > 1) {
-      parts[static_cast<Tag>(tag_of(part.view()) % tags)].push_back(part.view().substr(1));
+      parts[static_cast<PartKind>(tag_of(part.view()) % tags)].push_back(part.view().substr(1));
     }
   }
-  const Tag first = parts.empty() ? tags : parts.begin()->first;
+  const PartKind first = parts.empty() ? tags : parts.begin()->first;
   if (first <= etcd_snapshot) {
     import_etcd(empty_directory(), parts);
   } else if (first <= epoch) {

@@ -68,7 +68,7 @@ def test_a_forged_manifest_writes_nothing_outside_the_repository(tmp_path):
     with Cluster(tmp_path / "c", 1) as cluster:
         client_of(cluster.start()).put(b"key", b"value")
         genuine = Repository(repository).create(cluster)
-    forge(repository, f"manifests/{ID}", manifest("x\nthe attacker's line\n/../../../../outside/planted"))
+    forge(repository, f"manifests/{ID}", manifest("x\nthe attacker's line\n/../../../../outside/forged"))
     run("backup", "prune", repository, "--keep=5", code=0)
     assert not list(outside.iterdir())
     assert f"manifests/{ID} is malformed: the service 'x\\x0athe" in run("backup", "verify", repository)
