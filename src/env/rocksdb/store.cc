@@ -569,7 +569,10 @@ bool RocksDbStore::is_space_short() const {
     return false;
   }
   const auto unflushed = static_cast<std::uint64_t>(watcher_->backlog().sealed_memtables + 1);
-  return free_bytes < (unflushed + kMemtablesKeptForFlushes + kMemtablesOfAStep) * options_.memtable_bytes;
+  // A step must still fit after the last entry and the rations that are written before it has freed anything.
+  constexpr std::uint64_t kMemtablesOfMargin = 6;
+  const std::uint64_t memtables = unflushed + kMemtablesKeptForFlushes + kMemtablesOfAStep + kMemtablesOfMargin;
+  return free_bytes < memtables * options_.memtable_bytes;
 }
 
 Status RocksDbStore::write(RecordBatch batch) {
