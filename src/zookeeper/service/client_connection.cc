@@ -90,8 +90,10 @@ void ClientConnection::on_connected(const tree::Reply& reply) {
 }
 
 void ClientConnection::complete_connect() {
-  if (!is_confirmed()) {
-    end(DisconnectReason::unavailable);  // connecting took so long that the session may have expired
+  // Connecting may have taken so long that the session has expired.
+  awaits_confirmation_ = !is_confirmed();
+  if (awaits_confirmation_) {
+    renew();
     return;
   }
   client_->on_connected(
@@ -454,17 +456,23 @@ void ClientConnection::renew() {
 void ClientConnection::on_renewed(const service::Response& response) {
   renewal_ = 0;
   if (response.outcome != service::Outcome::ok || response.body.empty()) {
-    if (!held_.empty()) {
+    if (!held_.empty() || awaits_confirmation_) {
       end(DisconnectReason::unavailable);
     }
     return;
   }
   if (static_cast<service::LeaseExpiryTimes::State>(response.body.view().front()) !=
       service::LeaseExpiryTimes::State::live) {
-    end(DisconnectReason::session_expired);
+    // A client that has never heard of its new session just tries again.
+    const bool is_session_unknown = awaits_confirmation_ && requested_session_ == 0;
+    end(is_session_unknown ? DisconnectReason::unavailable : DisconnectReason::session_expired);
     return;
   }
   confirmed_ = requested_;
+  if (awaits_confirmation_) {
+    complete_connect();
+    return;
+  }
   release_held();
   if (client_ != nullptr && !held_.empty() && heard_ > requested_) {
     renew();

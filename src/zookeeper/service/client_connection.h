@@ -82,7 +82,7 @@ class ClientConnection final : public ZnodeConnection {
   };
   /// Called when a write or the connect command has completed. If `applied` is empty, the connection is closed.
   void on_write_done(std::optional<AppliedWrite> applied);
-  /// Tells the client that its session is open.
+  /// Tells the client that its session is open, as soon as is_confirmed().
   void complete_connect();
   /// Called when this connection's oldest pending reconfig request completes.
   void on_reconfigured(const Reconfiguration::Result& result);
@@ -176,7 +176,8 @@ class ClientConnection final : public ZnodeConnection {
   Instant requested_;  ///< when the last session renewal was requested
   Instant confirmed_;  ///< when the last successful session renewal was requested
   Ticket renewal_ = 0;
-  bool is_renewal_due_ = false;  ///< queued in the renewal timer, which will call renew_if_due()
+  bool awaits_confirmation_ = false;  ///< complete_connect() waits for the renewal
+  bool is_renewal_due_ = false;       ///< queued in the renewal timer, which will call renew_if_due()
   std::deque<Held> held_;
   std::size_t held_bytes_ = 0;
 };

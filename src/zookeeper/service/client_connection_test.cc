@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "service/serving/served_group.h"
 #include "zookeeper/service/cluster_for_test.h"
 #include "zookeeper/tree/command.h"
 
@@ -153,17 +154,42 @@ TEST(znode_writes, a_client_may_end_its_session_and_close_at_once) {
 }
 
 TEST(znode_sessions, a_client_is_not_told_of_a_session_that_may_have_expired_meanwhile) {
-  ZnodeConfig config;
-  config.min_session_timeout = std::chrono::milliseconds(100);
-  test::Cluster cluster(config);
-  cluster[1].is_cut_off = true;  // it appends the command, but applies it late
-  test::TestClient client(cluster, 1, {.timeout_ms = 1000});
-  cluster.pass(std::chrono::milliseconds(600));
-  cluster[1].is_cut_off = false;
-  cluster[1].apply_committed();
-  EXPECT_EQ(client.session.id, 0);
-  EXPECT_EQ(cluster[1].service->stats().connections, 0U);
-  EXPECT_EQ(client.closed, DisconnectReason::unavailable);
+  for (const bool resumes : {false, true}) {
+    ZnodeConfig config;
+    config.min_session_timeout = std::chrono::milliseconds(100);
+    test::Cluster cluster(config);
+    const ZnodeSession earlier = resumes ? test::TestClient(cluster, 2, {.timeout_ms = 1000}).session : ZnodeSession{};
+    cluster[2].applies = false;
+    test::TestClient client(cluster, 2, {.timeout_ms = 1000, .session = earlier.id, .password = earlier.password});
+    cluster.pass(std::chrono::seconds(3));
+    ASSERT_EQ(cluster[1].service->stats().sessions, 0U);
+    // Only the command that opens the session has arrived here.
+    const std::size_t committed = std::exchange(cluster.committed, cluster[2].next_entry + 1);
+    cluster[2].applies = true;
+    cluster[2].apply_committed();
+    cluster.committed = committed;
+    cluster.settle();
+    EXPECT_EQ(client.session.id, 0);
+    EXPECT_EQ(client.closed, resumes ? DisconnectReason::session_expired : DisconnectReason::unavailable);
+  }
+}
+
+TEST(znode_sessions, opening_one_may_take_as_long_as_a_write_if_a_leader_is_known) {
+  test::Cluster cluster;
+  cluster[2].applies = false;
+  test::TestClient client(cluster, 2, {.timeout_ms = 6000});
+  cluster.pass(std::chrono::seconds(5));
+  cluster[2].applies = true;
+  cluster[2].apply_committed();
+  EXPECT_EQ(client.session.id, 0) << "after half the timeout, the leader must confirm the session first";
+  cluster.settle();
+  EXPECT_NE(client.session.id, 0);
+  EXPECT_EQ(client.closed, std::nullopt);
+
+  cluster.lose_leader();
+  const test::TestClient next(cluster, 2);
+  cluster.pass(ZnodeConfig().time_to_connect + std::chrono::milliseconds(200));
+  EXPECT_EQ(next.closed, DisconnectReason::unavailable);
 }
 
 TEST(znode_sessions, one_whose_watches_never_fit_expires_unless_another_server_has_room) {
@@ -205,6 +231,24 @@ TEST(znode_writes, wait_behind_a_long_apply_but_not_without_a_leader) {
   cluster.lose_leader();
   cluster.pass(std::chrono::milliseconds(200));
   EXPECT_EQ(client.closed, DisconnectReason::unavailable);
+}
+
+TEST(znode_writes, outlast_the_request_timeout_only_behind_a_saturated_link) {
+  for (const service::Obstacle obstacle : {service::Obstacle::slow_link, service::Obstacle::none}) {
+    service::ServedGroups served;
+    ZnodeConfig config;
+    config.served_groups = &served;
+    test::Cluster cluster(config);
+    test::TestClient client(cluster, 3, {.timeout_ms = 40'000});
+    served.by_id.at(GroupId(1))->on_tick({.obstacle = obstacle});  // node 3 has registered last
+    cluster.commits = false;
+    client.set("/", "1");
+    cluster.pass(config.request_timeout + std::chrono::seconds(3));
+    cluster.commit();
+    const bool is_saturated = obstacle == service::Obstacle::slow_link;
+    EXPECT_EQ(client.hear().size(), is_saturated ? 1U : 0U);
+    EXPECT_EQ(client.closed.has_value(), !is_saturated);
+  }
 }
 
 // The engine reports a timeout at the end of the loop iteration. Entries may be applied before that.

@@ -112,7 +112,8 @@ Ticket ClientWrites::submit(std::uint64_t connection, CommandKind kind, Buffer c
   if (kind == CommandKind::write_batch) {
     tree_.context().trace(service::TracePoint::writes_batched, command.size());
   }
-  const Instant deadline = kind == CommandKind::connect ? tree_.now() + tree_.config().time_to_connect : Instant::max();
+  const bool awaits_election = kind == CommandKind::connect && !tree_.context().leadership.has_leader();
+  const Instant deadline = awaits_election ? tree_.now() + tree_.config().time_to_connect : Instant::max();
   const Ticket ticket =
       tree_.engine().write(std::to_underlying(kind), std::move(command), deadline,
                            service::ResponseCallback::to<&ClientWrites::on_response>(this, connection));

@@ -534,7 +534,7 @@ TEST(znode_service, refuses_strangers_and_clients_from_the_future) {
 
 TEST(znode_service, sends_a_client_away_if_there_is_no_leader) {
   Cluster cluster;
-  cluster[3].is_cut_off = true;
+  cluster.lose_leader();
   const TestClient client(cluster, 3);
   cluster.pass(seconds(1));
   EXPECT_EQ(client.closed, std::nullopt) << "an election takes less";
