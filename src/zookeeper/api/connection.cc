@@ -367,6 +367,7 @@ void Connection::on_connected(const ZnodeSession& session) {
   session_ = session.id;
   timeout_ms_ = session.timeout_ms;
   liveness_.set_timeout(std::chrono::milliseconds(timeout_ms_));
+  liveness_.on_read(front_end_.clock_.now());  // the client was silent because it waited for this response
   last_ = {.operation = kConnectOperation, .xid = 0, .at = front_end_.clock_.now()};
   write_connect_response(session);  // also requests a flush, which reads the frames after the ConnectRequest
 }

@@ -778,6 +778,13 @@ TEST_F(FrontEndTest, ASilentClientIsDisconnected) {
   EXPECT_FALSE(client->connection->check_timeouts(clock.time + std::chrono::milliseconds(8001)));
 }
 
+TEST_F(FrontEndTest, WaitingForItsSessionIsNoSilenceOfTheClient) {
+  client->send_frame(FakeClient::connect_request());
+  clock.time += std::chrono::seconds(7);
+  accept_session();
+  EXPECT_TRUE(client->connection->check_timeouts(clock.time + std::chrono::milliseconds(7999)));
+}
+
 TEST_F(FrontEndTest, CountsHowConnectionsBeginAndEnd) {
   client->send_frame(FakeClient::connect_request(0x1234));
   accept_session();

@@ -463,9 +463,7 @@ void ClientConnection::on_renewed(const service::Response& response) {
   }
   if (static_cast<service::LeaseExpiryTimes::State>(response.body.view().front()) !=
       service::LeaseExpiryTimes::State::live) {
-    // A client that has never heard of its new session just tries again.
-    const bool is_session_unknown = awaits_confirmation_ && requested_session_ == 0;
-    end(is_session_unknown ? DisconnectReason::unavailable : DisconnectReason::session_expired);
+    end(DisconnectReason::session_expired);
     return;
   }
   confirmed_ = requested_;
@@ -483,6 +481,10 @@ void ClientConnection::on_renewed(const service::Response& response) {
 // ---- closing --------------------------------------------------------------------------------------------------
 
 void ClientConnection::end(DisconnectReason reason) {
+  const bool is_session_unknown = awaits_confirmation_ && requested_session_ == 0;
+  if (is_session_unknown && reason == DisconnectReason::session_expired) {
+    reason = DisconnectReason::unavailable;  // the client has never heard of its new session, so it just tries again
+  }
   if (ZnodeClient* const client = client_; client != nullptr) {
     leave();
     client->on_closed(reason);

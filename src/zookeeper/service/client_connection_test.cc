@@ -154,7 +154,8 @@ TEST(znode_writes, a_client_may_end_its_session_and_close_at_once) {
 }
 
 TEST(znode_sessions, a_client_is_not_told_of_a_session_that_may_have_expired_meanwhile) {
-  for (const bool resumes : {false, true}) {
+  for (const auto& [resumes, has_expiry_arrived] :
+       {std::pair(false, false), {false, true}, {true, false}, {true, true}}) {
     ZnodeConfig config;
     config.min_session_timeout = std::chrono::milliseconds(100);
     test::Cluster cluster(config);
@@ -163,8 +164,10 @@ TEST(znode_sessions, a_client_is_not_told_of_a_session_that_may_have_expired_mea
     test::TestClient client(cluster, 2, {.timeout_ms = 1000, .session = earlier.id, .password = earlier.password});
     cluster.pass(std::chrono::seconds(3));
     ASSERT_EQ(cluster[1].service->stats().sessions, 0U);
-    // Only the command that opens the session has arrived here.
-    const std::size_t committed = std::exchange(cluster.committed, cluster[2].next_entry + 1);
+    const std::size_t committed = cluster.committed;
+    if (!has_expiry_arrived) {
+      cluster.committed = cluster[2].next_entry + 1;
+    }
     cluster[2].applies = true;
     cluster[2].apply_committed();
     cluster.committed = committed;
