@@ -228,7 +228,8 @@ void evaluate_readiness(const ClusterSummary& summary, NodeId member, std::vecto
         {.kind = "not_ready",
          .headline = "member " + summary.name_of(member) + " is not ready: " + reason,
          .impact = "its readiness check fails, and its clients may get no service",
-         .advice = "it returns by itself once it has caught up; if that takes long, check its disk and its log",
+         .advice = "it returns by itself once it has caught up; if that takes long, check its link from the leader, "
+                   "its disk and its log",
          .member = member});
   }
 }
