@@ -6,6 +6,7 @@
 #include "etcd/service/cluster_for_test.h"
 #include "etcd/service/cost/request_estimate.h"
 #include "etcd/store/store_world_for_test.h"
+#include "group/state_machine/command.h"
 #include "service/serving/served_group.h"
 
 namespace quorate::etcd {
@@ -571,6 +572,19 @@ TEST(WriteRouter, ShuttingDownCompletesEverything) {
   EXPECT_EQ(cluster.put(1, "a", "1").response.outcome, service::Outcome::stopped);
   cluster.pass(10s);
   EXPECT_EQ(put.responses, 1);
+}
+
+// The leader may still append such a write, and then does not send it back.
+TEST(WriteRouter, KeepsTheBytesOfALargeForwardedWriteThatHasTimedOut) {
+  Cluster cluster(3, KvConfig());
+  cluster.elect(1);
+  cluster.commits = false;
+  const Submitted& put = cluster.put(2, "a", std::string(100'000, 'x'));
+  cluster.pass(KvConfig().request_timeout + 1s);
+  ASSERT_EQ(put.responses, 1);
+  const auto command = group::decode_command(cluster.log.back().command.view());
+  ASSERT_TRUE(command.has_value());
+  EXPECT_GT(cluster[2].service->events().pending_request(command->header.request).size(), 100'000U);
 }
 
 TEST(WriteRouter, TheWriteOfALeavingMemberIsNotAppendedAndIsRefusedAfterItsRemoval) {

@@ -1,6 +1,7 @@
 #pragma once
-// The bytes of large forwarded writes whose clients have given up. The leader may still append them, and does not send
-// them back (group/forwarded_requests.h). On a slow link, other clients would otherwise wait for a second transfer.
+// The bytes of large forwarded writes that were cancelled or have timed out. The leader may still append them, and does
+// not send them back (group/forwarded_requests.h). On a slow link, other clients would otherwise wait for a second
+// transfer.
 //
 // Invariant: it holds at most one write window, and nothing once no write was abandoned for a request timeout.
 // Owned by the request engine, on the loop.

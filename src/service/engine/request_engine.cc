@@ -512,7 +512,10 @@ void RequestEngine::on_deadline_timer(std::uint64_t) {
       continue;
     }
     switch (request->kind) {
-      case RequestKind::write: writes_.on_deadline(*request); break;
+      case RequestKind::write:
+        abandoned_.add(*request);
+        writes_.on_deadline(*request);
+        break;
       case RequestKind::renew:
       case RequestKind::time_to_live: expiry_.on_deadline(*request); break;
       case RequestKind::member_change: member_changer_.on_deadline(*request); break;
