@@ -253,8 +253,8 @@ void Calls::end_attempt(Waiting& batch, bool may_be_appended) {
 }
 
 /// True if the batch must be submitted now: either no attempt to write it is in progress, or the current attempt may
-/// have been lost through a leader change, a broken link or a snapshot. The retry is delayed while committed entries
-/// are still unapplied, because the attempt may be among them.
+/// have been lost through a leader change, a broken link or a snapshot. The retry is delayed while the attempt is
+/// probably only queued: on the link, or among the committed entries that are still unapplied.
 bool Calls::must_send_again(const Waiting& batch, Instant now) const {
   if (batch.attempt == 0) {
     // Any other batch could be applied twice.
@@ -265,7 +265,8 @@ bool Calls::must_send_again(const Waiting& batch, Instant now) const {
     return false;
   }
   const bool has_backlog = context_.replica->applied() < context_.replica->committed();
-  return engine_.may_be_lost(batch.attempt) && (!has_backlog || now - batch.sent >= config_.timeout / 2);
+  const bool may_be_queued = has_backlog || engine_.is_on_its_way(batch.attempt);
+  return engine_.may_be_lost(batch.attempt) && (!may_be_queued || now - batch.sent >= config_.timeout / 2);
 }
 
 void Calls::on_sweep(std::uint64_t, Waiting& batch, service::CallStatus status) {

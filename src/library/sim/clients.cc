@@ -169,11 +169,27 @@ void Clients::submit_new(Server& server) {
 }
 
 void Clients::start_write(Server& server, std::string command, sim::WriteDone done) {
-  if (server.has_group(group_)) {
-    submit(server, history_.add_command(std::move(command)), nullptr, 0, std::move(done));
-  } else {
+  if (!server.has_group(group_)) {
     done("the group is not open");
+    return;
   }
+  const CommandId id = history_.add_command(std::move(command));
+  if (id % 2 == 0) {
+    submit(server, id, nullptr, 0, std::move(done));
+    return;
+  }
+  // The library may repeat only the commands of a session.
+  call<std::uint64_t>(
+      server, "open a session",
+      [](GroupService& service, Done<std::uint64_t> end) { service.open_session(std::move(end)); },
+      [this, &server, id, done = std::move(done)](const v1::Result<std::uint64_t>& opened) mutable {
+        if (!opened) {
+          done(text_of(opened.error()));
+          return;
+        }
+        Session& session = sessions_[sessions_.size()] = Session{.id = *opened, .commands = {id}};
+        submit(server, id, &session, 1, std::move(done));
+      });
 }
 
 void Clients::submit_in_session(Server& server, Session& session, bool repeats) {

@@ -274,6 +274,14 @@ bool RequestEngine::may_be_lost(Ticket ticket) const {
   return !(request->stage == Stage::proposed && context_.leadership.is_leader());
 }
 
+bool RequestEngine::is_on_its_way(Ticket ticket) const {
+  const Request* request = context_.requests.find(ticket);
+  if (request == nullptr || request->stage != Stage::forwarded || request->forwarded_in != context_.leadership.term()) {
+    return false;
+  }
+  return context_.replica->linked_since(request->sent_to).value_or(Instant::max()) <= request->began;
+}
+
 void RequestEngine::shut_down() {
   if (context_.is_stopped) {
     return;

@@ -93,6 +93,8 @@ class RequestEngine final : public group::GroupEvents, private ServiceTransportE
   /// True if the write may have been lost with a leader or a link. The engine never sends it again. A caller whose
   /// command is idempotent may abandon it and write it again.
   [[nodiscard]] bool may_be_lost(Ticket ticket) const;
+  /// True if the write was forwarded to the current leader, and their link has stayed up. It is probably only queued.
+  [[nodiscard]] bool is_on_its_way(Ticket ticket) const;
 
   // ---- called by the state machine as it applies commands
   /// True if a request here waits for the result of this command.
