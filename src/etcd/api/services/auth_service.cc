@@ -2,10 +2,12 @@
 
 #include <array>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include "codec/base64.h"
+#include "env/address.h"
 #include "etcd/api/auth_interfaces.h"
 #include "etcd/api/protobuf_arena.h"
 #include "etcd/rpc.pb.h"
@@ -16,6 +18,9 @@ namespace {
 namespace pb = etcdserverpb;
 using auth::AuthError;
 using auth::Operation;
+
+/// A hash is shared past fewer wrong passwords than this. Some are normal: clients may still have an old one.
+constexpr std::size_t kMaxGuessesPerHash = 4;
 
 /// Overwrites a password that is no longer needed.
 void wipe(std::string& secret) {
@@ -221,14 +226,31 @@ void AuthService::on_hashed(std::uint64_t job_number, std::string hash) {
   }
 }
 
-void AuthService::on_checked(std::uint64_t job_number, bool fits) {
-  Job job = std::move(jobs_.extract(job_number).mapped());
+// A login that is compared with the job's password learns whether it is right, even by getting no answer. If all were
+// compared, a stranger could queue thousands of guesses, and each login of the real user would test them for free.
+std::vector<std::uint64_t> AuthService::sharers_of(const Job& job) const {
   std::vector<std::uint64_t> sharers;
+  std::set<std::string_view> guesses;
+  std::set<std::string_view> guessing_hosts;
   for (const auto& [number, waiting] : waiting_) {
-    if (waiting.awaits_check && waiting.request.fields.name == job.name && waiting.request.password == job.password) {
+    if (!waiting.awaits_check || waiting.request.fields.name != job.name) {
+      continue;
+    }
+    const std::string_view host = env::host_of(waiting.call->remote());
+    const bool may_compare = guesses.size() < kMaxGuessesPerHash && !guessing_hosts.contains(host);
+    if (number == job.call || (may_compare && waiting.request.password == job.password)) {
       sharers.push_back(number);
+    } else if (may_compare) {
+      guesses.insert(waiting.request.password);
+      guessing_hosts.insert(host);
     }
   }
+  return sharers;
+}
+
+void AuthService::on_checked(std::uint64_t job_number, bool fits) {
+  Job job = std::move(jobs_.extract(job_number).mapped());
+  const std::vector<std::uint64_t> sharers = sharers_of(job);
   wipe(job.password);
   for (const std::uint64_t number : sharers) {
     if (Waiting* waiting = find(number); waiting != nullptr) {

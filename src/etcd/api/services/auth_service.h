@@ -10,14 +10,15 @@
 // Invariants:
 //   1. A password leaves this class only to be hashed. The log and the other members never see it (CVE-2021-28235).
 //   2. Rejecting a wrong password takes as long as rejecting an unknown user.
-//   3. Concurrent logins with the same name and password share one hash. If a thousand clients of one user reconnect
-//      after a failure, they are admitted together.
+//   3. Concurrent logins with the same name and password share one hash, so a thousand clients reconnect together.
+//      A hash tests only a few other passwords, and one for each address. So waiting guesses gain little from it.
 //   4. A hash holds its grant until it ends, even if its client has left. So the thread has no backlog.
 // Owned by the Api, on the loop.
 
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "etcd/api/pending_requests.h"
 #include "etcd/auth/auth_state.h"
@@ -77,6 +78,8 @@ class AuthService {
   /// Gives the call's password to the thread, when it is the client's turn.
   void queue_password(Waiting& waiting);
   void begin_job(std::uint64_t number, service::Admission::Grant grant);
+  /// The numbers of the logins that get the result of the job.
+  [[nodiscard]] std::vector<std::uint64_t> sharers_of(const Job& job) const;
   void on_checked(std::uint64_t job_number, bool fits);
   void conclude_login(Waiting& waiting, bool fits);
   void assign_token(Waiting& waiting);

@@ -1,6 +1,8 @@
 // Tests which user may make which call. The test responds in place of the service. Published bugs of etcd are named.
 
+#include <algorithm>
 #include <array>
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -552,6 +554,17 @@ class LoginQueueTest : public AuthApiTest {
     passwords.respond();
     time.pass(std::chrono::milliseconds(1));
   }
+  /// A login of root on a connection of its own. Returns a function that tells whether it has succeeded.
+  auto log_in_from(int host, const std::string& password) {
+    other_wires.push_back(std::exchange(wire, std::make_unique<rpc::testing::Wire>(*other_api, http)));
+    wire->output.address = "10.0.0." + std::to_string(host) + ":" + std::to_string(other_wires.size());
+    return [own = wire.get(), stream = log_in("root", password)] {
+      own->run();
+      return own->client.response(stream).status() == "0";
+    };
+  }
+
+  std::vector<std::unique_ptr<rpc::testing::Wire>> other_wires;
 };
 
 TEST_F(LoginQueueTest, AClientWithManyGuessesDoesNotLockOthersOut) {
@@ -587,6 +600,41 @@ TEST_F(LoginQueueTest, OnlyEqualLoginsShareAHash) {
   EXPECT_TRUE(outcome(other_user).contains("authentication failed"));
   EXPECT_TRUE(outcome(other_password).contains("authentication failed"));
   EXPECT_EQ(passwords.checked_hashes.size(), 4U);
+}
+
+TEST_F(LoginQueueTest, TheHashOfAUserDoesNotTestTheGuessesOfAStranger) {
+  for (const int hosts : {1, 100}) {
+    const auto user = log_in_from(200, "secret");
+    for (int i = 0; i < 50; ++i) {
+      log_in_from(i % hosts, "guess" + std::to_string(i));
+    }
+    const auto right_guess = log_in_from(50 % hosts, "secret");
+    finish_hashes();
+    EXPECT_TRUE(user());
+    EXPECT_FALSE(right_guess()) << hosts;
+    for (int i = 0; i < 50; ++i) {
+      finish_hashes();
+    }
+    EXPECT_TRUE(right_guess()) << "each guess has had its own hash";
+  }
+}
+
+TEST_F(LoginQueueTest, ClientsOnManyHostsShareAHashBesideAGuesserAndAnOldPassword) {
+  std::vector<std::function<bool()>> clients = {log_in_from(0, "secret")};
+  for (int i = 1; i < 50; ++i) {
+    log_in_from(200, "guess" + std::to_string(i));
+    log_in_from(100 + i, "old secret");
+    clients.emplace_back(log_in_from(i, "secret"));
+  }
+  passwords.respond();
+  EXPECT_TRUE(std::ranges::all_of(clients, [](const auto& has_succeeded) { return has_succeeded(); }));
+}
+
+TEST_F(LoginQueueTest, ALoginGetsItsOwnHashAfterOlderGuessesOfItsAddress) {
+  log_in_from(1, "first guess");
+  const auto user = log_in_from(1, "secret");
+  passwords.checks.back().second(true);
+  EXPECT_TRUE(user());
 }
 
 TEST_F(LoginQueueTest, ALoginThatIsCancelledKeepsTheThreadBusy) {
