@@ -122,6 +122,18 @@ TEST_P(BackPressure, AHostThatDoesNotUseItsReservationsMakesWay) {
   EXPECT_EQ(other.client.response(call).status(), "0") << "before the other connections of the first host";
 }
 
+TEST_P(BackPressure, AHostWhoseRequestsWaitForUsTakesTurnsWithOthers) {
+  for (int connection = 0; connection < 3; ++connection) {
+    reserve_all();
+  }
+  Remote& other = open(/*speaks_http2=*/true, "10.0.0.2:1");
+  const auto call = other.client.unary(kEcho, large_);
+  settle();
+  EXPECT_FALSE(other.client.response(call).is_closed);
+  answer_held();
+  EXPECT_EQ(other.client.response(call).status(), "0");
+}
+
 TEST_P(BackPressure, TooManyRequestsAreRefusedAndNobodyIsDisconnected) {
   Remote& greedy = reserve_all();
   std::int32_t last = 0;

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "env/address.h"
 #include "net/rpc/connection/sniffing_connection.h"
 #include "net/rpc/progress_meter.h"
 #include "server/listen/port_admission.h"
@@ -212,7 +213,6 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
     const rpc::MemoryUse use = memory_use();
     return std::min(progress_.stalled_bytes(), use.responses + use.incomplete);
   }
-  void give_way() override { reservation_.give_way(); }
   void cut_off() override {
     on_connection_ended("client_memory_limit");
     on_closed(env::CloseReason::local, "cut off");
@@ -240,7 +240,7 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
   rpc::ClientMemory::Charge reserved_{listener_.memory_, Account::reserved};
   rpc::ClientMemory::Charge responses_{listener_.memory_, Account::responses};
   rpc::ClientMemory::Waiter reservation_{listener_.memory_, Account::reserved,
-                                         Callback<>::to<&ClientConnection::on_reserved>(this)};
+                                         Callback<>::to<&ClientConnection::on_reserved>(this), env::host_of(remote_)};
   std::unique_ptr<env::Stream> stream_;
   std::unique_ptr<rpc::Connection> session_;
   bool closing_ = false;  ///< the session has ended, but the rest of its output must still be sent

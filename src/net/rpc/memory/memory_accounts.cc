@@ -1,7 +1,6 @@
 #include "net/rpc/memory/memory_accounts.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -89,6 +88,9 @@ bool MemoryAccounts::Waiter::has_room() {
   Balance& balance = memory_->balance(account_);
   const bool is_next = balance.waiters.empty() || balance.is_resuming;
   if (is_next && !memory_->is_short(account_)) {
+    if (!host_.empty()) {
+      balance.last_host = host_;
+    }
     return true;
   }
   is_waiting_ = true;
@@ -101,13 +103,6 @@ bool MemoryAccounts::Waiter::has_room() {
 void MemoryAccounts::Waiter::cancel() {
   if (std::exchange(is_waiting_, false)) {
     memory_->balance(account_).waiters.erase(place_);
-  }
-}
-
-void MemoryAccounts::Waiter::give_way() {
-  if (is_waiting_) {
-    std::list<Waiter*>& waiters = memory_->balance(account_).waiters;
-    waiters.splice(waiters.end(), waiters, place_);
   }
 }
 
@@ -144,12 +139,28 @@ void MemoryAccounts::schedule_waiters() {
   }
 }
 
+// Otherwise one host could delay all others, with many connections that each hold their memory for long.
+void MemoryAccounts::rotate_hosts(Balance& balance) {
+  if (balance.last_host.empty()) {
+    return;
+  }
+  std::list<Waiter*> served;
+  for (auto next = balance.waiters.begin(); next != balance.waiters.end();) {
+    if (const auto place = next++; (*place)->host_ == balance.last_host) {
+      served.splice(served.end(), balance.waiters, place);
+    }
+  }
+  balance.waiters.splice(balance.waiters.end(), served);
+}
+
 void MemoryAccounts::resume_waiters(std::uint64_t) {
   for (const Account account : kWaitingAccounts) {
     Balance& resumed = balance(account);
     resumed.is_resuming = true;
     for (std::size_t left = kWaitersAtATime; left > 0 && can_resume(account); --left) {
+      rotate_hosts(resumed);
       Waiter& first = *resumed.waiters.front();
+      resumed.last_host = first.host_;
       first.cancel();
       first.on_room_();
     }
@@ -245,7 +256,6 @@ void MemoryAccounts::close_largest(std::size_t (Holder::*size)() const, std::siz
     }
   }
   std::ranges::stable_sort(candidates, std::greater<>(), [](const auto& candidate) { return candidate.first; });
-  std::set<std::string_view> hosts;
   for (const auto& [held, holder] : candidates) {
     if (wanted_bytes == 0) {
       break;
@@ -253,14 +263,7 @@ void MemoryAccounts::close_largest(std::size_t (Holder::*size)() const, std::siz
     wanted_bytes = excess_of(wanted_bytes, held);
     ++cut_off_count_;
     report_(holder->remote(), held);
-    hosts.insert(env::host_of(holder->remote()));
     holder->cut_off();
-  }
-  // Otherwise one host could delay all others, with many connections that each waste their turn.
-  for (Holder* each : holders_) {
-    if (hosts.contains(env::host_of(each->remote()))) {
-      each->give_way();
-    }
   }
 }
 

@@ -5,7 +5,8 @@
 // Invariants:
 //   1. Waiting cannot deadlock. A large request is reserved whole before it is read, so it needs no further memory.
 //      Responses have a share that requests cannot take, and they drain without needing anything.
-//   2. The waiters of an account are resumed in order, and never from inside a call of their owner.
+//   2. The waiters of an account are resumed in order, and never from inside a call of their owner. If they name their
+//      hosts, the hosts take turns.
 //   3. A connection is closed only if it is too slow while memory is short, or if refusals have not stopped a flood.
 // Pure; a server uses it as rpc::ClientMemory. On the loop. Client threads may call the methods that say so.
 
@@ -15,6 +16,7 @@
 #include <cstdint>
 #include <functional>
 #include <list>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -76,9 +78,9 @@ class MemoryAccounts {
   /// A place in the queue for any account but `kept`.
   class Waiter {
    public:
-    /// If `memory` is null, there is always room. `on_room` may destroy the waiter.
-    Waiter(MemoryAccounts* memory, Account account, Callback<> on_room)
-        : memory_(memory), account_(account), on_room_(on_room) {}
+    /// If `memory` is null, there is always room. `on_room` may destroy the waiter. `host` must outlive it.
+    Waiter(MemoryAccounts* memory, Account account, Callback<> on_room, std::string_view host = {})
+        : memory_(memory), account_(account), on_room_(on_room), host_(host) {}
     ~Waiter() { cancel(); }
     Waiter(const Waiter&) = delete;
     Waiter& operator=(const Waiter&) = delete;
@@ -88,14 +90,13 @@ class MemoryAccounts {
     [[nodiscard]] bool has_room();
     [[nodiscard]] bool is_waiting() const { return is_waiting_; }
     void cancel();
-    /// Moves to the end of the queue, if it is in it.
-    void give_way();
 
    private:
     friend class MemoryAccounts;
     MemoryAccounts* const memory_;
     const Account account_;
     const Callback<> on_room_;
+    const std::string_view host_;
     bool is_waiting_ = false;
     std::list<Waiter*>::iterator place_;
   };
@@ -117,8 +118,6 @@ class MemoryAccounts {
     [[nodiscard]] virtual std::size_t stalled_bytes() const = 0;
     /// Frees its memory by the end of the loop iteration. All sizes are 0 from now on.
     virtual void cut_off() = 0;
-    /// Moves to the end of the queue for a reservation, if it is in it.
-    virtual void give_way() {}
 
    private:
     friend class MemoryAccounts;
@@ -167,6 +166,7 @@ class MemoryAccounts {
     std::atomic<std::size_t> bytes = 0;  ///< only the loop writes it
     std::list<Waiter*> waiters;
     bool is_resuming = false;  ///< true during a waiter's callback
+    std::string last_host;     ///< of the last waiter that got room
   };
 
   [[nodiscard]] Balance& balance(Account account) { return balances_[static_cast<std::size_t>(account)]; }
@@ -176,6 +176,8 @@ class MemoryAccounts {
   void change(Account account, std::size_t old_bytes, std::size_t new_bytes);
   [[nodiscard]] bool can_resume(Account account) const;
   void schedule_waiters();
+  /// Moves the waiters of the host that had the last turn to the end.
+  static void rotate_hosts(Balance& balance);
   void resume_waiters(std::uint64_t);
   void schedule_stall_check();
   void close_stalled(std::uint64_t);
