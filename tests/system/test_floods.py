@@ -11,6 +11,7 @@ from every_route import MEMORY_LIMIT, NodeWithEveryPort, all_routes, enable_auth
 from floods import http1_requests, http2_requests, stranger
 from processes import wait_for
 from ranges import RangeCluster
+from zookeeper_wire import Link, text
 
 FOR_EVERY_PROTOCOL = False
 
@@ -65,6 +66,19 @@ def test_root_logs_in_beside_a_flood_of_guesses(node):
     finally:
         stop.set()
         guesser.close()
+
+
+def test_calls_that_never_send_a_request_leave_room_for_watches(node):
+    headers = [("content-type", "application/grpc"), *[("padding", "p" * 120)] * 100]
+    calls = http2_requests("POST", "/etcdserverpb.KV/Range", headers, b"", False, 2500, 0)
+    with contextlib.ExitStack() as stack:
+        for _ in range(8):
+            stack.enter_context(stranger(node.client_port)).sendall(calls)
+        wait_for(lambda: node.metric("quorate_client_memory_bytes") > node.metric("quorate_client_memory_limit_bytes") / 2, 60, "the flood")
+        watcher = Link(node.ports["--zookeeper-listen"], 40_000)
+        assert watcher.ask(4, text("/") + b"\1", "bs")[2] == 0
+        watcher.close()
+        serve_modest_client(node)
 
 
 def test_a_modest_client_is_served_while_every_listener_is_flooded(node):

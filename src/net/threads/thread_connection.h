@@ -23,8 +23,8 @@ class ThreadConnection final : public env::StreamEvents,
  public:
   static constexpr std::size_t kReadAheadBytes = 256U << 10;
 
-  ThreadConnection(ThreadSide& side, Id id, std::unique_ptr<env::Stream> stream)
-      : side_(side), id_(id), stream_(std::move(stream)) {}
+  ThreadConnection(ThreadSide& side, Id id, std::unique_ptr<env::Stream> stream, std::string_view remote)
+      : side_(side), id_(id), remote_(remote), stream_(std::move(stream)) {}
   ~ThreadConnection() override;
   ThreadConnection(const ThreadConnection&) = delete;
   ThreadConnection& operator=(const ThreadConnection&) = delete;
@@ -52,6 +52,7 @@ class ThreadConnection final : public env::StreamEvents,
 
  private:
   // ---- rpc::Output
+  [[nodiscard]] std::string_view remote() const override { return remote_; }
   void write(std::span<const Buffer> chunks) override;
   [[nodiscard]] std::size_t unsent_bytes() const override { return stream_->unsent_bytes(); }
   void limit_kernel_queue(std::size_t bytes) override { stream_->limit_kernel_queue(bytes); }
@@ -82,6 +83,7 @@ class ThreadConnection final : public env::StreamEvents,
 
   ThreadSide& side_;
   const Id id_;
+  const std::string remote_;
   env::Timer next_iteration_{side_.loop_, Callback<>::to<&ThreadConnection::on_next_iteration>(this)};
   const std::unique_ptr<env::Stream> stream_;
   std::unique_ptr<rpc::Connection> session_;  ///< null unless this thread runs HTTP/2

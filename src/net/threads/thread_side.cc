@@ -44,7 +44,7 @@ env::StreamEvents& ThreadSide::on_accepted(std::unique_ptr<env::Stream> stream, 
   if (!timer_.is_armed()) {
     timer_.arm(clock_.now() + kTimeoutCheckInterval);
   }
-  return *(connections_.open(id) = std::make_unique<ThreadConnection>(*this, id, std::move(stream)));
+  return *(connections_.open(id) = std::make_unique<ThreadConnection>(*this, id, std::move(stream), remote));
 }
 
 ThreadConnection* ThreadSide::find(Id connection) {

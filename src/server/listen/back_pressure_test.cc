@@ -134,6 +134,25 @@ TEST_P(BackPressure, AHostWhoseRequestsWaitForUsTakesTurnsWithOthers) {
   EXPECT_EQ(other.client.response(call).status(), "0");
 }
 
+TEST_P(BackPressure, TheWaitingCallsOfOneHostLeaveRoomForTheWatchesOfOthers) {
+  for (int connection = 0; connection < 3; ++connection) {
+    Remote& stranger = open();
+    for (int i = 0; i < 400; ++i) {
+      stranger.client.open(kHold, {{"padding", std::string(15'000, 'p')}});
+      if (i % 8 == 0) {
+        settle();
+      }
+    }
+  }
+  pass_seconds(1);
+  EXPECT_GT(memory_.bytes(), memory_.limit_bytes() / 2);
+  EXPECT_TRUE(memory_.may_keep(memory_.limit_bytes() / 4));
+  Remote& other = open(/*speaks_http2=*/true, "10.0.0.2:1");
+  const auto call = other.client.unary(kEcho, large_);
+  settle();
+  EXPECT_EQ(other.client.response(call).status(), "0");
+}
+
 TEST_P(BackPressure, TooManyRequestsAreRefusedAndNobodyIsDisconnected) {
   Remote& greedy = reserve_all();
   std::int32_t last = 0;
