@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.h"
 #include "zookeeper/tree/jute.h"
 
 namespace quorate::zookeeper {
@@ -84,6 +85,8 @@ std::string FrameReader::peek(std::size_t size) const {
 }
 
 Buffer FrameReader::take(std::size_t size) {
+  QUORATE_ASSERT(size <= held_bytes_ && (partial_.empty() || partial_.size() == size),
+                 "the frame has arrived, and nothing after it was copied", size, held_bytes_, partial_.size());
   held_bytes_ -= size;
   if (!partial_.empty()) {
     return Buffer::adopt(std::exchange(partial_, {})).slice(kLengthBytes, size - kLengthBytes);

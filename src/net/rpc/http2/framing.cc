@@ -72,9 +72,8 @@ ByteView Framing::next_bytes() {
 // ---- frames
 
 void Framing::begin_frame(std::uint8_t type) {
-  // PRIORITY frames and frames of unknown type are ignored. Count them as control frames here, because no later
-  // callback sees them.
-  if (type == NGHTTP2_PRIORITY || type > NGHTTP2_CONTINUATION) {
+  // PRIORITY frames are ignored. Count them as control frames here, because no later callback sees them.
+  if (type == NGHTTP2_PRIORITY) {
     count_control_frame();
   }
 }

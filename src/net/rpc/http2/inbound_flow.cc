@@ -159,7 +159,11 @@ void InboundFlow::begin_or_wait(ServerCall& call) {
 }
 
 void InboundFlow::begin_call(ServerCall& call) {
+  QUORATE_ASSERT(!call.is_finished_ && !framing_.is_after_goaway(call.stream_), "a refused call does not begin",
+                 call.stream_);
   if (call.is_short_lived()) {
+    QUORATE_ASSERT(served_calls_ < limits_.max_served_calls && (waiting_.empty() || call.stream_ < *waiting_.begin()),
+                   "calls begin in order, and within their limit", served_calls_, call.stream_);
     call.is_counted_ = true;
     ++served_calls_;
   }

@@ -166,6 +166,10 @@ void OutboundFlow::check_totals(std::span<const std::unique_ptr<ServerCall>> cal
   for (const std::unique_ptr<ServerCall>& call : calls) {
     queued += call->queued_bytes_;
     shared += call->shared_bytes_;
+    const bool awaits_connection = call->congestion_ != 0 && call->queued_bytes_ <= kShortQueue;
+    QUORATE_ASSERT(
+        !awaits_connection || await_output_.contains(call->congestion_) || await_room_.contains(call->congestion_),
+        "a paused producer keeps its place", call->stream_, call->queued_bytes_);
   }
   QUORATE_ASSERT(queued == queued_total_ && shared == shared_total_, "the totals are the sums over the calls", queued,
                  queued_total_, shared, shared_total_);
