@@ -2,12 +2,14 @@
 
 import contextlib
 import socket
+import ssl
 import struct
 import time
 
 import pytest
 
-from processes import Cluster, wait_for
+from certificates import Authority
+from processes import Cluster, free_ports, wait_for
 from test_back_pressure import creation
 from test_serving import TreeNode
 from zookeeper_wire import Link, data, text
@@ -37,14 +39,20 @@ def fill_window(link, requests):
 
 
 @pytest.mark.parametrize("threads", [0, 1])
-def test_frozen_clients_lose_their_locks_and_live_ones_keep_them(tmp_path, threads):
-    with Cluster(tmp_path / "cluster", 1, [f"--client-threads={threads}"], node_type=TreeNode) as cluster:
+@pytest.mark.parametrize("transport", ["plaintext", "tls"])
+def test_frozen_clients_lose_their_locks_and_live_ones_keep_them(tmp_path, transport, threads):
+    authority, (secure_port,) = Authority(tmp_path), free_ports(1)
+    authority.issue("server", "server")
+    flags = [f"--client-threads={threads}", f"--zookeeper-secure-listen=127.0.0.1:{secure_port}",
+             f"--cert-file={authority.path('server')}", f"--key-file={authority.path('server-key')}"]
+    tls = ssl.create_default_context(cafile=authority.path("ca")) if transport == "tls" else None
+    with Cluster(tmp_path / "cluster", 1, flags, node_type=TreeNode) as cluster:
         port = cluster.start().nodes[0].port
         observer = Link(port, 40_000)
         observer.ask(*creation("/value", bytes(10_000)))
 
         def stalled(name, fills_window):
-            link = Link(port, TIMEOUT_MS)
+            link = Link(secure_port if tls else port, TIMEOUT_MS, tls)
             assert link.ask(*creation(name, mode=EPHEMERAL))[2] == 0
             link.socket.sendall(reads("/value", 4000))
             if fills_window:
@@ -61,7 +69,8 @@ def test_frozen_clients_lose_their_locks_and_live_ones_keep_them(tmp_path, threa
                 reading.receive()
             return not exists(observer, "/frozen") and not exists(observer, "/frozen_flood")
 
-        wait_for(step, 45, "the sessions of the frozen clients expire")
+        # A closed window may double the timeout. The rest is for the samples, and for a busy machine.
+        wait_for(step, 2 * TIMEOUT_MS / 1000 + 12, "the sessions of the frozen clients expire")
         for _ in range(15):  # the live clients stalled a little later
             step()
         assert exists(observer, "/pinging") and exists(observer, "/reading")
