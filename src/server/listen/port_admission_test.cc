@@ -97,9 +97,11 @@ TEST_F(PortAdmissionTest, APageKeepsItsTurnUntilItsHandlerIsDoneButAProbeDoesNot
   pending.pop_front();
   loop.pass(1ms);
   EXPECT_EQ(pending.size(), 16U);
-  flood("/readyz/later");
+  for (int i = 0; i < 10; ++i) {  // more than the window of their queue
+    flood("/readyz/later");
+  }
   loop.pass(1ms);
-  EXPECT_EQ(pending.size(), 216U);
+  EXPECT_EQ(pending.size(), 2016U);
 }
 
 TEST_F(PortAdmissionTest, ARequestWhoseClientLeftIsNotServed) {
@@ -109,6 +111,17 @@ TEST_F(PortAdmissionTest, ARequestWhoseClientLeftIsNotServed) {
   loop.pass(1s);
   EXPECT_EQ(gone->response_count, 0);
   EXPECT_EQ(admission.waiting(), 0U);
+}
+
+TEST_F(PortAdmissionTest, TheMessagesOfStreamsPassAtOnce) {
+  method.client_streams = true;
+  const threads::GrpcPort admitted = port->admitted_port();
+  rpc::testing::Wire wire(admitted.handler, admitted.http);
+  for (int i = 0; i < 10; ++i) {
+    wire.client.send(wire.client.open(method.path), "x");
+  }
+  wire.run();
+  EXPECT_EQ(served_calls, 10);
 }
 
 TEST_F(PortAdmissionTest, CallsAreServedInTurnsUnlessTheirHandlerAdmitsThem) {

@@ -128,6 +128,54 @@ TEST_F(AdmissionTest, LargeRequestsWaitForMemoryAndSmallOnesPass) {
   }
 }
 
+TEST_F(AdmissionTest, ARequestThatNeedsBothAccountsTakesEachOnce) {
+  rpc::MemoryAccounts::Charge unread(&memory, Account::responses);
+  unread.set(kMemoryBytes);
+  const Sent& both = send("a:1", {.cost = 1us, .write_bytes = kWriteBytes, .response_bytes = 100'000});
+  loop.pass(1s);
+  EXPECT_FALSE(both.grant);
+  unread.set(0);
+  loop.pass(1ms);
+  EXPECT_TRUE(both.grant) << "it does not wait for the bytes that it holds itself";
+  EXPECT_EQ(memory.bytes(Account::writes), kWriteBytes);
+  EXPECT_EQ(memory.bytes(Account::responses), 100'000U);
+}
+
+TEST_F(AdmissionTest, ASmallRequestThatWasQueuedNeedsNoMemory) {
+  send("a:1", {.cost = 1s});
+  const Sent& small = send("a:1", {.cost = 1us});
+  EXPECT_FALSE(small.grant);
+  rpc::MemoryAccounts::Charge unread(&memory, Account::responses);
+  unread.set(kMemoryBytes);
+  complete();
+  EXPECT_TRUE(small.grant);
+}
+
+TEST_F(AdmissionTest, AQueuedRequestTakesNoMemory) {
+  send("a:1", {.cost = 1s});
+  const Sent& large = send("a:1", {.cost = 1us, .write_bytes = 100'000, .response_bytes = 100'000});
+  EXPECT_FALSE(large.grant);
+  EXPECT_EQ(memory.bytes() + memory.bytes(Account::writes), 0U);
+}
+
+TEST_F(AdmissionTest, ACancelledWaiterHoldsNothingEvenIfItStillExists) {
+  rpc::MemoryAccounts::Charge unread(&memory, Account::responses);
+  unread.set(kMemoryBytes);
+  Sent& for_memory = send("a:1", {.cost = 1s, .write_bytes = kWriteBytes, .response_bytes = 100'000});
+  Sent& queued = send("a:1", {.cost = 1s});
+  loop.pass(1ms);
+  queued.waiter.cancel();
+  for_memory.waiter.cancel();
+  EXPECT_EQ(memory.bytes(Account::writes) + memory.waiter_count() + admission.waiting(), 0U);
+  loop.pass(1ms);
+  EXPECT_TRUE(send("a:1", {.cost = 1s}).grant);
+}
+
+TEST_F(AdmissionTest, WithoutAccountsNothingWaitsForMemory) {
+  Admission unlimited(loop, loop);
+  EXPECT_TRUE(unlimited.try_admit({{}, "a:1"}, {Kind::page, 1us, kMemoryBytes, kMemoryBytes}));
+}
+
 TEST_F(AdmissionTest, UnreadPagesDelayOnlyThePagesOfTheirAddress) {
   Reader stranger(memory, "10.0.0.1:1");
   const Sent& page = fill_with_pages(stranger);

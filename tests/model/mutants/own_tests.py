@@ -1,0 +1,55 @@
+"""Builds a source with its mutants, and the tests beside it, against the libraries of build/release. Nothing else is compiled again.
+
+The libraries keep their own copy of the source, without mutants. So only the tests' direct calls reach a mutant.
+"""
+
+import json
+import pathlib
+import shlex
+import subprocess
+import sys
+
+from conditions import mutated
+
+HERE = pathlib.Path(__file__).resolve().parent
+ROOT = HERE.parents[2]
+RELEASE = ROOT / "build" / "release"
+FOLDER = ROOT / "build" / "own-mutants"
+
+
+def flags_of(target):
+    """The compiler with its flags for a test program, and the linker with its flags and libraries."""
+    database = RELEASE / "compile_commands.json"
+    entries = [entry for entry in json.loads(database.read_text()) if f"/{target}.dir/" in entry["command"]] if database.exists() else []
+    if not entries:
+        sys.exit(f"build/release has no {target}: run ./dev test first")
+    compiler = shlex.split(entries[0]["command"])
+    listed = subprocess.run(["ninja", "-C", RELEASE, "-t", "commands", target], check=True, stdout=subprocess.PIPE, text=True).stdout
+    linker = shlex.split(listed.splitlines()[-1].split("&&")[1])
+    del linker[linker.index("-o"):linker.index("-o") + 2]
+    return compiler[:compiler.index("-o")], [word for word in linker if not word.endswith(".o")]
+
+
+def build_program(stem, mutants):
+    """`stem`: a source's path without its suffix. Returns the program and its working directory."""
+    test = ROOT / f"{stem}_test.cc"
+    if not test.exists():
+        sys.exit(f"{stem}_test.cc does not exist: use --safety")
+    folder = FOLDER / stem.replace("/", "_")
+    copies = [folder / name for name in (f"{stem}.h", f"{stem}.cc") if (ROOT / name).exists()]
+    for copy in copies:
+        name = str(copy.relative_to(folder))
+        copy.parent.mkdir(parents=True, exist_ok=True)
+        copy.write_text(mutated((ROOT / name).read_text(), [mutant for mutant in mutants if mutant.path == name]))
+    (folder / "all.cc").write_text("".join(f'#include "{path}"\n' for path in (HERE / "mutant.h", *copies, test)))
+    compiler, linker = flags_of(f"quorate_{stem.split('/')[1]}_test")
+    libraries = sorted({word for word in linker if word.endswith(".a") and not word.startswith("/")})
+    subprocess.run(["ninja", "-C", RELEASE, *libraries], check=True)
+    subprocess.run([*compiler, "-iquote", folder / "src", "-w", "-c", folder / "all.cc", "-o", folder / "all.o"], check=True)
+    # The first definition wins, so the object comes before the libraries.
+    subprocess.run([linker[0], folder / "all.o", *linker[1:], "-Wl,--allow-multiple-definition", "-o", folder / "test"], cwd=RELEASE, check=True)
+    return str(folder / "test"), str(test.parent)
+
+
+def build(mutants):
+    return [build_program(stem, mutants) for stem in sorted({mutant.path.rpartition(".")[0] for mutant in mutants})]
