@@ -43,6 +43,11 @@ GreedyClient::~GreedyClient() {
   }
 }
 
+bool GreedyClient::is_idle() const {
+  return calls_.empty() && admission_.waiting() == 0 &&
+         memory_.bytes() + memory_.bytes(rpc::MemoryAccounts::Account::writes) == 0;
+}
+
 void GreedyClient::tick(std::uint64_t) {
   const auto waits = [](const auto& entry) { return entry.second.waiter.is_waiting(); };
   if (std::exchange(is_stuck_, !calls_.empty() && std::ranges::all_of(calls_, waits))) {

@@ -2,10 +2,11 @@
 // A greedy user who sends bursts of requests on several connections, and a modest user who sends one after each burst.
 // Both pass the server's admission. They change no key.
 //
-// Invariants, which this class checks:
+// Invariants. This class checks the first three, and the workload checks the last:
 //   FS-1. Only a few greedy requests are admitted while a modest one waits in the same queue.
 //   FS-2. No request keeps waiting while none is in progress.
 //   FS-3. The admitted requests exceed no share of the client memory by more than one request.
+//   FS-4. Once the faults are repaired, every request ends, and the admission holds nothing any more.
 // Owned by the store's service, on the node's loop.
 
 #include <cstdint>
@@ -26,6 +27,9 @@ class GreedyClient {
 
   GreedyClient(etcd::KvService& service, const group::Environment& environment, Fail fail);
   ~GreedyClient();
+
+  /// True if no request waits or is in progress, and all memory has been returned.
+  [[nodiscard]] bool is_idle() const;
 
  private:
   enum class Kind : std::uint8_t { read, write, scan };

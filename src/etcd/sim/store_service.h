@@ -57,6 +57,7 @@ class StoreService final : public Service {
   void close() override;
 
   [[nodiscard]] etcd::KvService& service(GroupId group) const;
+  [[nodiscard]] bool has_greedy_requests() const { return greedy_ && !greedy_->is_idle(); }
   /// Takes a backup of a group. `done` is not called if the process ends first.
   void take_backup(GroupId group, BackupReader::Done done);
 

@@ -400,11 +400,17 @@ class EtcdWorkload final : public Workload, private StoreEvents {
         put_until_success(*server, GroupId(group), limit);
       }
     }
+    await([this] { return std::ranges::none_of(cluster_.members(), has_greedy_requests); },
+          "a request that has passed the admission, or waits for it, does not end (FS-4)");
     await([this] { return have_converged(); }, "replicas are not equal after the faults were repaired");
     wait_for_leases();
     await([this] { return have_converged(); }, "replicas are not equal after the last lease ended");
     std::ranges::for_each(watchers_, &Watcher::read_on);
     cluster_.run_for(kWatchersCatchUp);
+  }
+
+  static bool has_greedy_requests(const Server* member) {
+    return static_cast<const StoreService*>(member->find_service(StoreService::kName))->has_greedy_requests();
   }
 
   void put_until_success(const Server& server, GroupId group, Instant limit) {
