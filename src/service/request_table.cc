@@ -33,11 +33,12 @@ void RequestTable::release_bytes(std::size_t bytes) {
 
 Request* RequestTable::add(RequestKind kind, Buffer bytes, Instant began, Instant deadline, bool is_internal) {
   const std::size_t cost = bytes.size() + sizeof(Request);
+  // A shared budget replaces the table's own limit.
+  const bool has_bytes = budget_ != nullptr ? budget_->admits(memory(), cost) : bytes_ + bytes.size() <= max_bytes_;
   // Renewals, and the ReadIndex of health checks and operators' commands, are small and have a reserve.
   const bool is_full = kind == RequestKind::renew || kind == RequestKind::barrier
                            ? live_ / 2 >= max_requests_
-                           : live_ >= max_requests_ || bytes_ + bytes.size() > max_bytes_ ||
-                                 (budget_ != nullptr && !budget_->admits(memory(), cost));
+                           : live_ >= max_requests_ || !has_bytes;
   if (is_full && !is_internal) {
     return nullptr;
   }

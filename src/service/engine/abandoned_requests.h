@@ -3,7 +3,8 @@
 // not send them back (group/forwarded_requests.h). On a slow link, other clients would otherwise wait for a second
 // transfer.
 //
-// Invariant: it holds at most one write window, and nothing once no write was abandoned for a request timeout.
+// Invariant: it holds at most what a member forwards at once, and nothing once no write was abandoned for a request
+// timeout.
 // Owned by the request engine, on the loop.
 
 #include <cstddef>
@@ -12,7 +13,6 @@
 #include "env/timer.h"
 #include "group/forwarded_requests.h"
 #include "service/engine/engine_context.h"
-#include "service/engine/write_window.h"
 
 namespace quorate::service {
 
@@ -28,7 +28,7 @@ class AbandonedRequests {
     }
     requests_.emplace(request.number, request.bytes);
     bytes_ += request.bytes.size();
-    while (bytes_ > write_window_bytes(context_.config)) {
+    while (bytes_ > context_.config.max_pending_bytes / 12) {
       bytes_ -= requests_.extract(requests_.begin()).mapped().size();
     }
     timer_.arm(context_.clock.now() + context_.config.request_timeout);

@@ -4,11 +4,13 @@
 #include <utility>
 
 #include "service/engine/patient_requests.h"
-#include "service/engine/write_window.h"
 #include "service/node_groups.h"
 
 namespace quorate::service {
 namespace {
+
+/// A write above this size makes room at the leader when it is applied. Refused writes are then sent again at once.
+constexpr std::size_t kRoomForRetryBytes = 32U << 10;
 
 /// A member that takes no entries cannot learn the results, so their clients need not wait for the deadline.
 void time_out_writes(RequestTable& requests, WriteRouter& writes) {
@@ -334,8 +336,8 @@ Request* RequestEngine::on_applied(const group::RequestOrigin& origin) {
   // that it served before that restart.
   note_caught_up();
   Request* waiting = context_.requests.find_waiting(origin.number);
-  if (writes_.has_waiting() && !context_.is_stopped && bytes_in_window(context_.requests.find(origin.number)) > 0) {
-    retry_timer_.arm_no_later_than(context_.clock.now());  // the window has room again
+  if (writes_.has_waiting() && !context_.is_stopped && pending_request(origin).size() > kRoomForRetryBytes) {
+    retry_timer_.arm_no_later_than(context_.clock.now());
   }
   return waiting != nullptr && waiting->kind == RequestKind::write ? waiting : nullptr;
 }

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "group/state_machine/command.h"
-#include "service/engine/write_window.h"
 
 namespace quorate::service {
 
@@ -35,14 +34,7 @@ Ticket WriteRouter::submit(std::uint8_t kind, Buffer request, Instant deadline, 
   added->operation = kind;
   added->to = to;
   const Ticket ticket = added->number;
-  // The window may have room before the writes that wait for it are retried. A new write must not overtake them.
-  const bool may_wait = is_large_write(*added) && needs_window(context_.requests, context_.config, context_.state);
-  if (may_wait && (has_waiting() || used_window_bytes(context_.requests) > write_window_bytes(context_.config))) {
-    added->was_busy = true;
-    wait(*added);
-  } else {
-    route(*added);
-  }
+  route(*added);
   return ticket;
 }
 
@@ -190,21 +182,12 @@ void WriteRouter::retry_waiting() {
     std::erase_if(waiting_, [this](Ticket number) { return context_.requests.find(number) == nullptr; });
     return;
   }
-  const std::vector<Ticket> waiting = std::exchange(waiting_, {});
-  const bool has_window = !waiting.empty() && needs_window(context_.requests, context_.config, context_.state);
-  std::size_t used_bytes = has_window ? used_window_bytes(context_.requests) : 0;
-  for (const Ticket number : waiting) {
+  for (const Ticket number : std::exchange(waiting_, {})) {
     if (Request* request = context_.requests.find(number); request != nullptr) {
       request->is_queued = false;
-      if (request->stage != Stage::waiting) {
-        continue;
+      if (request->stage == Stage::waiting) {
+        route(*request);
       }
-      if (has_window && is_large_write(*request) && used_bytes > write_window_bytes(context_.config)) {
-        wait(*request);
-        continue;
-      }
-      route(*request);
-      used_bytes += bytes_in_window(context_.requests.find(number));
     }
   }
 }
