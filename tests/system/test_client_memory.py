@@ -10,7 +10,7 @@ import struct
 import pytest
 
 from etcd_client import Client, pb
-from floods import grpc_call, sent
+from floods import grpc_call, hung_grpc, sent
 from processes import free_ports, wait_for
 from ranges import RangeCluster, RangeNode
 from zookeeper_wire import OPEN_ACL, Link, acl, data, text
@@ -132,6 +132,21 @@ def test_responses_are_not_built_for_a_client_that_reads_nothing(node, is_serial
     wait_for(lambda: cut_offs(node) > before, 30, "a cut-off")
     await_release(node, links)
     assert peak_bytes() - peak_before < 250 * PART  # less than the responses of one connection
+
+
+def test_a_small_read_passes_those_of_stalled_clients(tmp_path):
+    with RangeCluster(tmp_path / "cluster", 1, [f"--max-client-memory-bytes={32 << 20}"]) as cluster:
+        node = cluster.start().nodes[0]
+        client = Client(node.endpoint)
+        client.put(b"large", bytes(PART))
+        client.put(b"small", bytes(5000))
+        # Each connection fills the memory for responses, until it is cut off after some seconds.
+        with hung_grpc(node.client_port, "/etcdserverpb.KV/Range", pb.RangeRequest(key=b"large").SerializeToString(), 30, 30):
+            wait_for(lambda: node.metric("quorate_client_memory_waiters") > 0, 30, "reads that wait for memory")
+            for _ in range(5):
+                assert len(client.range(b"small", timeout=20).kvs[0].value) == 5000
+            assert len(client.put(b"small", b"", prev_kv=True, timeout=20).prev_kv.value) == 5000
+            assert node.metric("quorate_client_memory_waiters") > 0
 
 
 def test_answered_requests_hold_nothing(node):

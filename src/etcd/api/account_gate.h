@@ -5,6 +5,7 @@
 
 #include "etcd/service/cost/memory_gate.h"
 #include "net/rpc/client_memory.h"
+#include "service/clients/memory_waiter.h"
 
 namespace quorate::etcd {
 
@@ -22,6 +23,9 @@ class AccountGate final : public MemoryGate {
         waiter_(memory, account, Callback<>::to<&AccountGate::on_room>(this)) {}
 
   [[nodiscard]] bool is_short() const override { return memory_->is_short(account_); }
+  [[nodiscard]] bool is_small(std::uint64_t bytes) const override {
+    return bytes <= kSmallResponseBytes || service::MemoryWaiter::is_small(*memory_, account_, bytes);
+  }
   [[nodiscard]] bool has_room(Callback<> on_room) override {
     on_room_ = on_room;
     return waiter_.has_room();

@@ -21,16 +21,17 @@ constexpr FairQueueOptions with_fixed_window(Duration window) { return {.min_win
 }  // namespace
 
 Admission::Admission(env::Loop& loop, const env::Clock& clock, rpc::MemoryAccounts* memory)
-    : requests({}, loop, clock),
-      usage(clock),
+    : usage(clock),
       loop_(loop),
       clock_(clock),
       memory_(memory),
+      requests_({}, loop, clock),
       scans_({.max_charge = kMaxScanCharge, .first_surplus = kMaxScanCharge, .max_lingering = 4}, loop, clock),
       chunks_(with_fixed_window(kChunkWindow), loop, clock),
       renewals_({}, loop, clock),
       commands_({}, loop, clock),
       passwords_(with_fixed_window(kPasswordWindow), loop, clock),
+      tasks_({.min_window = kTaskWindow, .max_window = kTaskWindow, .quantum = kTaskWindow}, loop, clock),
       calls_({}, loop, clock),
       pages_(with_fixed_window(kPageWindow), loop, clock) {}
 
@@ -42,15 +43,16 @@ FairQueue& Admission::queue_of(Kind kind) {
     case Kind::renewal: return renewals_;
     case Kind::command: return commands_;
     case Kind::password: return passwords_;
+    case Kind::task: return tasks_;
     case Kind::call: return calls_;
     case Kind::page: return pages_;
   }
-  return requests;
+  return requests_;
 }
 
 std::size_t Admission::waiting() const {
-  return requests.waiting() + scans_.waiting() + chunks_.waiting() + renewals_.waiting() + commands_.waiting() +
-         passwords_.waiting() + calls_.waiting() + pages_.waiting();
+  return requests_.waiting() + scans_.waiting() + chunks_.waiting() + renewals_.waiting() + commands_.waiting() +
+         passwords_.waiting() + tasks_.waiting() + calls_.waiting() + pages_.waiting();
 }
 
 bool Admission::has_backlog(const Client& client, Kind kind) {
@@ -67,6 +69,10 @@ std::size_t Admission::bytes_of(const Demand& demand, Account account) const {
   return static_cast<std::size_t>(std::min<std::uint64_t>(bytes, memory_->share_bytes(account)));
 }
 
+bool Admission::has_room(Account account, std::size_t bytes) const {
+  return bytes == 0 || memory_->has_room(account) || MemoryWaiter::is_small(*memory_, account, bytes);
+}
+
 bool Admission::has_room_for_page(const Demand& demand, std::string_view connection) {
   return demand.kind != Kind::page || memory_ == nullptr || memory_->has_room_for_page(connection);
 }
@@ -74,9 +80,7 @@ bool Admission::has_room_for_page(const Demand& demand, std::string_view connect
 Admission::Grant Admission::try_admit(const Client& client, const Demand& demand) {
   const std::size_t write_bytes = bytes_of(demand, Account::writes);
   const std::size_t response_bytes = bytes_of(demand, Account::responses);
-  const bool has_memory = (write_bytes == 0 || memory_->has_room(Account::writes)) &&
-                          (response_bytes == 0 || memory_->has_room(Account::responses));
-  if (!has_memory) {
+  if (!has_room(Account::writes, write_bytes) || !has_room(Account::responses, response_bytes)) {
     return {};
   }
   FairQueue& queue = queue_of(demand.kind);
@@ -96,10 +100,18 @@ Admission::Grant Admission::try_admit(const Client& client, const Demand& demand
 // ---- waiting
 
 void Admission::enqueue(const Client& client, const Demand& demand, Waiter& waiter, Callback<Grant> admitted) {
-  QUORATE_ASSERT(!waiter.is_waiting(), "a request waits in one place", client.connection);
-  waiter.admission_ = this;
   waiter.connection_.assign(demand.kind == Kind::page ? client.connection : std::string_view());
-  waiter.flow_ = queue_of(demand.kind).flow_of(client.user, client.connection);
+  enqueue_in(queue_of(demand.kind).flow_of(client.user, client.connection), demand, waiter, admitted);
+}
+
+void Admission::enqueue(const Share& share, Duration cost, Waiter& waiter, Callback<Grant> admitted) {
+  enqueue_in(share, {Kind::request, cost}, waiter, admitted);
+}
+
+void Admission::enqueue_in(const Share& flow, const Demand& demand, Waiter& waiter, Callback<Grant> admitted) {
+  QUORATE_ASSERT(!waiter.is_waiting(), "a request waits in one place", waiting());
+  waiter.admission_ = this;
+  waiter.flow_ = flow;
   waiter.demand_ = demand;
   waiter.admitted_ = admitted;
   waiter.queue_up(0);
@@ -136,7 +148,7 @@ bool Admission::Waiter::take(Account account, rpc::MemoryAccounts::Charge& charg
   if (bytes == 0 || charge.bytes() > 0) {
     return true;
   }
-  if (!room_.emplace(admission_->memory_, account, Callback<>::to<&Waiter::take_memory>(this)).has_room()) {
+  if (!room_.emplace(admission_->memory_, account, Callback<>::to<&Waiter::take_memory>(this)).admits(bytes)) {
     return false;
   }
   charge = {admission_->memory_, account};

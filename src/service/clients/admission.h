@@ -8,7 +8,7 @@
 //   1. The admission refuses nothing. A request that waits holds only the bytes that its connection counts.
 //   2. Each kind has a window of its own, so it never queues behind another kind.
 //   3. A request keeps its turn while it waits for memory. So memory is granted in the fair order too.
-//   4. A request with a small message and a small response never waits for memory.
+//   4. A request with a small message and a small response never waits for memory. For others, see MemoryWaiter.
 //   5. Admitting allocates nothing, except for a new flow.
 // Pure. Owned by the daemon, on the loop. It outlives its grants and waiters.
 
@@ -22,6 +22,7 @@
 #include "net/rpc/memory/memory_accounts.h"
 #include "service/clients/client_usage.h"
 #include "service/clients/fair_queue.h"
+#include "service/clients/memory_waiter.h"
 #include "service/clients/request_cost.h"
 
 namespace quorate::service {
@@ -36,12 +37,15 @@ class Admission {
     chunk,     ///< a part of a large response, which is built as the client reads
     renewal,   ///< of a lease or a lock
     command,   ///< an operator's command, or a login
-    password,  ///< a hash on the password thread
+    password,  ///< a step of a login on another thread, such as a hash
+    task,      ///< a call without an estimate that waits for the cluster, such as a split
     call,      ///< one step of a handler that has no estimate, such as a probe
-    page,      ///< an HTTP response that may be large, such as the metrics
+    page,      ///< a report that may be large, such as the metrics
   };
   static constexpr Duration kCostOfPassword = std::chrono::milliseconds(50);
   static constexpr Duration kCostOfPage = std::chrono::milliseconds(1);
+  /// Tasks of this much cost are in progress at a time.
+  static constexpr Duration kTaskWindow = std::chrono::milliseconds(100);
   /// A service's limit on the number of requests bounds the writes of at most this size.
   static constexpr std::size_t kSmallWriteBytes = 512;
 
@@ -52,10 +56,12 @@ class Admission {
   struct Demand {
     Kind kind = Kind::request;
     Duration cost{};
-    std::uint64_t write_bytes = 0;     ///< what it passes to a service that would refuse too many bytes
+    std::uint64_t write_bytes = 0;     ///< what it passes to the log
     std::uint64_t response_bytes = 0;  ///< the size of a response that cannot wait for memory later
   };
-  /// The share of an admitted request. Destroying it admits others.
+  /// A client's place in the queue of Kind::request.
+  using Share = std::shared_ptr<FairQueue::Flow>;
+  /// The permit and the memory of an admitted request. Destroying it admits others.
   struct Grant {
     explicit operator bool() const { return static_cast<bool>(permit); }
 
@@ -80,12 +86,12 @@ class Admission {
 
     Admission* admission_ = nullptr;
     std::string connection_;
-    std::shared_ptr<FairQueue::Flow> flow_;  ///< outlives the members below
+    Share flow_;  ///< outlives the members below
     Demand demand_;
     Callback<Grant> admitted_;
     Grant grant_;
     FairQueue::Waiter in_queue_;
-    std::optional<rpc::MemoryAccounts::Waiter> room_;
+    std::optional<MemoryWaiter> room_;
     std::optional<env::Timer> pause_;
   };
 
@@ -97,28 +103,36 @@ class Admission {
   /// Calls `admitted` in a later loop iteration. That call may destroy the waiter.
   void enqueue(const Client& client, const Demand& demand, Waiter& waiter, Callback<Grant> admitted);
 
+  /// The same for a demand of Kind::request without memory. A connection that pipelines many looks its share up once.
+  [[nodiscard]] Share share_of(const Client& client) { return requests_.flow_of(client.user, client.connection); }
+  [[nodiscard]] Grant try_admit(const Share& share, Duration cost) { return {requests_.try_admit(*share, cost)}; }
+  void enqueue(const Share& share, Duration cost, Waiter& waiter, Callback<Grant> admitted);
+
   /// True if requests of this client and kind wait for their turn.
   [[nodiscard]] bool has_backlog(const Client& client, Kind kind);
   /// The number of requests that wait for their turn.
   [[nodiscard]] std::size_t waiting() const;
 
-  FairQueue requests;  ///< the queue of Kind::request
   ClientUsage usage;
 
  private:
   [[nodiscard]] FairQueue& queue_of(Kind kind);
   /// The bytes that the demand needs of the account; 0 if it is small.
   [[nodiscard]] std::size_t bytes_of(const Demand& demand, Account account) const;
+  [[nodiscard]] bool has_room(Account account, std::size_t bytes) const;
   [[nodiscard]] bool has_room_for_page(const Demand& demand, std::string_view connection);
+  void enqueue_in(const Share& flow, const Demand& demand, Waiter& waiter, Callback<Grant> admitted);
 
   env::Loop& loop_;
   const env::Clock& clock_;
   rpc::MemoryAccounts* const memory_;
+  FairQueue requests_;
   FairQueue scans_;
   FairQueue chunks_;
   FairQueue renewals_;
   FairQueue commands_;
   FairQueue passwords_;
+  FairQueue tasks_;
   FairQueue calls_;
   FairQueue pages_;
 };

@@ -117,10 +117,14 @@ TEST_F(AdmissionTest, LargeRequestsWaitForMemoryAndSmallOnesPass) {
     };
     EXPECT_TRUE(send("a:1", demand_for(100 * kMemoryBytes)).grant) << "one request of any size fits";
     EXPECT_EQ(memory.bytes(account), memory.share_bytes(account));
+    EXPECT_TRUE(send("a:1", demand_for(1)).grant) << "it is small enough for the overdraft";
+    rpc::MemoryAccounts::Charge overdrawn(&memory, account);
+    overdrawn.set(memory.share_bytes(account));
     const Sent& large = send("a:1", demand_for(1));
     loop.pass(10s);
     EXPECT_FALSE(large.grant);
     EXPECT_TRUE(send("a:1", demand_for(0)).grant);
+    overdrawn.set(0);
     complete();
     EXPECT_TRUE(large.grant && memory.bytes(account) > 0);
     complete();

@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::size_t kMaxConnectBytes = 1024;  // a ConnectRequest has 45 bytes
 constexpr std::size_t kPasswordBytes = 16;
-// A response to a four-letter word that is longer than this counts toward FrontEnd::long_text_bytes_.
+// The client of a four-letter word gets more time to read a longer response.
 constexpr std::size_t kShortTextBytes = 64U << 10;
 // Time for the client of a closing connection to read the remaining output.
 constexpr Duration kTimeToRead = std::chrono::seconds(10);
@@ -73,7 +73,7 @@ Connection::Connection(FrontEnd& front_end, rpc::Output& output)
 
 Connection::~Connection() {
   const std::optional<std::int32_t> length = inbound_.frames().incomplete_length();
-  const bool expects_requests = state_ != State::closing && state_ != State::listing && !is_draining_;
+  const bool expects_requests = state_ != State::closing && state_ != State::reporting && !is_draining_;
   if (length && expects_requests) {
     report_broken("only part of a request arrived", *length, front_end_.config_.max_frame_bytes);
   }
@@ -83,7 +83,6 @@ Connection::~Connection() {
   if (state_ != State::closing && !has_timed_out_) {
     ++front_end_.traffic_.dropped_connections;
   }
-  front_end_.long_text_bytes_ -= long_text_bytes_;
   front_end_.remove_connection(identities_.front().id);
   front_end_.connections_.erase(this);
 }
@@ -129,15 +128,15 @@ void Connection::read_frames() {
       handle_request(*frame);
     }
   }
-  // Stop reading while a four-letter word's long response is pending. A client such as `nc` half-closes the socket
+  // Stop reading while a four-letter word's response is pending. A client such as `nc` half-closes the socket
   // after the word, and reading that EOF would close the connection and truncate the response.
-  const bool awaits_text = state_ == State::listing || long_text_bytes_ > 0;
+  const bool awaits_text = state_ == State::reporting || has_long_text_;
   inbound_.set_reading(!awaits_text && (inbound_.frames().held_bytes() == 0 || may_read()));
 }
 
 bool Connection::may_read() const {
   const bool takes_requests = !is_draining_ && (state_ == State::fresh || state_ == State::open);
-  return takes_requests && !kerberos_xid_ && inbound_.takes_frames();
+  return takes_requests && login_ == nullptr && inbound_.takes_frames();
 }
 
 /// Handles a frame with an invalid length. This includes four-letter words, which arrive in place of the first frame's
@@ -178,36 +177,62 @@ void Connection::handle_four_letter_word(const std::string& word) {
   count_received();
   if (!rejection.empty()) {
     write_text(std::move(rejection));
-  } else if (std::optional<Listing> listing = Listing::for_word(word)) {
-    state_ = State::listing;
-    listed_.reset(new ListedWord{word, std::move(*listing), QueueSlot(output_, front_end_.listings_)});
-    listed_->slot.enqueue();
-  } else {
-    write_text(front_end_.execute_word(word, argument, {}));
+    return;
   }
+  state_ = State::reporting;
+  word_.reset(new Word{word, std::move(argument), Listing::for_word(word), QueueSlot(output_, front_end_.listings_)});
+  admit_word();
+}
+
+void Connection::admit_word() {
+  using service::Admission;
+  constexpr Admission::Demand kProbe{Admission::Kind::call, service::kCostOfRead};
+  constexpr Admission::Demand kPage{Admission::Kind::page, Admission::kCostOfPage};
+  const bool is_page = word_->listing || may_have_long_text(word_->name);
+  admit(is_page ? kPage : kProbe, word_->waiter, Callback<Grant>::to<&Connection::on_word_admitted>(this));
+}
+
+void Connection::on_word_admitted(std::uint64_t, Grant grant) {
+  word_->grant = std::move(grant);
+  word_->listing ? word_->slot.enqueue() : execute_word();
 }
 
 void Connection::continue_listing() {
-  if (!listed_->slot.is_first()) {
+  if (!word_->slot.is_first()) {
     return;
   }
-  // Check the limit on long responses again before the listing starts, because other connections may have produced long
-  // responses while this one was queued.
-  const bool begins = listed_->listing.cursor.next == 0;
-  if (std::string rejection = begins ? front_end_.rejection_for(listed_->word) : ""; !rejection.empty()) {
-    write_text(std::move(rejection));
-  } else if (listed_->listing.collect(front_end_.service_)) {
-    write_text(front_end_.execute_word(listed_->word, {}, std::move(listed_->listing)));
+  // The listings before this one may have used up the memory for which it was admitted.
+  const bool begins = word_->listing->cursor.next == 0;
+  const bool counts_pages = front_end_.config_.admission != nullptr && output_.memory() != nullptr;
+  if (begins && counts_pages && !output_.memory()->has_room_for_page(output_.remote())) {
+    word_->slot.end();
+    word_->grant = {};
+    admit_word();
   } else {
-    listed_->slot.enqueue();
+    execute_word();
   }
+}
+
+void Connection::execute_word() {
+  const Instant began = front_end_.clock_.now();
+  std::optional<Listing>& listing = word_->listing;
+  if (listing && !listing->collect(front_end_.service_)) {
+    word_->loop_time += front_end_.clock_.now() - began;
+    word_->slot.enqueue();
+    return;
+  }
+  std::string text = front_end_.rejection_for(word_->name);  // the server may have stopped serving meanwhile
+  if (text.empty()) {
+    text = front_end_.execute_word(word_->name, word_->argument, std::move(listing).value_or(Listing()));
+  }
+  word_->grant.permit.settle(word_->loop_time + (front_end_.clock_.now() - began));
+  write_text(std::move(text));
 }
 
 void Connection::write_text(std::string text) {
   ++traffic_.sent;
   ++front_end_.traffic_.sent;
-  long_text_bytes_ = text.size() > kShortTextBytes ? text.size() : 0;
-  front_end_.long_text_bytes_ += long_text_bytes_;
+  has_long_text_ = text.size() > kShortTextBytes;
   outbound_.add_bytes(Buffer::adopt(std::move(text)));
   outbound_.write();  // writes at once, because the client may have half-closed the socket already
   close_after_output("four_letter_word", false);
@@ -260,31 +285,46 @@ void Connection::handle_request(const Buffer& frame) {
     is_clickhouse_ = true;
   }
   count_received();
-  if (operation == static_cast<std::int32_t>(tree::Operation::auth)) {
-    authenticate(xid, in);
-  } else if (operation == static_cast<std::int32_t>(tree::Operation::sasl)) {
-    continue_sasl(xid, in);
+  Buffer body = frame.slice(InboundFlow::kHeaderBytes, frame.size() - InboundFlow::kHeaderBytes);
+  if (operation == std::to_underlying(tree::Operation::auth) ||
+      operation == std::to_underlying(tree::Operation::sasl)) {
+    begin_login(xid, operation, std::move(body));
   } else if (!may_submit()) {
     write_response(xid, 0, tree::ErrorCode::authentication_required, {});
     close_after_output("authentication_required", true);
   } else {
-    constexpr std::size_t kHeaderBytes = InboundFlow::kHeaderBytes;
     inbound_.admit({.xid = operation == kPing ? kPingXid : xid,
                     .operation = operation,
-                    .body = frame.slice(kHeaderBytes, frame.size() - kHeaderBytes),
+                    .body = std::move(body),
                     .since = inbound_.read_at()},
-                   fair_share());
+                   share());
   }
 }
 
-service::FairQueue::Flow* Connection::fair_share() {
-  if (flow_ == nullptr && front_end_.config_.admission != nullptr) {
-    // Anybody can claim any name in the scheme `digest`, so such a name earns no share.
-    const bool is_verified =
-        identities_.size() > 1 && (identities_[1].scheme == "x509" || identities_[1].scheme == "sasl");
-    flow_ = front_end_.config_.admission->requests.flow_of(is_verified ? usage_source({}).user : "", output_.remote());
+service::Admission::Client Connection::admission_client() const {
+  // Anybody can claim any name in the scheme `digest`, so such a name earns no share.
+  const bool is_verified =
+      identities_.size() > 1 && (identities_[1].scheme == "x509" || identities_[1].scheme == "sasl");
+  return {is_verified ? usage_source({}).user : std::string_view(), output_.remote()};
+}
+
+const service::Admission::Share& Connection::share() {
+  if (share_ == nullptr && front_end_.config_.admission != nullptr) {
+    share_ = front_end_.config_.admission->share_of(admission_client());
   }
-  return flow_.get();
+  return share_;
+}
+
+void Connection::admit(const service::Admission::Demand& demand, service::Admission::Waiter& waiter,
+                       Callback<Grant> admitted) {
+  service::Admission* const admission = front_end_.config_.admission;
+  if (admission == nullptr) {
+    admitted({});
+  } else if (Grant grant = admission->try_admit(admission_client(), demand)) {
+    admitted(std::move(grant));
+  } else {
+    admission->enqueue(admission_client(), demand, waiter, admitted);
+  }
 }
 
 void Connection::on_admitted(std::uint64_t) {
@@ -312,6 +352,7 @@ rpc::MemoryUse Connection::memory_use() const {
   rpc::MemoryUse use = inbound_.memory_use();
   const rpc::MemoryUse output = outbound_.memory_use();
   use.kept += output.kept + (service_ != nullptr ? service_->held_bytes() : 0);
+  use.kept += login_ != nullptr ? login_->body.size() : 0;
   use.responses += output.responses;
   return use;
 }
@@ -513,7 +554,7 @@ bool Connection::flush() {
   }
   if (state_ != State::closing) {
     is_calling_ = true;
-    if (state_ == State::listing) {
+    if (state_ == State::reporting) {
       continue_listing();
     } else if (state_ == State::open && accepts_responses()) {
       service_->resume();
@@ -550,7 +591,8 @@ void Connection::close_after_output(std::string_view reason, bool lets_client_re
   state_since_ = front_end_.clock_.now();
   lets_client_read_ = lets_client_read;
   kerberos_.reset();
-  listed_.reset();
+  login_.reset();
+  word_.reset();
   inbound_.close();
   output_.on_connection_ended(reason);
   request_flush();
@@ -575,7 +617,7 @@ bool Connection::check_timeouts(Instant now) {
       ++front_end_.traffic_.expired_without_session;
       has_timed_out_ = true;
       return false;
-    case State::listing: return true;     // no timeout: the server is still building a four-letter word's output
+    case State::reporting: return true;   // no timeout: the server is still building a four-letter word's output
     case State::connecting: return true;  // the service enforces its own connect timeout
     case State::open:
       has_timed_out_ = !check_liveness(now);
@@ -584,7 +626,7 @@ bool Connection::check_timeouts(Instant now) {
       }
       return !has_timed_out_;
     case State::closing:
-      if (long_text_bytes_ > 0 || outbound_.has_long_response()) {
+      if (has_long_text_ || outbound_.has_long_response()) {
         return now - state_since_ < kTimeToReadLongOutput;
       }
       return now - state_since_ < (output_.unsent_bytes() > 0 ? kTimeToRead : kLinger);

@@ -3,7 +3,7 @@
 // read, outbound_flow.h when responses are built, and ClientLiveness when the session is renewed.
 //
 //   fresh --ConnectRequest--> connecting --on_connected--> open --> closing
-//     +--four-letter word (some through `listing`) or an error--------^
+//     +--four-letter word (through `reporting`) or an error-----------^
 //
 // Invariants:
 //   1. Nothing is submitted before the session is open. Requests that a client sends right after its ConnectRequest
@@ -60,12 +60,25 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   void reset_counters();
 
  private:
-  enum class State : std::uint8_t { fresh, connecting, open, listing, closing };
-  /// A four-letter command in progress, whose list of watches or ephemeral nodes is still being collected.
-  struct ListedWord {
-    std::string word;
-    Listing listing;
+  enum class State : std::uint8_t { fresh, connecting, open, reporting, closing };
+  using Grant = service::Admission::Grant;
+  /// A four-letter word that waits for its turn, or whose list of watches or ephemeral nodes is being collected.
+  struct Word {
+    std::string name;
+    std::string argument;
+    std::optional<Listing> listing;
     QueueSlot slot;
+    service::Admission::Waiter waiter{};
+    Grant grant{};
+    Duration loop_time{};
+  };
+  /// An auth packet or a SASL request that waits for its turn, or for the Kerberos thread.
+  struct Login {
+    std::int32_t xid = 0;
+    std::int32_t operation = 0;
+    Buffer body;
+    service::Admission::Waiter waiter{};
+    Grant grant{};
   };
 
   void on_connected(const ZnodeSession& session) override;
@@ -81,8 +94,11 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   [[nodiscard]] bool may_read() const;
   void connect(const Buffer& frame);
   void handle_request(const Buffer& frame);
-  /// This client's share of the fair queue; null if there is none.
-  [[nodiscard]] service::FairQueue::Flow* fair_share();
+  [[nodiscard]] service::Admission::Client admission_client() const;
+  /// Null if there is no admission.
+  [[nodiscard]] const service::Admission::Share& share();
+  /// Calls `admitted` now or later. For words and logins, which do not pass the inbound flow.
+  void admit(const service::Admission::Demand& demand, service::Admission::Waiter& waiter, Callback<Grant> admitted);
   void on_admitted(std::uint64_t);
   void on_room_for_response(std::uint64_t);
   [[nodiscard]] service::UsageSource usage_source(ByteView path) const;
@@ -91,11 +107,14 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   /// Lets the oldest request pass the queues for memory before its client gives up.
   void hurry_oldest_request(Instant now);
 
+  void begin_login(std::int32_t xid, std::int32_t operation, Buffer body);
+  void on_login_admitted(std::uint64_t, Grant grant);
+  [[nodiscard]] bool is_kerberos_step(std::int32_t operation) const;
   void authenticate(std::int32_t xid, tree::JuteReader packet);
   void check_ensemble(std::int32_t xid, ByteView name);
   void continue_sasl(std::int32_t xid, tree::JuteReader request);
   [[nodiscard]] SaslStep continue_digest_md5(ByteView token);
-  void continue_kerberos(std::int32_t xid, ByteView token);
+  void continue_kerberos();
   void on_kerberos_step(std::uint64_t unused, SaslStep step);
   void send_sasl_response(std::int32_t xid, const SaslStep& step);
   /// Adds an identity. If it belongs to a super user, the super user's identity is added too.
@@ -110,7 +129,11 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   /// Reports why the server is dropping this connection. The arguments are the fields of a BrokenConnection.
   void report_broken(std::string_view reason, std::int64_t bytes, std::size_t limit) const;
   void handle_four_letter_word(const std::string& word);
+  void admit_word();
+  void on_word_admitted(std::uint64_t, Grant grant);
   void continue_listing();
+  /// Responds, unless the word's listing needs further slices.
+  void execute_word();
   void write_text(std::string text);
 
   void write_connect_response(const ZnodeSession& session);
@@ -137,17 +160,17 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   bool lets_client_read_ = false;
   bool has_timed_out_ = false;  ///< the server is closing the connection because the client is silent
 
-  std::shared_ptr<service::FairQueue::Flow> flow_;  ///< looked up again after each new identity
+  service::Admission::Share share_;  ///< looked up again after each new identity
   OutboundFlow outbound_{output_, front_end_.slices_, Callback<>::to<&Connection::on_room_for_response>(this)};
   InboundFlow inbound_{front_end_, output_, outbound_, Callback<>::to<&Connection::on_admitted>(this)};
-  std::unique_ptr<ListedWord> listed_;  ///< the command being served in State::listing
-  std::size_t long_text_bytes_ = 0;     ///< this connection's share of FrontEnd::long_text_bytes_
+  std::unique_ptr<Word> word_;  ///< set in State::reporting
+  bool has_long_text_ = false;  ///< the response to a word may take the client a while to read
 
   ZnodeConnection* service_ = nullptr;  ///< this client's handle in the service; null before connect and after close
   std::vector<tree::Identity> identities_;
-  std::unique_ptr<DigestMd5> sasl_;           ///< set while the client authenticates with DIGEST-MD5
-  std::unique_ptr<KerberosLogin> kerberos_;   ///< set while the client authenticates with Kerberos
-  std::optional<std::int32_t> kerberos_xid_;  ///< xid of the SASL request whose Kerberos step is in progress
+  std::unique_ptr<DigestMd5> sasl_;          ///< set while the client authenticates with DIGEST-MD5
+  std::unique_ptr<KerberosLogin> kerberos_;  ///< set while the client authenticates with Kerberos
+  std::unique_ptr<Login> login_;             ///< later requests wait for it
   ClientLiveness liveness_;
   Instant state_since_;  ///< when state_ became `fresh` or `closing`; reset by each slice of a long response
 

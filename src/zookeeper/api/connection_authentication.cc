@@ -15,8 +15,39 @@ constexpr std::size_t kMaxIdentities = 100;  // the limit for one client
 constexpr std::size_t kMaxCredentialBytes = 4096;
 // Limit on the total size of a client's identities, because they are included in the log entry of each of its writes.
 constexpr std::size_t kMaxIdentityBytes = 16U << 10;
+// Twenty steps are at the Kerberos thread. The others wait in the admission, where their order can still change.
+constexpr Duration kCostOfKerberosStep = service::Admission::kCostOfPassword / 10;
 
 }  // namespace
+
+void Connection::begin_login(std::int32_t xid, std::int32_t operation, Buffer body) {
+  using service::Admission;
+  constexpr Admission::Demand kOnThread{Admission::Kind::password, kCostOfKerberosStep};
+  constexpr Admission::Demand kOnLoop{Admission::Kind::command, service::kCostOfWrite};
+  login_.reset(new Login{xid, operation, std::move(body)});
+  admit(is_kerberos_step(operation) ? kOnThread : kOnLoop, login_->waiter,
+        Callback<Grant>::to<&Connection::on_login_admitted>(this));
+}
+
+bool Connection::is_kerberos_step(std::int32_t operation) const {
+  return operation == std::to_underlying(tree::Operation::sasl) && front_end_.config_.kerberos != nullptr;
+}
+
+/// The response requests a flush, which reads the requests that have waited.
+void Connection::on_login_admitted(std::uint64_t, Grant grant) {
+  login_->grant = std::move(grant);
+  if (is_kerberos_step(login_->operation)) {
+    continue_kerberos();
+    return;
+  }
+  const std::unique_ptr<Login> login = std::move(login_);
+  const tree::JuteReader body(login->body.view());
+  if (login->operation == std::to_underlying(tree::Operation::auth)) {
+    authenticate(login->xid, body);
+  } else {
+    continue_sasl(login->xid, body);
+  }
+}
 
 /// Handles an auth packet. The response is sent at once, ahead of the responses to earlier requests, as clients expect.
 void Connection::authenticate(std::int32_t xid, tree::JuteReader packet) {
@@ -64,9 +95,7 @@ void Connection::check_ensemble(std::int32_t xid, ByteView name) {
 
 void Connection::continue_sasl(std::int32_t xid, tree::JuteReader request) {
   const ByteView token = request.string();
-  if (front_end_.config_.kerberos != nullptr) {
-    continue_kerberos(xid, token);
-  } else if (front_end_.config_.sasl_users) {
+  if (front_end_.config_.sasl_users) {
     send_sasl_response(xid, continue_digest_md5(token));
   } else {
     send_sasl_response(xid, {});  // as in ZooKeeper without SASL: the client continues unauthenticated
@@ -88,18 +117,15 @@ SaslStep Connection::continue_digest_md5(ByteView token) {
 }
 
 /// Passes the token to the Kerberos thread. Nothing more is read from the client until on_kerberos_step() is called.
-void Connection::continue_kerberos(std::int32_t xid, ByteView token) {
+void Connection::continue_kerberos() {
   if (kerberos_ == nullptr) {
     kerberos_ = front_end_.config_.kerberos->begin(Callback<SaslStep>::to<&Connection::on_kerberos_step>(this));
   }
-  kerberos_xid_ = xid;
-  if (!kerberos_->advance(std::string(token))) {
-    close_after_output("too_many_logins", false);  // sends no error, because some clients would not retry after one
-  }
+  kerberos_->advance(std::string(tree::JuteReader(login_->body.view()).string()));
 }
 
 void Connection::on_kerberos_step(std::uint64_t /*unused*/, SaslStep step) {
-  const std::int32_t xid = *std::exchange(kerberos_xid_, std::nullopt);
+  const std::int32_t xid = std::exchange(login_, nullptr)->xid;
   if (!step.user.empty() || !step.failure.empty()) {
     kerberos_.reset();
   }
@@ -107,7 +133,7 @@ void Connection::on_kerberos_step(std::uint64_t /*unused*/, SaslStep step) {
 }
 
 /// Sends the result of a SASL step at once, ahead of pending responses to earlier requests (as for an auth packet).
-/// Later requests have not been read yet, because reading is paused while `kerberos_xid_` is set.
+/// Later requests have not been read yet, because reading is paused while `login_` is set.
 void Connection::send_sasl_response(std::int32_t xid, const SaslStep& step) {
   const FrontEndConfig& config = front_end_.config_;
   if (tree::Identity identity{.scheme = "sasl", .id = step.user}; !step.user.empty() && has_room_for(identity)) {
@@ -141,7 +167,7 @@ bool Connection::has_room_for(const tree::Identity& identity) const {
 }
 
 void Connection::add_identity(tree::Identity identity) {
-  flow_.reset();
+  share_.reset();
   std::ranges::move(front_end_.identities_of(std::move(identity)), std::back_inserter(identities_));
 }
 

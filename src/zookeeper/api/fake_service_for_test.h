@@ -136,10 +136,11 @@ struct FakeServerInfo final : ServerInfo {
 /// The client side of a connection.
 class FakeClient final : public rpc::Output {
  public:
-  FakeClient(FrontEnd& front_end, FakeClock& clock, rpc::ClientMemory* memory = nullptr)
-      : clock_(clock), memory_(memory), connection(front_end.accept(*this)) {}
+  FakeClient(FrontEnd& front_end, FakeClock& clock, rpc::ClientMemory* memory = nullptr,
+             std::string from = "10.0.0.7:4711")
+      : address(std::move(from)), clock_(clock), memory_(memory), connection(front_end.accept(*this)) {}
 
-  [[nodiscard]] std::string_view remote() const override { return "10.0.0.7:4711"; }
+  [[nodiscard]] std::string_view remote() const override { return address; }
   [[nodiscard]] std::string_view peer_common_name() const override { return common_name; }
   void write(std::span<const Buffer> chunks) override {
     for (const Buffer& chunk : chunks) {
@@ -194,6 +195,7 @@ class FakeClient final : public rpc::Output {
     return frame;
   }
 
+  const std::string address;
   std::string common_name;  ///< of the client's certificate
   std::string received;
   std::string unread;  ///< output that is stuck in the server because the client does not read

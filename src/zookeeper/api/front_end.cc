@@ -120,13 +120,7 @@ std::vector<tree::Identity> FrontEnd::identities_of(tree::Identity identity) con
 
 std::string FrontEnd::rejection_for(std::string_view word) const {
   const ZnodeStats tree = service_.stats();
-  std::string rejection = rejection_for_word(word, config_.allowed_words, tree.is_serving || tree.is_read_only);
-  if (rejection.empty() && long_text_bytes_ > config_.max_long_text_bytes && may_have_long_text(word)) {
-    return std::string(word) + " is not executed because other clients are still reading " +
-           std::to_string(long_text_bytes_) + " bytes of such responses; the limit is " +
-           std::to_string(config_.max_long_text_bytes) + ". Try again.\n";
-  }
-  return rejection;
+  return rejection_for_word(word, config_.allowed_words, tree.is_serving || tree.is_read_only);
 }
 
 std::string FrontEnd::execute_word(std::string_view word, std::string_view argument, Listing listing) {

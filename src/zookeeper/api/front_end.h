@@ -44,10 +44,8 @@ struct FrontEndConfig {
   std::string version = "3.9.5";  ///< shown by four-letter words; clients read its first three numbers
   std::vector<std::string> allowed_words = default_allowed_words();  ///< four-letter words; "*": all
   std::size_t max_frame_bytes = 0xfffff;                             ///< ZooKeeper's jute.maxbuffer
-  service::Admission* admission = nullptr;                           ///< null: no request waits in a fair queue
-  /// Limits the total size of long responses to four-letter words.
-  std::size_t max_long_text_bytes = 64U << 20;
-  std::size_t max_connections_per_address = 60;         ///< 0: no limit
+  service::Admission* admission = nullptr;                           ///< null: nothing waits for its turn
+  std::size_t max_connections_per_address = 60;                      ///< 0: no limit
   Duration time_to_connect = std::chrono::seconds(10);  ///< a new connection must send its ConnectRequest in this time
   ConnectionThrottleConfig connection_throttle;
   RequestThrottleConfig request_throttle;
@@ -131,9 +129,8 @@ class FrontEnd {
   ServerTraffic traffic_;
   std::int64_t trace_mask_ = 306;  ///< ZooKeeper's default; it has no effect here
   std::size_t outstanding_requests_ = 0;
-  std::size_t long_text_bytes_ = 0;  ///< size of the long four-letter word responses on open connections
-  QueueSlot::Queue slices_;          ///< connections waiting to build the next slice of a long response
-  QueueSlot::Queue listings_;        ///< connections waiting to collect a Listing; one at a time, as each can be large
+  QueueSlot::Queue slices_;    ///< connections waiting to build the next slice of a long response
+  QueueSlot::Queue listings_;  ///< connections waiting to collect a Listing; one at a time, as each can be large
   ConnectionThrottle connection_throttle_;
   RequestThrottle request_throttle_;
   std::uint64_t connections_made_ = 0;

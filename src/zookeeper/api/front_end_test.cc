@@ -2,10 +2,12 @@
 
 #include "zookeeper/api/front_end.h"
 
+#include <deque>
 #include <string>
 
 #include <gtest/gtest.h>
 
+#include "testing/fakes/loop.h"
 #include "zookeeper/api/auth/digest_md5_client_for_test.h"
 #include "zookeeper/api/fake_service_for_test.h"
 #include "zookeeper/tree/long_response.h"
@@ -255,24 +257,15 @@ TEST_F(LongListTest, IfItsRestIsLostTheConnectionEndsWithThatReason) {
   EXPECT_EQ(client->ended, "long_answer_lost");
 }
 
-TEST_F(FrontEndTest, ALongTextLeavesWholeAndOthersWaitUntilItIsRead) {
-  begin({.allowed_words = {"*"}, .max_long_text_bytes = 1U << 20, .on_broken_connection = reporter()});
+TEST_F(FrontEndTest, ALongTextLeavesWhole) {
+  begin({.allowed_words = {"*"}, .on_broken_connection = reporter()});
   service.watches = {{1, std::string(2U << 20, 'p')}};
-  const auto send_word = [this](std::string_view word) {
-    FakeClient asking(*front_end, clock);
-    asking.send(word);
-    return asking.received;
-  };
   client->reads = false;
   client->send("wchp");
   EXPECT_GT(client->unread.size(), 2U << 20);
   EXPECT_TRUE(client->is_open);
   EXPECT_FALSE(client->is_read) << "the client may have closed its half";
   EXPECT_TRUE(broken.empty());
-  EXPECT_TRUE(send_word("wchc").starts_with("wchc is not executed because other clients are still reading"));
-  EXPECT_EQ(send_word("ruok"), "imok");
-  client.reset();
-  EXPECT_GT(send_word("wchc").size(), 2U << 20);
 }
 
 TEST_F(FrontEndTest, ListsOfFourLetterWordsAreCollectedInSlicesAndOneAtATime) {
@@ -664,10 +657,7 @@ struct FakeKerberos final : Kerberos {
   struct Login final : KerberosLogin {
     explicit Login(FakeKerberos& made_by) : owner(made_by) {}
     ~Login() override { owner.done = {}; }
-    bool advance(std::string token) override {
-      owner.tokens.push_back(std::move(token));
-      return owner.has_room;
-    }
+    void advance(std::string token) override { owner.tokens.push_back(std::move(token)); }
     FakeKerberos& owner;
   };
   std::unique_ptr<KerberosLogin> begin(Callback<SaslStep> callback) override {
@@ -676,7 +666,6 @@ struct FakeKerberos final : Kerberos {
   }
   Callback<SaslStep> done;
   std::vector<std::string> tokens;
-  bool has_room = true;
 };
 
 class KerberosTest : public FrontEndTest {
@@ -716,21 +705,111 @@ TEST_F(KerberosTest, ALoginEndsWithItsConnection) {
   EXPECT_FALSE(kerberos->done);
 }
 
-TEST_F(KerberosTest, ALoginThatMeetsAFullQueueMayTryAgain) {
-  kerberos->done({.response = "challenge"});
-  client->flush();
-  EXPECT_EQ(client->next_frame(), header(1, 0) + "\0\0\0\x09"s + "challenge");
-  kerberos->has_room = false;
-  client->send_frame(FakeClient::request(3, kSasl, "\0\0\0\0"s));
-  EXPECT_EQ(client->received, "") << "no error, after which clients would give up";
-  EXPECT_FALSE(client->is_open);
-}
-
 TEST_F(KerberosTest, AllTokensGoToOneLogin) {
   kerberos->done({.response = "challenge"});
   client->send_frame(FakeClient::request(3, kSasl, FakeClient::framed("second")));
   EXPECT_EQ(kerberos->tokens.back(), "second");
   EXPECT_TRUE(kerberos->done);
+}
+
+class FrontEndAdmissionTest : public ::testing::Test {
+ protected:
+  /// A connection as the memory accounts see it.
+  struct Reader final : rpc::ClientMemory::Holder {
+    Reader(FrontEndAdmissionTest& test, std::string from)
+        : Holder(&test.memory), client(test.front_end, test.clock, &test.memory, std::move(from)) {}
+    std::string_view remote() const override { return client.remote(); }
+    std::size_t kept_bytes() const override { return 0; }
+    std::size_t response_bytes() const override { return client.unread.size(); }
+    std::size_t stalled_bytes() const override { return 0; }
+    void cut_off() override {}
+    FakeClient client;
+  };
+
+  FakeClient& open(const std::string& host) {
+    return readers.emplace_back(*this, host + ":" + std::to_string(readers.size())).client;
+  }
+  FakeClient& open_session(const std::string& host) {
+    FakeClient& made = open(host);
+    made.send_frame(FakeClient::connect_request());
+    service.sessions.back()->client->on_connected({.id = 1, .timeout_ms = 8000, .password = "p"});
+    made.flush();
+    made.received.clear();
+    return made;
+  }
+  void run() {
+    for (int i = 0; i < 20; ++i) {
+      loop.pass(std::chrono::milliseconds(10));
+      for (Reader& reader : readers) {
+        reader.client.flush();
+      }
+    }
+  }
+
+  fakes::TestLoop loop;
+  rpc::ClientMemory memory{8U << 20, loop, loop, {}};
+  service::Admission admission{loop, loop, &memory};
+  testing::FakeClock clock;
+  testing::FakeService service;
+  testing::FakeServerInfo info;
+  FakeKerberos* const kerberos = new FakeKerberos();
+  FrontEnd front_end{
+      service,
+      info,
+      clock,
+      {.allowed_words = {"*"}, .admission = &admission, .kerberos = std::unique_ptr<Kerberos>(kerberos)}};
+  std::deque<Reader> readers;
+};
+
+TEST_F(FrontEndAdmissionTest, UnreadListingsDelayOnlyTheListingsOfTheirAddress) {
+  service.watches = {{1, std::string(3U << 20, 'p')}};
+  service.watch_slices = 2;  // so all are admitted before the first one is built
+  const auto ask = [this](const std::string& host, std::string_view word) -> FakeClient& {
+    FakeClient& made = open(host);
+    made.reads = false;
+    made.send(word);
+    return made;
+  };
+  FakeClient& first = ask("10.0.0.1", "wchp");
+  const FakeClient& second = ask("10.0.0.1", "wchp");
+  const FakeClient& other = ask("10.0.0.2", "wchp");
+  run();
+  EXPECT_TRUE(second.unread.empty() && second.is_open);
+  EXPECT_FALSE(second.is_read) << "the client may have closed its half";
+  EXPECT_FALSE(other.unread.empty());
+  EXPECT_EQ(ask("10.0.0.1", "ruok").unread, "imok");
+  first.unread.clear();
+  run();
+  EXPECT_FALSE(second.unread.empty());
+}
+
+TEST_F(FrontEndAdmissionTest, AFloodOfKerberosLoginsWaitsAndAnotherAddressPasses) {
+  for (int i = 0; i < 50; ++i) {
+    open_session("10.0.0.1").send_frame(FakeClient::request(1, kSasl, FakeClient::framed("guess")));
+  }
+  EXPECT_EQ(kerberos->tokens.size(), 20U);
+  open_session("10.0.0.2").send_frame(FakeClient::request(1, kSasl, FakeClient::framed("ticket")));
+  EXPECT_EQ(kerberos->tokens.back(), "ticket");
+  readers.pop_front();
+  readers.pop_front();
+  run();
+  EXPECT_EQ(kerberos->tokens.size(), 22U);
+}
+
+TEST_F(FrontEndAdmissionTest, LoginsWaitForAdmissionAndLaterRequestsWaitForThem) {
+  FakeClient& flooding = open_session("10.0.0.1");
+  std::string frames;
+  std::string responses;
+  for (int i = 0; i < 1000; ++i) {
+    frames += FakeClient::framed(auth_packet("digest", "user:password"));
+    responses += FakeClient::framed(header(-4, 0));
+  }
+  flooding.send(frames + FakeClient::framed(FakeClient::request(1, kGetData)));
+  EXPECT_LT(flooding.received.size(), responses.size() / 2);
+  EXPECT_TRUE(service.sessions.back()->requests.empty());
+  run();
+  EXPECT_EQ(flooding.received, responses);
+  EXPECT_EQ(service.sessions.back()->requests.size(), 1U);
 }
 
 class LenientKerberosTest : public KerberosTest {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "zookeeper/api/overdraft.h"
+#include "service/clients/memory_waiter.h"
 #include "zookeeper/tree/write_request.h"
 
 namespace quorate::zookeeper {
@@ -19,7 +19,7 @@ constexpr std::size_t kBytesBesideRequest = 256;  // its entries in the queues o
 constexpr Duration kCostOfZnodeRead = std::chrono::microseconds(1);
 constexpr Duration kCostOfZnodeWrite = std::chrono::microseconds(3);
 
-/// True for pings and session closes, which bypass the fair queue and the request throttle. A delayed ping could let a
+/// True for pings and session closes, which bypass the admission and the request throttle. A delayed ping could let a
 /// live session expire, and a delayed close would keep a session open after its client has gone.
 bool is_about_session(std::int32_t operation) {
   return operation == std::to_underlying(tree::Operation::ping) ||
@@ -115,7 +115,8 @@ void InboundFlow::on_reserved() {
 
 bool InboundFlow::hurry() {
   const bool is_oldest = wait_ == Wait::reservation && in_flight_.empty();
-  if (!is_oldest || overdraft_bytes(memory_, rpc::ClientMemory::Account::reserved) == 0) {
+  if (!is_oldest || memory_ == nullptr ||
+      service::MemoryWaiter::overdraft_bytes(*memory_, rpc::ClientMemory::Account::reserved) == 0) {
     return false;
   }
   on_reserved();
@@ -141,25 +142,26 @@ void InboundFlow::count_requests(std::size_t requests) {
 
 // ---- requests
 
-void InboundFlow::admit(Request&& request, service::FairQueue::Flow* share) {
+void InboundFlow::admit(Request&& request, const service::Admission::Share& share) {
   if (share != nullptr && !is_about_session(request.operation)) {
-    service::FairQueue& queue = front_end_.config_.admission->requests;
+    service::Admission& admission = *front_end_.config_.admission;
     const Duration estimate = (tree::is_write(request.operation) ? kCostOfZnodeWrite : kCostOfZnodeRead) +
                               service::cost_of({.written_bytes = request.body.size()});
-    request.permit = queue.try_admit(*share, estimate);
+    request.permit = admission.try_admit(share, estimate).permit;
     if (!request.permit) {
-      begin_wait(Wait::fair_queue);
+      begin_wait(Wait::admission);
       waiting_ = std::move(request);
-      queue.enqueue(*share, estimate, waiter_, Callback<service::FairQueue::Permit>::to<&InboundFlow::on_permit>(this));
+      admission.enqueue(share, estimate, waiter_,
+                        Callback<service::Admission::Grant>::to<&InboundFlow::on_grant>(this));
       return;
     }
   }
   throttle(std::move(request));
 }
 
-void InboundFlow::on_permit(std::uint64_t, service::FairQueue::Permit permit) {
-  Request request = end_wait(Wait::fair_queue);
-  request.permit = std::move(permit);
+void InboundFlow::on_grant(std::uint64_t, service::Admission::Grant grant) {
+  Request request = end_wait(Wait::admission);
+  request.permit = std::move(grant.permit);
   throttle(std::move(request));
   on_admitted_();
 }

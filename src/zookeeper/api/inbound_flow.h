@@ -1,7 +1,7 @@
 #pragma once
 // The requests of one connection, from their first byte to their response. It decides when the socket is read.
 //
-//   bytes --(reservation)--> frame --(fair queue)--> --(request throttle)--> in flight --> complete()
+//   bytes --(reservation)--> frame --(admission)--> --(request throttle)--> in flight --> complete()
 //
 // Invariants:
 //   1. At most one request waits, for one thing, and this client's later requests wait behind it.
@@ -32,13 +32,13 @@ class InboundFlow {
     std::int32_t xid = 0;
     std::int32_t operation = 0;
     Buffer body;
-    Instant since;  ///< when the request was read from the socket
-    service::FairQueue::Permit permit{};
+    Instant since;                        ///< when the request was read from the socket
+    service::FairQueue::Permit permit{};  ///< of its grant, which holds no memory
 
     [[nodiscard]] std::size_t bytes() const { return kHeaderBytes + body.size(); }
   };
 
-  /// `on_admitted` is called when a request has left the fair queue, so that further frames may be read.
+  /// `on_admitted` is called when a request has been admitted, so that further frames may be read.
   InboundFlow(FrontEnd& front_end, rpc::Output& output, const OutboundFlow& outbound, Callback<> on_admitted)
       : front_end_(front_end), output_(output), outbound_(outbound), on_admitted_(on_admitted) {}
   ~InboundFlow() { close(); }
@@ -66,16 +66,16 @@ class InboundFlow {
   [[nodiscard]] bool is_reading() const { return is_reading_; }
 
   // ---- requests
-  /// Submits the request, or lets it wait. `share` is null if there is no fair queue. Requires takes_frames().
-  void admit(Request&& request, service::FairQueue::Flow* share);
+  /// Submits the request, or lets it wait. `share` is null if there is no admission. Requires takes_frames().
+  void admit(Request&& request, const service::Admission::Share& share);
   /// Submits the request that waits in the request throttle, if that now admits it.
   void retry_throttled();
   /// Removes the oldest request in flight, whose response has `xid`.
   [[nodiscard]] Request complete(std::int32_t xid);
 
   [[nodiscard]] std::size_t in_flight() const { return in_flight_.size(); }
-  /// True if no request is in flight or in the fair queue.
-  [[nodiscard]] bool is_drained() const { return in_flight_.empty() && wait_ != Wait::fair_queue; }
+  /// True if no request is in flight or waits for admission.
+  [[nodiscard]] bool is_drained() const { return in_flight_.empty() && wait_ != Wait::admission; }
   /// When bytes were last read from the socket.
   [[nodiscard]] Instant read_at() const { return read_at_; }
   /// When the oldest unanswered request was read, at least in part. None if nothing waits for the server.
@@ -83,12 +83,12 @@ class InboundFlow {
   [[nodiscard]] rpc::MemoryUse memory_use() const;
 
  private:
-  enum class Wait : std::uint8_t { none, reservation, fair_queue, throttle };
+  enum class Wait : std::uint8_t { none, reservation, admission, throttle };
 
   void begin_wait(Wait wait);
   /// Returns `waiting_`.
   [[nodiscard]] Request end_wait(Wait wait);
-  void on_permit(std::uint64_t, service::FairQueue::Permit permit);
+  void on_grant(std::uint64_t, service::Admission::Grant grant);
   void throttle(Request&& request);
   [[nodiscard]] bool has_waited_too_long(const Request& request) const;
   void submit(Request&& request);
@@ -113,8 +113,8 @@ class InboundFlow {
   std::size_t reserved_frame_bytes_ = 0;  ///< the length of the next frame, if it is large and has its reservation
 
   Wait wait_ = Wait::none;
-  Request waiting_;  ///< set while it waits in the fair queue or the throttle
-  service::FairQueue::Waiter waiter_;
+  Request waiting_;  ///< set while it waits for admission or in the throttle
+  service::Admission::Waiter waiter_;
   Instant throttled_since_;
   Duration throttled_for_{};  ///< how long the requests in frames_ have waited for the request throttle
 

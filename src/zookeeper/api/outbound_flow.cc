@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/assert.h"
-#include "zookeeper/api/overdraft.h"
 #include "zookeeper/tree/frozen_nodes.h"
 #include "zookeeper/tree/long_response.h"
 
@@ -13,8 +12,6 @@ namespace {
 constexpr std::size_t kMaxUnsentResponseBytes = 4U << 20;
 /// A connection may always have this much unsent. While memory is short, it replaces the limit above.
 constexpr std::size_t kGuaranteedResponseBytes = FrameWriter::kBlockBytes;
-/// A response that is not overdue may take this part of the remaining overdraft, so some of that always remains.
-constexpr std::size_t kResponsesPerOverdraft = 64;
 
 }  // namespace
 
@@ -59,25 +56,7 @@ bool OutboundFlow::is_short_of_memory() const {
 
 bool OutboundFlow::admit_response(std::size_t bytes) {
   const bool is_guaranteed = bytes <= rpc::kSmallMessageBytes || unsent_bytes() + bytes <= kGuaranteedResponseBytes;
-  if (is_guaranteed) {
-    return true;
-  }
-  const bool overdraws = may_overdraw(bytes);
-  is_overdue_ = false;  // one response keeps the client. More would starve those that wait in line
-  return overdraws || waiter_.has_room();
-}
-
-bool OutboundFlow::may_overdraw(std::size_t bytes) const {
-  const std::size_t left = overdraft_bytes(memory_, rpc::ClientMemory::Account::responses);
-  return is_overdue_ ? left > 0 : bytes < left / kResponsesPerOverdraft;
-}
-
-void OutboundFlow::set_overdue(bool is_overdue) {
-  is_overdue_ = is_overdue;
-  if (is_overdue && waits_for_memory() && may_overdraw(0)) {
-    waiter_.cancel();
-    on_room_();
-  }
+  return is_guaranteed || waiter_.admits(bytes);
 }
 
 // ---- sending
@@ -92,7 +71,7 @@ std::optional<std::size_t> OutboundFlow::continue_long_response() {
     return std::nullopt;
   }
   largest_chunk_bytes_ = std::max(largest_chunk_bytes_, kSliceBytes);
-  if (is_short_of_memory() && !may_overdraw(kSliceBytes) && !waiter_.has_room()) {
+  if (is_short_of_memory() && !waiter_.admits_part(kSliceBytes)) {
     long_responses_.give_way();
     return std::nullopt;
   }

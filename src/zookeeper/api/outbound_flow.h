@@ -4,7 +4,7 @@
 // Invariants:
 //   1. It sends only what it is given, in that order. Output that follows a long response waits for its last slice.
 //   2. Unsent output is bounded: above a limit, the connection's reads and requests wait.
-//   3. A large response is built only if there is room for it. An overdraft serves small and overdue ones first.
+//   3. A large response is built only when the admission has memory for it.
 // Owned by a Connection, on the loop.
 
 #include <cstddef>
@@ -12,6 +12,7 @@
 
 #include "base/callback.h"
 #include "net/rpc/client_memory.h"
+#include "service/clients/memory_waiter.h"
 #include "zookeeper/api/frame_writer.h"
 #include "zookeeper/api/long_responses.h"
 
@@ -21,7 +22,9 @@ class OutboundFlow {
  public:
   /// `on_room` is called when a response that had to wait for memory may be built.
   OutboundFlow(rpc::Output& output, QueueSlot::Queue& slices, Callback<> on_room)
-      : output_(output), long_responses_(output, slices), on_room_(on_room) {}
+      : output_(output),
+        long_responses_(output, slices),
+        waiter_(memory_, rpc::ClientMemory::Account::responses, on_room) {}
 
   // ---- adding output
   /// See FrameWriter.
@@ -35,7 +38,7 @@ class OutboundFlow {
   [[nodiscard]] bool admit_response(std::size_t bytes);
   [[nodiscard]] bool waits_for_memory() const { return waiter_.is_waiting(); }
   /// Call it once a second. Overdue: the client reads, and will soon give up on its oldest request. May call `on_room`.
-  void set_overdue(bool is_overdue);
+  void set_overdue(bool is_overdue) { waiter_.set_overdue(is_overdue); }
 
   // ---- sending. A flush calls these in this order.
   /// Sends the next slice of a long response, if may_make_slice(). Returns the size of the frame if that
@@ -57,16 +60,13 @@ class OutboundFlow {
 
  private:
   void note_added(std::size_t bytes);
-  [[nodiscard]] bool may_overdraw(std::size_t bytes) const;
 
   rpc::Output& output_;
   rpc::ClientMemory* const memory_ = output_.memory();  ///< may be null
   LongResponses long_responses_;                        ///< sent before `frames_`
   FrameWriter frames_;
-  const Callback<> on_room_;
-  rpc::ClientMemory::Waiter waiter_{memory_, rpc::ClientMemory::Account::responses, on_room_};
+  service::MemoryWaiter waiter_;
   std::size_t largest_chunk_bytes_ = 0;  ///< since all output was last sent
-  bool is_overdue_ = false;
 };
 
 }  // namespace quorate::zookeeper

@@ -64,13 +64,5 @@ TEST_F(OutboundFlowTest, AnOverdueResponseOverdrawsOnce) {
   EXPECT_FALSE(flow.admit_response(kLargeBytes)) << "those that wait in line must not starve";
 }
 
-TEST_F(OutboundFlowTest, TheOverdraftHasALimit) {
-  others.set(kShareBytes / 3 * 4);
-  EXPECT_FALSE(flow.admit_response(kLargeBytes));
-  flow.set_overdue(true);
-  EXPECT_EQ(resumptions, 0);
-  EXPECT_TRUE(flow.waits_for_memory());
-}
-
 }  // namespace
 }  // namespace quorate::zookeeper

@@ -1,23 +1,20 @@
 #include "zookeeper/hosting/kerberos_thread.h"
 
-#include <atomic>
 #include <string>
 #include <utility>
 
 namespace quorate::zookeeper {
 namespace {
 
-constexpr std::size_t kJobBytes = 1024;  // approximate memory of a queued step, excluding its token
-
-/// The state of one login, shared by the connection and the Kerberos thread. It lives until the thread has finished its
-/// last step, even if the connection closes earlier.
+/// The state of one login, shared by the connection and the Kerberos thread. A step that has begun keeps it, even if
+/// the connection closes meanwhile.
 struct OneLogin {
   OneLogin(std::shared_ptr<const kerberos::ServiceKey> key, Callback<SaslStep> callback)
       : login(std::move(key)), done(callback) {}
 
   kerberos::Login login;    ///< used only by the thread
   Callback<SaslStep> done;  ///< used only on the loop; empty once the connection has closed
-  std::atomic<bool> is_abandoned = false;
+  std::string token;        ///< set on the loop before a step, and taken by that step
 };
 
 SaslStep take_step(kerberos::Login& login, const std::string& token, const KerberosNames& names) {
@@ -37,33 +34,23 @@ class KerberosThread::Client final : public KerberosLogin {
  public:
   Client(KerberosThread& thread, Callback<SaslStep> done)
       : thread_(thread), login_(std::make_shared<OneLogin>(thread.key_, done)) {}
-  ~Client() override {
-    login_->done = {};
-    login_->is_abandoned = true;
-  }
+  ~Client() override { login_->done = {}; }
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
 
-  bool advance(std::string token) override {
-    const std::size_t bytes = token.size() + kJobBytes;
-    if (*thread_.waiting_bytes_ + bytes > kMaxWaitingBytes) {
-      return false;
-    }
-    *thread_.waiting_bytes_ += bytes;
-    thread_.worker_.add([login = login_, token = std::move(token), names = thread_.names_, loop = thread_.loop_,
-                         waiting_bytes = thread_.waiting_bytes_, bytes] {
-      SaslStep step;
-      if (!login->is_abandoned) {
-        step = take_step(login->login, token, *names);
+  void advance(std::string token) override {
+    login_->token = std::move(token);
+    thread_.worker_.add([waiting = std::weak_ptr(login_), names = thread_.names_, loop = thread_.loop_] {
+      const std::shared_ptr<OneLogin> login = waiting.lock();
+      if (login == nullptr) {
+        return;
       }
-      loop->post([login, step = std::move(step), bytes, waiting_bytes] {
-        *waiting_bytes -= bytes;
+      loop->post([login, step = take_step(login->login, std::exchange(login->token, {}), *names)] {
         if (login->done) {
           login->done(step);
         }
       });
     });
-    return true;
   }
 
  private:

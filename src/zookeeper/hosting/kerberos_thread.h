@@ -2,12 +2,11 @@
 // Runs Kerberos logins of ZooKeeper clients on a dedicated thread.
 //
 // Invariants:
-//   1. The loop never waits for a login, and at most kMaxWaitingBytes of tokens wait for the thread. The thread skips
-//      clients that have disconnected.
+//   1. The loop never waits for a login. The admission decides which steps reach the thread, and how many. The token of
+//      a client that has disconnected is freed at once.
 //   2. Login steps run one at a time, in order of arrival.
 // Owned by the ZooKeeper frontend, on the loop; outlives its connections.
 
-#include <cstddef>
 #include <memory>
 
 #include "env/posix/task_runner.h"
@@ -20,8 +19,6 @@ namespace quorate::zookeeper {
 
 class KerberosThread final : public Kerberos {
  public:
-  static constexpr std::size_t kMaxWaitingBytes = 64U << 20;
-
   KerberosThread(std::shared_ptr<const kerberos::ServiceKey> key, KerberosNames names,
                  std::shared_ptr<posix::TaskRunner> loop);
 
@@ -33,7 +30,6 @@ class KerberosThread final : public Kerberos {
   const std::shared_ptr<const kerberos::ServiceKey> key_;
   const std::shared_ptr<const KerberosNames> names_;
   const std::shared_ptr<posix::TaskRunner> loop_;
-  const std::shared_ptr<std::size_t> waiting_bytes_ = std::make_shared<std::size_t>(0);  ///< used only on the loop
   posix::WorkerThread worker_;
 };
 

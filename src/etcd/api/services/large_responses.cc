@@ -125,7 +125,7 @@ bool LargeResponses::reserve_chunk(Response& response) {
   }
   response.stall_timer.cancel();
   const std::uint64_t bytes = std::min(response.reply->size_bytes() - response.made_bytes, kUsualChunkBytes);
-  if (bytes > rpc::kSmallMessageBytes && !response.room.has_room()) {
+  if (bytes > rpc::kSmallMessageBytes && !response.room.admits(bytes)) {
     return false;
   }
   response.next_chunk.set(bytes);

@@ -65,8 +65,8 @@ class LargeResponses final : public rpc::CallOwner {
     std::size_t unsent_bytes = 0;  ///< when stall_timer was armed
     rpc::ClientMemory::Charge held{owner.api_.config.client_memory, Account::reserved};
     rpc::ClientMemory::Charge next_chunk{owner.api_.config.client_memory, Account::responses};
-    rpc::ClientMemory::Waiter room{owner.api_.config.client_memory, Account::responses,
-                                   Callback<>::to<&Response::on_room>(this)};
+    service::MemoryWaiter room{owner.api_.config.client_memory, Account::responses,
+                               Callback<>::to<&Response::on_room>(this)};
     service::FairQueue::Permit request_permit;
     std::string user;  ///< see user_name_of()
     service::Admission::Grant chunk_grant;

@@ -24,8 +24,8 @@ class KerberosLogin {
   /// Destroying the login cancels its callback.
   virtual ~KerberosLogin() = default;
   /// Processes the client's next token. Only one token may be in progress at a time. The callback runs in a later loop
-  /// iteration. Returns false if too many logins are pending; the client must then retry.
-  [[nodiscard]] virtual bool advance(std::string token) = 0;
+  /// iteration.
+  virtual void advance(std::string token) = 0;
 };
 
 class Kerberos {

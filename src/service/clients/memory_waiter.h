@@ -1,0 +1,51 @@
+#pragma once
+// The admission's rule for memory: who waits in an account's line, and who may pass it
+// (docs/internals/decisions/back-pressure.md).
+//
+// Clients that have stalled keep an account at its share until they are disconnected. So each account has an
+// overdraft, for the items that must not wait that long.
+//
+// Invariants:
+//   1. An item that is small, compared with what is left of the overdraft, passes at once. So some always remains.
+//   2. An overdue item of any size passes while anything is left.
+//   3. All other items wait in order, until the account is below its share.
+// An Admission::Waiter uses it for its demand. A request that learns the size of its response only after its admission
+// uses it directly. Pure, on the loop.
+
+#include <cstddef>
+
+#include "base/callback.h"
+#include "net/rpc/memory/memory_accounts.h"
+
+namespace quorate::service {
+
+class MemoryWaiter {
+ public:
+  using Account = rpc::MemoryAccounts::Account;
+
+  /// If `memory` is null, there is always room. `on_room` may destroy the waiter.
+  MemoryWaiter(rpc::MemoryAccounts* memory, Account account, Callback<> on_room)
+      : memory_(memory), account_(account), on_room_(on_room), line_(memory, account, on_room) {}
+
+  /// True if an item of this size may be added now. Otherwise `on_room` is called later, and should ask again.
+  [[nodiscard]] bool admits(std::size_t bytes);
+  /// The same for a part of a response. An overdue response overdraws for all its parts.
+  [[nodiscard]] bool admits_part(std::size_t bytes);
+  /// Overdue: the client reads its responses, and will soon give up on its next one. May call `on_room`.
+  void set_overdue(bool is_overdue);
+  [[nodiscard]] bool is_waiting() const { return line_.is_waiting(); }
+
+  /// True if an item of this size need not wait in line.
+  [[nodiscard]] static bool is_small(const rpc::MemoryAccounts& memory, Account account, std::size_t bytes);
+  /// The bytes that are left of the account's overdraft.
+  [[nodiscard]] static std::size_t overdraft_bytes(const rpc::MemoryAccounts& memory, Account account);
+
+ private:
+  const rpc::MemoryAccounts* const memory_;
+  const Account account_;
+  const Callback<> on_room_;
+  rpc::MemoryAccounts::Waiter line_;
+  bool is_overdue_ = false;
+};
+
+}  // namespace quorate::service

@@ -1,0 +1,68 @@
+#include "service/clients/memory_waiter.h"
+
+#include <gtest/gtest.h>
+
+#include "testing/fakes/loop.h"
+
+namespace quorate::service {
+namespace {
+
+/// Other clients have used up the share of responses: 48 MB, with an overdraft of 16 MB.
+class MemoryWaiterTest : public ::testing::Test {
+ protected:
+  using Account = MemoryWaiter::Account;
+  static constexpr std::size_t kShareBytes = 48'000'000;
+  static constexpr std::size_t kLargeBytes = 1'000'000;
+
+  MemoryWaiterTest() { others.set(kShareBytes); }
+  void on_room(std::uint64_t) { ++resumptions; }
+
+  int resumptions = 0;
+  fakes::TestLoop loop;
+  rpc::MemoryAccounts memory{2 * kShareBytes, loop, loop, {}};
+  rpc::MemoryAccounts::Charge others{&memory, Account::responses};
+  MemoryWaiter waiter{&memory, Account::responses, Callback<>::to<&MemoryWaiterTest::on_room>(this)};
+};
+
+TEST_F(MemoryWaiterTest, AnItemIsSmallComparedWithWhatIsLeftOfTheOverdraft) {
+  EXPECT_TRUE(waiter.admits(249'999));
+  others.set(kShareBytes + 8'000'000);
+  EXPECT_TRUE(waiter.admits(124'999));
+  EXPECT_FALSE(waiter.admits(125'000));
+  others.set(kShareBytes - 1);
+  loop.pass(std::chrono::milliseconds(1));
+  EXPECT_EQ(resumptions, 1);
+  EXPECT_TRUE(waiter.admits(kLargeBytes));
+}
+
+TEST_F(MemoryWaiterTest, AnOverdueItemOverdrawsOnce) {
+  EXPECT_FALSE(waiter.admits(kLargeBytes));
+  waiter.set_overdue(false);
+  EXPECT_TRUE(waiter.is_waiting());
+  waiter.set_overdue(true);
+  EXPECT_EQ(resumptions, 1);
+  EXPECT_FALSE(waiter.is_waiting());
+  EXPECT_TRUE(waiter.admits_part(kLargeBytes) && waiter.admits_part(kLargeBytes));
+  EXPECT_TRUE(waiter.admits(kLargeBytes));
+  EXPECT_FALSE(waiter.admits(kLargeBytes)) << "those that wait in line must not starve";
+}
+
+TEST_F(MemoryWaiterTest, SmallWritesPassWhileALargeOneExceedsTheShare) {
+  memory.set_max_write_bytes(3 * kLargeBytes);
+  rpc::MemoryAccounts::Charge writes(&memory, Account::writes);
+  writes.set(5 * kLargeBytes);
+  EXPECT_TRUE(MemoryWaiter::is_small(memory, Account::writes, 15'000));
+  EXPECT_FALSE(MemoryWaiter::is_small(memory, Account::writes, 16'000));
+}
+
+TEST_F(MemoryWaiterTest, TheOverdraftHasALimit) {
+  others.set(2 * kShareBytes);
+  waiter.set_overdue(true);
+  EXPECT_FALSE(waiter.admits(1));
+  waiter.set_overdue(true);
+  EXPECT_EQ(resumptions, 0);
+  EXPECT_TRUE(waiter.is_waiting());
+}
+
+}  // namespace
+}  // namespace quorate::service
