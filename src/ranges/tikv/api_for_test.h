@@ -51,6 +51,7 @@ class ApiTest : public ::testing::Test, public FakeNode {
 
   FakeCall& call(const std::string& path, const std::string& message) {
     FakeCall& made = calls.emplace_back(*api.find(path));
+    made.address = client_address;
     api.on_call(made);
     api.on_message(made, Buffer::copy_of(message));
     return made;
@@ -60,6 +61,7 @@ class ApiTest : public ::testing::Test, public FakeNode {
     return call("/pdpb.PD/" + name, request.take()).messages.at(0);
   }
 
+  std::string client_address = "10.0.0.1:1";
   std::deque<FakeCall> calls;
 };
 

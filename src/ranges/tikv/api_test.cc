@@ -209,6 +209,16 @@ TEST_F(TikvAdmissionTest, ALargeReadWaitsForMemoryAndASmallOnePasses) {
   EXPECT_EQ(memory.bytes(), 0U);
 }
 
+TEST_F(TikvAdmissionTest, LookupsWaitForTheRangeTableOnlyWithinTheShareOfTheirAddress) {
+  const std::string unknown_range = codec::FieldWriter().number(2, 999).take();
+  for (int count = 0; count < 1000; ++count) {
+    ASSERT_FALSE(call("/pdpb.PD/GetRegionByID", unknown_range).code);
+  }
+  EXPECT_EQ(call("/pdpb.PD/GetRegionByID", unknown_range).code, rpc::Code::ok);
+  client_address = "10.0.0.2:1";
+  EXPECT_FALSE(call("/pdpb.PD/GetRegionByID", unknown_range).code);
+}
+
 TEST_F(TikvApiTest, AStreamWithLargeRequestsPausesWhileMemoryIsShort) {
   memory.set_limit_bytes(1U << 20);
   const FakeCall& large =

@@ -42,8 +42,6 @@ void DestroyRangeHandler::serve(rpc::Call& call, ByteView message) {
     error = kNoApiV2;
   } else if (from.size() > kMaxKeyBytes || to.size() > kMaxKeyBytes) {
     error = "quorate: a bound may have " + std::to_string(kMaxKeyBytes) + " bytes at most";
-  } else if (walks_.size() >= kMaxCalls) {
-    error = "quorate: a node accepts " + std::to_string(kMaxCalls) + " calls of UnsafeDestroyRange at a time";
   }
   if (!error.empty() || (!to.empty() && from >= to)) {
     finish_call(call, destroy_response(error));
@@ -54,9 +52,13 @@ void DestroyRangeHandler::serve(rpc::Call& call, ByteView message) {
   walk.call = &call;
   walk.from = from;
   walk.to = to;
-  walk.until = context_.clock.now() + kTimeForOneRange;
   call.owner = &walk;
-  walk.step(0);
+  walk.grant.take(context_, call, TaskGrant::kLong, Callback<>::to<&Walk::begin>(&walk));
+}
+
+void DestroyRangeHandler::Walk::begin(std::uint64_t) {
+  until = handler->context_.clock.now() + kTimeForOneRange;
+  step(0);
 }
 
 void DestroyRangeHandler::Walk::step(std::uint64_t) {
@@ -86,8 +88,7 @@ void DestroyRangeHandler::Walk::on_reply(std::uint64_t, const Reply& reply) {
     finish({});
   } else {
     from = step_to;
-    until = handler->context_.clock.now() + kTimeForOneRange;
-    step(0);
+    begin(0);
   }
 }
 

@@ -14,13 +14,12 @@
 #include "env/timer.h"
 #include "net/rpc/server.h"
 #include "ranges/tikv/api_context.h"
+#include "ranges/tikv/task_grant.h"
 
 namespace quorate::ranges::tikv {
 
 class DestroyRangeHandler {
  public:
-  static constexpr std::size_t kMaxCalls = 16;
-
   explicit DestroyRangeHandler(Context& context) : context_(context) {}
   ~DestroyRangeHandler();
   DestroyRangeHandler(const DestroyRangeHandler&) = delete;
@@ -33,6 +32,7 @@ class DestroyRangeHandler {
   struct Walk final : rpc::CallOwner {
     explicit Walk(DestroyRangeHandler& all)
         : handler(&all), timer(all.context_.loop, Callback<>::to<&Walk::step>(this)) {}
+    void begin(std::uint64_t);
     void step(std::uint64_t);
     void on_reply(std::uint64_t, const Reply& reply);
     void on_call_gone(rpc::Call& call) override;
@@ -49,6 +49,7 @@ class DestroyRangeHandler {
     std::string step_to;  ///< end key of the EraseRange in progress
     Instant until;        ///< deadline for the current range
     env::Timer timer;
+    TaskGrant grant;
     Ticket ticket = 0;
   };
 

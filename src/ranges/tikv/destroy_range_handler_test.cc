@@ -8,7 +8,7 @@ namespace {
 /// The ranges are split at "g" and "p".
 class DestroyRange : public testing::ApiTest {
  protected:
-  DestroyRange() : ApiTest(KeySpaceKind::transactional) {}
+  DestroyRange() : ApiTest(KeySpaceKind::transactional, /*has_admission=*/true) {}
 
   static std::string interval(const std::string& from, const std::string& to, codec::FieldWriter context = {}) {
     return codec::FieldWriter().bytes(1, context.take()).bytes(2, from).bytes(3, to).take();
@@ -65,11 +65,18 @@ TEST_F(DestroyRange, ErasesExactlyTheIntervalOfAValidRequest) {
   }
 }
 
-TEST_F(DestroyRange, LimitsTheCallsInProgress) {
-  for (std::size_t count = 0; count < DestroyRangeHandler::kMaxCalls; ++count) {
+TEST_F(DestroyRange, AFloodWaitsAndAnotherAddressPasses) {
+  for (int count = 0; count < 100; ++count) {
     EXPECT_EQ(outcome_of(destroy()), "pending");
   }
-  EXPECT_EQ(outcome_of(destroy()), "failed");
+  EXPECT_EQ(ranges.requested.size(), 16U);
+  client_address = "10.0.0.2:1";
+  EXPECT_EQ(outcome_of(destroy()), "pending");
+  EXPECT_EQ(ranges.requested.size(), 17U);
+  while (!erase_all().empty()) {
+    loop.pass(std::chrono::milliseconds(1));
+  }
+  EXPECT_TRUE(std::ranges::all_of(calls, [](const auto& made) { return outcome_of(made) == "done"; }));
 }
 
 TEST_F(DestroyRange, WaitsTwentySecondsForARangeThatIsNotListed) {

@@ -124,6 +124,7 @@ struct FakeCall final : rpc::Call {
   explicit FakeCall(const rpc::Method& called) : own_method(called) {}
 
   const rpc::Method& method() const override { return own_method; }
+  std::string_view remote() const override { return address; }
   std::string_view metadata(std::string_view /*key*/) const override { return {}; }
   Instant deadline() const override { return Instant::max(); }
   void send(std::span<const Buffer> parts) override {
@@ -153,6 +154,7 @@ struct FakeCall final : rpc::Call {
   }
 
   const rpc::Method& own_method;
+  std::string address;
   std::vector<std::string> messages;
   std::size_t missing_bytes = 0;  ///< of the last message
   std::size_t unsent = 0;

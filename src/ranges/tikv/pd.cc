@@ -37,16 +37,20 @@ void Pd::serve(PdCall kind, rpc::Call& call, Buffer message) {
   if (const std::optional<Refusal> refusal = check(kind, message.view())) {
     call.finish(refusal->code, refusal->text);
   } else if (is_split(kind)) {
-    split(kind, call, std::move(message));
-  } else if (!try_respond(kind, call, message.view(),
-                          waiting_.size() >= kMaxWaiting || message.size() > kMaxRequestBytes)) {
-    retry_later(keep(kind, call, std::move(message)));
+    Waiting& waiting = keep(kind, call, std::move(message));
+    waiting.grant.take(context_, call, TaskGrant::kLong, Callback<>::to<&Waiting::begin_split>(&waiting));
+  } else if (!try_respond(kind, call, message.view(), message.size() > kMaxRequestBytes)) {
+    wait_for_table(kind, call, std::move(message));
   }
 }
 
 std::optional<Refusal> Pd::check(PdCall kind, ByteView message) const {
   if (kind == PdCall::etcd_members) {
     return std::nullopt;
+  }
+  if (is_split(kind) && message.size() > kMaxSplitBytes) {
+    return Refusal{rpc::Code::resource_exhausted,
+                   "quorate: a call of SplitRegions may have at most " + std::to_string(kMaxSplitBytes) + " bytes"};
   }
   if (kind == PdCall::store_split) {
     bool is_raw = false;
@@ -84,33 +88,20 @@ bool Pd::try_respond(PdCall kind, rpc::Call& call, ByteView message, bool is_las
   return response.has_value();
 }
 
-void Pd::split(PdCall kind, rpc::Call& call, Buffer message) {
-  if (message.size() > kMaxSplitBytes || splits_ >= kMaxSplits) {
-    call.finish(rpc::Code::resource_exhausted, "quorate: a node accepts " + std::to_string(kMaxSplits) +
-                                                   " calls of SplitRegions at a time, each of at most " +
-                                                   std::to_string(kMaxSplitBytes) + " bytes");
-    return;
-  }
-  SplitCommand command{.keys = split_keys_of(kind, message.view(), context_.kind)};
+std::optional<Refusal> Pd::check_split(const SplitCommand& command) const {
   const auto is_encoded = [](const std::string& key) { return mvcc::encoded_key_size(key) == key.size(); };
   if (context_.kind == KeySpaceKind::transactional && !std::ranges::all_of(command.keys, is_encoded)) {
-    call.finish(rpc::Code::invalid_argument,
-                "quorate: the keys of a split must be in memcomparable form here; plain keys are for the port of "
-                "--tikv-raw-listen");
-    return;
+    return Refusal{rpc::Code::invalid_argument,
+                   "quorate: the keys of a split must be in memcomparable form here; plain keys are for the port of "
+                   "--tikv-raw-listen"};
   }
   if (const std::size_t ranges = context_.ranges.range_table().ranges.size();
       ranges + command.keys.size() > kMaxSplitRanges) {
-    call.finish(rpc::Code::resource_exhausted,
-                "quorate: there are " + std::to_string(ranges) + " ranges, and SplitRegions makes at most " +
-                    std::to_string(kMaxSplitRanges) + " in all; an operator can make more with quorate range split");
-    return;
+    return Refusal{rpc::Code::resource_exhausted,
+                   "quorate: there are " + std::to_string(ranges) + " ranges, and SplitRegions makes at most " +
+                       std::to_string(kMaxSplitRanges) + " in all; an operator can make more with quorate range split"};
   }
-  Waiting& waiting = keep(kind, call, std::move(message));
-  ++splits_;
-  waiting.ticket =
-      context_.ranges.split(std::move(command), std::min(call.deadline(), context_.clock.now() + kSplitTimeout),
-                            Callback<const Status&>::to<&Waiting::on_split>(&waiting));
+  return std::nullopt;
 }
 
 Pd::Waiting& Pd::keep(PdCall kind, rpc::Call& call, Buffer message) {
@@ -124,6 +115,16 @@ Pd::Waiting& Pd::keep(PdCall kind, rpc::Call& call, Buffer message) {
   return waiting;
 }
 
+void Pd::wait_for_table(PdCall kind, rpc::Call& call, Buffer message) {
+  Waiting& waiting = keep(kind, call, std::move(message));
+  if (waiting.grant.try_take(context_, call, TaskGrant::kShort)) {
+    retry_later(waiting);
+  } else {
+    try_respond(kind, call, waiting.message.view(), true);
+    waiting.end();
+  }
+}
+
 void Pd::retry_later(Waiting& waiting) { waiting.timer.arm(context_.clock.now() + kRetryAfter); }
 
 void Pd::Waiting::on_timer(std::uint64_t) {
@@ -133,6 +134,18 @@ void Pd::Waiting::on_timer(std::uint64_t) {
   } else {
     pd->retry_later(*this);
   }
+}
+
+void Pd::Waiting::begin_split(std::uint64_t) {
+  Context& context = pd->context_;
+  SplitCommand command{.keys = split_keys_of(kind, message.view(), context.kind)};
+  if (const std::optional<Refusal> refusal = pd->check_split(command)) {
+    call->finish(refusal->code, refusal->text);
+    end();
+    return;
+  }
+  ticket = context.ranges.split(std::move(command), std::min(call->deadline(), context.clock.now() + kSplitTimeout),
+                                Callback<const Status&>::to<&Waiting::on_split>(this));
 }
 
 void Pd::Waiting::on_split(std::uint64_t, const Status& status) {
@@ -151,7 +164,6 @@ void Pd::Waiting::end() {
   if (ticket != 0) {
     pd->context_.ranges.abandon(ticket);
   }
-  pd->splits_ -= is_split(kind) ? 1 : 0;
   pd->waiting_.erase(self);
 }
 

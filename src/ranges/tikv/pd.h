@@ -13,6 +13,7 @@
 #include "net/rpc/server.h"
 #include "ranges/tikv/api_context.h"
 #include "ranges/tikv/pd_responses.h"
+#include "ranges/tikv/task_grant.h"
 
 namespace quorate::ranges::tikv {
 
@@ -20,8 +21,6 @@ class Pd {
  public:
   static constexpr std::size_t kMaxRequestBytes = 64U << 10;  ///< request size limit of a queued non-split call
   static constexpr std::size_t kMaxSplitBytes = 1U << 20;
-  static constexpr std::size_t kMaxWaiting = 1024;
-  static constexpr std::size_t kMaxSplits = 16;
   /// Clients cannot split beyond this many ranges: each range takes memory on every node, and a manual split is never
   /// merged automatically.
   static constexpr std::size_t kMaxSplitRanges = 10'000;
@@ -39,6 +38,7 @@ class Pd {
   struct Waiting final : rpc::CallOwner {
     explicit Waiting(Pd& all) : pd(&all), timer(all.context_.loop, Callback<>::to<&Waiting::on_timer>(this)) {}
     void on_timer(std::uint64_t);
+    void begin_split(std::uint64_t);
     void on_split(std::uint64_t, const Status& status);
     void on_call_gone(rpc::Call& call) override;
     /// Destroys this object.
@@ -51,6 +51,7 @@ class Pd {
     Buffer message;
     Instant until;
     env::Timer timer;
+    TaskGrant grant;
     Ticket ticket = 0;
   };
 
@@ -59,13 +60,14 @@ class Pd {
   /// attempt (`is_last`) it always responds.
   bool try_respond(PdCall kind, rpc::Call& call, ByteView message, bool is_last);
   Waiting& keep(PdCall kind, rpc::Call& call, Buffer message);
+  /// Keeps a lookup that the range table cannot answer yet. Without a grant it gets its response at once.
+  void wait_for_table(PdCall kind, rpc::Call& call, Buffer message);
   void retry_later(Waiting& waiting);
-  void split(PdCall kind, rpc::Call& call, Buffer message);
+  [[nodiscard]] std::optional<Refusal> check_split(const SplitCommand& command) const;
 
   Context& context_;
   const PdResponses responses_;
   std::list<Waiting> waiting_;
-  std::size_t splits_ = 0;  ///< number of splits in `waiting_`
 };
 
 }  // namespace quorate::ranges::tikv

@@ -91,11 +91,8 @@ void SafePointCalls::serve(SafePointCall kind, rpc::Call& call, ByteView message
   } else if (const std::optional<std::string> response = read(kind, message)) {
     // PD's response header starts with the same field as etcd's.
     finish_call(call, pd_header(context_.pd_cluster()) + *response);
-  } else if (waiting_.size() >= kMaxWaiting) {
-    call.finish(rpc::Code::resource_exhausted,
-                "quorate: " + std::to_string(kMaxWaiting) + " changes of safe points may wait on a node");
   } else {
-    begin(call, std::move(update));
+    keep(call, std::move(update));
   }
 }
 
@@ -178,25 +175,29 @@ std::optional<std::string> SafePointCalls::read(SafePointCall kind, ByteView mes
   }
 }
 
-void SafePointCalls::begin(rpc::Call& call, Update update) {
+void SafePointCalls::keep(rpc::Call& call, Update update) {
   Waiting& waiting = waiting_.emplace_back();
   waiting.calls = this;
   waiting.self = std::prev(waiting_.end());
   waiting.call = &call;
-  waiting.before = state_before(update);
+  waiting.update = std::move(update);
   call.owner = &waiting;
-  const auto to = TimestampTo::to<&Waiting::on_updated>(&waiting);
-  Ranges& ranges = context_.ranges;
+  waiting.grant.take(context_, call, TaskGrant::kShort, Callback<>::to<&Waiting::begin>(&waiting));
+}
+
+void SafePointCalls::Waiting::begin(std::uint64_t) {
+  before = calls->state_before(update);
+  const auto to = TimestampTo::to<&Waiting::on_updated>(this);
+  Ranges& ranges = calls->context_.ranges;
   if (update.kind == update_gc_safe_point || update.kind == advance_gc_safe_point) {
-    waiting.ticket = ranges.raise_safe_point(update.at, call.deadline(), to);
+    ticket = ranges.raise_safe_point(update.at, call->deadline(), to);
   } else if (update.kind == advance_txn_safe_point || update.kind == put_key) {
-    waiting.ticket = ranges.raise_txn_safe_point(update.at, call.deadline(), to);
+    ticket = ranges.raise_txn_safe_point(update.at, call->deadline(), to);
   } else {
     const std::chrono::seconds ttl(std::clamp<std::int64_t>(update.ttl_s, 0, kMaxTtlS));
-    waiting.ticket = ranges.set_service_safe_point(update.name, update.at, ttl, call.deadline(), to);
+    ticket = ranges.set_service_safe_point(update.name, update.at, ttl, call->deadline(), to);
   }
   update.name.resize(std::min(update.name.size(), kMaxServiceIdBytes));  // a longer one is refused
-  waiting.update = std::move(update);
 }
 
 std::string SafePointCalls::state_before(const Update& update) const {

@@ -15,6 +15,7 @@
 
 #include "net/rpc/server.h"
 #include "ranges/tikv/api_context.h"
+#include "ranges/tikv/task_grant.h"
 
 namespace quorate::ranges::tikv {
 
@@ -40,8 +41,6 @@ inline constexpr std::string_view kSafePointKey = "/tidb/store/gcworker/saved_sa
 
 class SafePointCalls {
  public:
-  static constexpr std::size_t kMaxWaiting = 1024;
-
   explicit SafePointCalls(Context& context) : context_(context) {}
   ~SafePointCalls();
   SafePointCalls(const SafePointCalls&) = delete;
@@ -54,12 +53,13 @@ class SafePointCalls {
   /// The fields of a request.
   struct Update {
     SafePointCall kind = SafePointCall::get_gc_state;
-    ByteView scope{};  ///< valid only until the update has begun
+    ByteView scope{};  ///< valid only during serve()
     std::string name{};
     mvcc::Timestamp at = 0;
     std::int64_t ttl_s = 0;
   };
   struct Waiting final : rpc::CallOwner {
+    void begin(std::uint64_t);
     void on_updated(std::uint64_t, const Result<mvcc::Timestamp>& result);
     void on_call_gone(rpc::Call& /*call*/) override { end(); }
     /// Destroys this object.
@@ -70,6 +70,7 @@ class SafePointCalls {
     rpc::Call* call = nullptr;
     Update update;
     std::string before;  ///< the response's field that describes the state before the update
+    TaskGrant grant;
     Ticket ticket = 0;
   };
 
@@ -78,7 +79,7 @@ class SafePointCalls {
   [[nodiscard]] std::string check(const Update& update) const;
   /// The response to a call that changes nothing, without its header; nullopt for other calls.
   [[nodiscard]] std::optional<std::string> read(SafePointCall kind, ByteView message) const;
-  void begin(rpc::Call& call, Update update);
+  void keep(rpc::Call& call, Update update);
   [[nodiscard]] std::string state_before(const Update& update) const;
   [[nodiscard]] std::string respond(const Waiting& waiting, mvcc::Timestamp result) const;
 

@@ -33,7 +33,7 @@ struct SafePointCallsTest : ApiTest {
   static std::string scope(std::uint64_t keyspace = UINT32_MAX) { return Fields().number(1, keyspace).take(); }
   static Fields key() { return Fields().bytes(1, kSafePointKey); }
 
-  Context context{ranges, loop, loop, ClusterId(77), NodeId(1), ranges.kind};
+  Context context{ranges, loop, loop, ClusterId(77), NodeId(1), ranges.kind, &admission};
   std::optional<SafePointCalls> safe_points{std::in_place, context};
 };
 
@@ -126,11 +126,15 @@ TEST_F(SafePointCallsTest, TheStateListsTheRequestedBarriersUnlessTheyHaveExpire
   EXPECT_EQ(at(serve(get_key, key()).messages.at(0), {2, 5}), Texts{"30"});
 }
 
-TEST_F(SafePointCallsTest, WaitingUpdatesAreLimitedAndEndWithTheApi) {
-  for (std::size_t count = 0; count < SafePointCalls::kMaxWaiting; ++count) {
+TEST_F(SafePointCallsTest, UpdatesWaitForTheirTurnAndEndWithTheApi) {
+  for (std::size_t count = 0; count < 1001; ++count) {
     serve(update_gc_safe_point, Fields());
   }
-  EXPECT_EQ(serve(update_gc_safe_point, Fields()).code, rpc::Code::resource_exhausted);
+  EXPECT_EQ(ranges.numbers.size(), 1000U);
+  EXPECT_FALSE(calls.back().code);
+  ranges.give(1);
+  loop.pass(std::chrono::milliseconds(1));
+  EXPECT_EQ(ranges.numbers.size(), 1000U);
   safe_points.reset();
   EXPECT_TRUE(ranges.numbers.empty());
 }
