@@ -14,7 +14,6 @@ namespace quorate::node {
 namespace {
 
 constexpr char kStopCheckKind = static_cast<char>(0xC0);
-constexpr std::size_t kMaxWaitingChecks = 64;
 constexpr std::size_t kGroupsEvaluatedPerSlice = 1024;
 constexpr int kEvaluationsPerElectionTimeout = 50;
 constexpr std::string_view kVoterLacksData = " lacks data";
@@ -27,12 +26,8 @@ CanStopCheck::CanStopCheck(Node& node, GroupId carrier)
 // ---- the requesting node ------------------------------------------------------------------------------------
 
 void CanStopCheck::start_check(NodeId member, Done done) {
-  if (waiting_.size() >= kMaxWaitingChecks) {
-    done(std::to_string(kMaxWaitingChecks) + " checks are already pending; try again");
-  } else {
-    waiting_.emplace_back(member, std::move(done));
-    schedule_tick(Duration());
-  }
+  waiting_.emplace_back(member, std::move(done));
+  schedule_tick(Duration());
 }
 
 /// Starts one check for all waiting requests about the same member as the oldest. Requests that arrive during the check

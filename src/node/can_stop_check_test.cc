@@ -284,14 +284,13 @@ TEST(can_stop_check, skips_a_group_that_is_removed_after_the_request) {
 TEST(can_stop_check, only_requests_about_the_same_member_share_a_result) {
   Cluster cluster;
   cluster.data().status.membership.voters = node_ids({1, 3});
-  for (int i = 0; i < 63; ++i) {
+  for (int i = 0; i < 1000; ++i) {
     cluster.node(1).check_stop(NodeId(2), cluster.record());
   }
   cluster.node(1).check_stop(NodeId(3), cluster.record());
-  EXPECT_EQ(cluster.check(), "64 checks are already pending; try again");
   cluster.run(kTimeout);
-  ASSERT_EQ(cluster.results.size(), 64U);
-  EXPECT_EQ(std::ranges::count(cluster.results, ""), 63);
+  ASSERT_EQ(cluster.results.size(), 1001U);
+  EXPECT_EQ(std::ranges::count(cluster.results, ""), 1000);
   EXPECT_EQ(cluster.results.back(), kNoQuorum);
 }
 

@@ -1,14 +1,17 @@
 """A greedy client does not starve the others, and an operator finds it."""
 
+import contextlib
 import json
 import queue
+import socket
 import subprocess
+import threading
 
 import grpc
 import pytest
 
 from etcd_client import Client, pb
-from floods import grpc_flood, hung_grpc
+from floods import frame, framed, grpc_call, grpc_flood, hung_grpc, sent
 from processes import BINARY, Cluster, wait_for
 from ranges import RangeCluster
 from raw_client import RawClient
@@ -37,6 +40,12 @@ def run(node, *words, program=BINARY):
     return subprocess.run([program, *words, f"--endpoints={node.endpoint}"], capture_output=True, text=True, timeout=60)
 
 
+def discard_all(link):
+    with contextlib.suppress(OSError):
+        while link.recv(1 << 20):
+            pass
+
+
 def top_rows(node, *flags):
     tables = json.loads(run(node, "top", "-w", "json", "--limit=1000", *flags).stdout)
     return {(row["service"], row["name"]): row for row in tables["users"] + tables["prefixes"]}
@@ -56,6 +65,30 @@ def test_a_modest_client_is_served_beside_a_flood(node, flood):
             assert client.lease_keep_alive(lease, timeout=45).TTL == 300
             assert len(client.range(**LIST, timeout=45).kvs) == 40
     wait_for(lambda: node.metric("quorate_client_queued_requests") == 0, 60, "the end of the backlog")
+
+
+def test_progress_requests_of_a_stream_with_many_watchers_do_not_block_the_node(node):
+    """Each of them visits all watchers. The client reads its responses, so flow control does not stop it."""
+    def send(count, **request):
+        """At most half of the stream's window."""
+        content = framed(pb.WatchRequest(**request).SerializeToString()) * count
+        link.sendall(b"".join(frame(0, 0, 1, content[at:at + 16384]) for at in range(0, len(content), 16384)))
+
+    def await_watchers(count):
+        wait_for(lambda: node.metric("etcd_debugging_mvcc_watcher_total") == count, 30, f"{count} watchers")
+
+    client = Client(node.endpoint)
+    with sent(node.client_port, grpc_call("/etcdserverpb.Watch/Watch", b"", False, window=1 << 30)) as link:
+        threading.Thread(target=discard_all, args=[link], daemon=True).start()
+        for batch in range(1, 11):
+            send(10_000, create_request=pb.WatchCreateRequest(key=b"k"))
+            await_watchers(batch * 10_000)
+        send(17_000, progress_request=pb.WatchProgressRequest())
+        for _ in range(10):
+            client.put(b"modest", b"", timeout=5)
+        await_watchers(100_000)
+        link.shutdown(socket.SHUT_RDWR)
+    await_watchers(0)
 
 
 def test_a_session_keeps_its_order_in_the_queue(node):

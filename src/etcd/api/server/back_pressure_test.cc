@@ -26,12 +26,13 @@ struct CountingCall final : rpc::Call {
   void begin_message(std::size_t) override {}
   void add_part(Buffer part) override { bytes += part.size(); }
   std::size_t unsent_bytes() const override { return 0; }
-  void pause_messages() override {}
-  void resume_messages() override {}
+  void pause_messages() override { is_paused = true; }
+  void resume_messages() override { is_paused = false; }
   void finish(rpc::Code the_code, std::string_view) override { code = the_code; }
 
   const rpc::Method& called;
   std::size_t bytes = 0;
+  bool is_paused = false;
   std::optional<rpc::Code> code;
 };
 
@@ -78,7 +79,13 @@ class BackPressureTest : public ::testing::Test {
   rpc::ClientMemory memory{64U << 20, cluster.loop, cluster.loop, [](std::string_view, std::size_t) {}};
   service::Admission admission{cluster.loop, cluster.loop, &memory};
   std::deque<CountingCall> calls;
-  Api api{{.client_memory = &memory, .admission = &admission}, *cluster[1].service, cluster.loop, cluster.loop};
+  std::vector<service::OperatorCall::Done> checks;
+  const service::OperatorCall check{.needs_root = false,
+                                    .serve = [this](const Buffer&, auto done) { checks.push_back(std::move(done)); }};
+  Api api{{.operator_calls = {{"check", check}}, .client_memory = &memory, .admission = &admission},
+          *cluster[1].service,
+          cluster.loop,
+          cluster.loop};
 };
 
 TEST_F(BackPressureTest, LargeResponsesWaitAndSmallOnesPass) {
@@ -108,6 +115,48 @@ TEST_F(BackPressureTest, LargeResponsesWaitAndSmallOnesPass) {
   }
   EXPECT_GT(cluster[1].store->record_bytes("k2"), kLarge);
   EXPECT_EQ(memory.bytes(), memory.bytes(Account::kept));
+}
+
+TEST_F(BackPressureTest, AReadThatIsSmallForTheOverdraftPassesThoseThatWait) {
+  fill(1, 10 * kLarge);
+  cluster.put(1, "small", std::string(5000, 'v'));
+  run();
+  rpc::ClientMemory::Charge stalled(&memory, Account::responses);
+  stalled.set(memory.share_bytes(Account::responses));
+  const CountingCall& large = range({.key = "k0"});
+  const CountingCall& small = range({.key = "small"});
+  run();
+  const CountingCall& swap = put({.key = "small", .prev_kv = true});
+  run();
+  EXPECT_EQ(large.bytes, 0U);
+  EXPECT_GT(small.bytes, 5000U);
+  EXPECT_GT(swap.bytes, 5000U);
+  stalled.set(0);
+  run();
+}
+
+TEST_F(BackPressureTest, TheRequestsOfAWatchStreamWaitForAdmission) {
+  CountingCall& watch = call("Watch/Watch", watch_request("k"));
+  for (int i = 0; i < 1000 && !watch.is_paused; ++i) {
+    api.on_message(watch, watch_request("k"));
+  }
+  ASSERT_TRUE(watch.is_paused);
+  const std::size_t bytes = watch.bytes;
+  run();
+  EXPECT_GT(watch.bytes, bytes);
+  EXPECT_FALSE(watch.is_paused);
+}
+
+TEST_F(BackPressureTest, AnOperatorsCallKeepsItsGrantAfterItsClientHasLeft) {
+  const Buffer request = Buffer::adopt(service::encode_operator_request("check", {}));
+  for (int i = 0; i < 2000; ++i) {
+    CountingCall& made = calls.emplace_back(*api.find(service::kInspectMethod));
+    api.on_call(made);
+    api.on_message(made, request);
+    api.on_call_gone(made);
+  }
+  EXPECT_GT(checks.size(), 100U);
+  EXPECT_LT(checks.size(), 1000U);
 }
 
 TEST_F(BackPressureTest, ABurstOfWritesWaitsForTheService) {
@@ -156,6 +205,9 @@ TEST_F(BackPressureTest, WatchersAreChargedWhatTheyAllocate) {
             call("Watch/Watch", request);
           } else {
             api.on_message(calls.back(), request);
+          }
+          if (calls.back().is_paused) {
+            cluster.pass(std::chrono::milliseconds(1));
           }
         }
         expect_true_charge(memory.bytes() - charged, fakes::heap_in_use_bytes() - allocated);

@@ -12,9 +12,13 @@ namespace quorate::etcd {
 namespace {
 
 /// An operator call that is waiting for a response from another service of this node. That service owns this object.
+/// It keeps the request's grant even if the client has left, so the service needs no limit of its own.
 class OperatorsCall final : public rpc::CallOwner {
  public:
-  OperatorsCall(Responder& responder, rpc::Call& call) : responder_(responder), call_(&call) { call.owner = this; }
+  explicit OperatorsCall(Request& request)
+      : responder_(request.api.responder), call_(&request.call), grant_(std::move(request.grant)) {
+    call_->owner = this;
+  }
   ~OperatorsCall() override { finish(kStopped); }
   OperatorsCall(const OperatorsCall&) = delete;
   OperatorsCall& operator=(const OperatorsCall&) = delete;
@@ -35,6 +39,7 @@ class OperatorsCall final : public rpc::CallOwner {
  private:
   Responder& responder_;
   rpc::Call* call_;  ///< null once the call has ended; all calls end before the responder is destroyed
+  service::Admission::Grant grant_;
 };
 
 void pass_to_service(Request& request, bool is_root) {
@@ -44,7 +49,7 @@ void pass_to_service(Request& request, bool is_root) {
                                        .is_local_root = as_root.outcome == service::Outcome::ok,
                                        .user = has_users ? request.client.user.view() : "",
                                        .remote = is_from_gateway(request.call) ? "" : request.call.remote()};
-  const auto call = std::make_shared<OperatorsCall>(request.api.responder, request.call);
+  const auto call = std::make_shared<OperatorsCall>(request);
   service::serve_operator_request(
       request.api.config.operator_calls, request.message, caller,
       [call](const Result<std::string>& response) { call->respond(service::encode_operator_response(response)); });
@@ -59,8 +64,7 @@ void pass_if_root(Request& request, const service::Response& /*round*/) {
 }  // namespace
 
 void handle::defragment(Request& request) {
-  const auto done = [call =
-                         std::make_shared<OperatorsCall>(request.api.responder, request.call)](const Status& status) {
+  const auto done = [call = std::make_shared<OperatorsCall>(request)](const Status& status) {
     status ? call->respond({}) : call->finish({rpc::Code::resource_exhausted, "quorate: " + status.error().text});
   };
   request.api.config.defragment ? request.api.config.defragment(done) : done({});

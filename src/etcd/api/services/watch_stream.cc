@@ -11,6 +11,8 @@ namespace quorate::etcd {
 namespace {
 
 constexpr std::size_t kMaxUnsentBytes = 256U << 10;
+// A larger request is not queued, because nothing would count its bytes. Its work is small for its size.
+constexpr std::size_t kMaxQueuedBytes = 512;
 constexpr std::int64_t kNoWatcher = -1;
 // A response is fragmented once it exceeds --max-request-bytes by this much.
 constexpr std::size_t kMessageOverhead = 512U << 10;
@@ -87,40 +89,70 @@ void WatchStream::add_watches(service::UsageTables& watches, std::size_t samples
 
 // ---- requests
 
-void WatchStream::on_message(rpc::Call&, Buffer message) {
-  if (!serve(message.view())) {
+void WatchStream::on_message(rpc::Call&, Buffer bytes) {
+  std::optional<Message> message = parse(bytes);
+  if (!message) {
+    finish(kMalformed);
+    return;
+  }
+  service::Admission* const admission = api_.config.admission;
+  if (admission == nullptr || message->body.size() > kMaxQueuedBytes) {
+    serve_admitted(*message, {});
+    return;
+  }
+  constexpr service::Admission::Demand kStep{service::Admission::Kind::call, service::kCostOfRead};
+  const service::Admission::Client client{user_, call_.remote()};
+  if (service::Admission::Grant grant = admission->try_admit(client, kStep)) {
+    serve_admitted(*message, std::move(grant));
+    return;
+  }
+  queued_ = {message->kind, Buffer::copy_of(message->body.view())};  // without any padding
+  call_.pause_messages();
+  admission->enqueue(client, kStep, waiter_, Callback<service::Admission::Grant>::to<&WatchStream::on_admitted>(this));
+}
+
+std::optional<WatchStream::Message> WatchStream::parse(const Buffer& bytes) {
+  codec::FieldReader fields(bytes.view());
+  Message message;
+  while (fields.next()) {
+    if (fields.is_bytes(Message::progress)) {
+      message = {Message::progress, {}};
+    } else if (fields.is_bytes(Message::create) || fields.is_bytes(Message::cancel)) {
+      message = {static_cast<Message::Kind>(fields.number()), bytes.slice_of(fields.bytes())};
+    }
+  }
+  return fields.ok() ? std::optional(std::move(message)) : std::nullopt;
+}
+
+void WatchStream::on_admitted(std::uint64_t, service::Admission::Grant grant) {
+  call_.resume_messages();
+  serve_admitted(std::exchange(queued_, {}), std::move(grant));
+}
+
+/// The time is measured, because a progress request visits all watchers of the stream.
+void WatchStream::serve_admitted(const Message& message, service::Admission::Grant grant) {
+  const Instant began = api_.clock.now();
+  if (serve(message)) {
+    grant.permit.settle(api_.clock.now() - began);
+  } else {
     finish(kMalformed);
   }
 }
 
-bool WatchStream::serve(ByteView message) {
-  enum : std::uint32_t { none, create_request, cancel_request, progress_request };
-  codec::FieldReader fields(message);
-  std::uint32_t kind = none;
-  ByteView body;
-  while (fields.next()) {
-    if (fields.type() == codec::WireType::bytes && fields.number() >= create_request &&
-        fields.number() <= progress_request) {
-      kind = fields.number();
-      body = fields.bytes();
-    }
-  }
-  if (!fields.ok()) {
-    return false;
-  }
-  if (kind == create_request) {
+bool WatchStream::serve(const Message& message) {
+  if (message.kind == Message::create) {
     CreateRequest request;
-    if (!parse_create(body, request)) {
+    if (!parse_create(message.body.view(), request)) {
       return false;
     }
     create(request);
-  } else if (kind == cancel_request) {
+  } else if (message.kind == Message::cancel) {
     std::int64_t id = 0;
-    if (!codec::read_fields<1>(body, id)) {
+    if (!codec::read_fields<1>(message.body.view(), id)) {
       return false;
     }
     cancel(id);
-  } else if (kind == progress_request) {
+  } else if (message.kind == Message::progress) {
     request_progress();
   }
   return true;  // unknown kinds of requests are ignored

@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <unordered_map>
 #include <vector>
 
@@ -33,7 +34,7 @@ class WatchStream final : public BidiStream, public WatchSink {
   void add_watches(service::UsageTables& watches, std::size_t samples) const override;
 
   // rpc::CallOwner. After a half close the stream continues, because its client may only want to receive.
-  void on_message(rpc::Call& call, Buffer message) override;
+  void on_message(rpc::Call& call, Buffer bytes) override;
   void on_writable(rpc::Call& call) override;
 
   // WatchSink
@@ -83,8 +84,19 @@ class WatchStream final : public BidiStream, public WatchSink {
     env::Timer timer;
   };
 
-  /// Handles one message from the client. Returns false if it is not a WatchRequest.
-  [[nodiscard]] bool serve(ByteView message);
+  /// A WatchRequest.
+  struct Message {
+    enum Kind : std::uint8_t { unknown, create, cancel, progress };
+    Kind kind = unknown;
+    Buffer body;
+  };
+
+  [[nodiscard]] static std::optional<Message> parse(const Buffer& bytes);
+  void on_admitted(std::uint64_t, service::Admission::Grant grant);
+  /// May end the stream.
+  void serve_admitted(const Message& message, service::Admission::Grant grant);
+  /// Returns false if the message is malformed.
+  [[nodiscard]] bool serve(const Message& message);
   [[nodiscard]] static bool parse_create(ByteView message, CreateRequest& out);
   void create(CreateRequest& request);
   void cancel(std::int64_t id, std::string_view reason = {});
@@ -107,6 +119,8 @@ class WatchStream final : public BidiStream, public WatchSink {
 
   std::string user_;  ///< see user_name_of()
   rpc::ClientMemory::Charge charge_{api_.config.client_memory, rpc::ClientMemory::Account::kept};
+  Message queued_;  ///< set while it waits for its turn. The stream is paused meanwhile
+  service::Admission::Waiter waiter_;
   std::int64_t next_id_ = 0;
   std::map<std::int64_t, WatcherId> by_id_;
   std::unordered_map<WatcherId, Watcher> by_hub_id_;
