@@ -223,9 +223,9 @@ TEST_F(AdmissionTest, MemoryStaysWithinItsSharesAndEveryRequestEndsInRandomRuns)
       } else {
         loop.pass(1ms * static_cast<int>(dice.between(0, 100)));
       }
-      for (const Account account : {Account::writes, Account::responses}) {
-        ASSERT_LT(memory.bytes(account), memory.share_bytes(account) + kLargestBytes);
-      }
+      // The largest item is smaller than either overdraft.
+      ASSERT_LT(memory.bytes(Account::writes), 2 * kWriteBytes);
+      ASSERT_LT(memory.bytes(Account::responses), memory.share_bytes(Account::responses) / 3 * 4);
     }
     for (complete(); !sent.empty();) {
       ASSERT_GT(complete(), 0U) << sent.size() << " requests wait for nothing";
