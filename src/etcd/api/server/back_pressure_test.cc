@@ -118,7 +118,7 @@ TEST_F(BackPressureTest, LargeResponsesWaitAndSmallOnesPass) {
 }
 
 TEST_F(BackPressureTest, AReadThatIsSmallForTheOverdraftPassesThoseThatWait) {
-  fill(1, 10 * kLarge);
+  fill(1, 5 * kLarge);
   cluster.put(1, "small", std::string(5000, 'v'));
   run();
   rpc::ClientMemory::Charge stalled(&memory, Account::responses);

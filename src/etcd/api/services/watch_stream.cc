@@ -106,9 +106,11 @@ void WatchStream::on_message(rpc::Call&, Buffer bytes) {
     serve_admitted(*message, std::move(grant));
     return;
   }
-  queued_ = {message->kind, Buffer::copy_of(message->body.view())};  // without any padding
+  queued_ = std::make_unique<Queued>();
+  queued_->message = {message->kind, Buffer::copy_of(message->body.view())};  // without any padding
   call_.pause_messages();
-  admission->enqueue(client, kStep, waiter_, Callback<service::Admission::Grant>::to<&WatchStream::on_admitted>(this));
+  admission->enqueue(client, kStep, queued_->waiter,
+                     Callback<service::Admission::Grant>::to<&WatchStream::on_admitted>(this));
 }
 
 std::optional<WatchStream::Message> WatchStream::parse(const Buffer& bytes) {
@@ -126,7 +128,8 @@ std::optional<WatchStream::Message> WatchStream::parse(const Buffer& bytes) {
 
 void WatchStream::on_admitted(std::uint64_t, service::Admission::Grant grant) {
   call_.resume_messages();
-  serve_admitted(std::exchange(queued_, {}), std::move(grant));
+  const std::unique_ptr<Queued> queued = std::move(queued_);
+  serve_admitted(queued->message, std::move(grant));
 }
 
 /// The time is measured, because a progress request visits all watchers of the stream.

@@ -90,6 +90,11 @@ class WatchStream final : public BidiStream, public WatchSink {
     Kind kind = unknown;
     Buffer body;
   };
+  /// A request that waits for admission.
+  struct Queued {
+    Message message;
+    service::Admission::Waiter waiter;
+  };
 
   [[nodiscard]] static std::optional<Message> parse(const Buffer& bytes);
   void on_admitted(std::uint64_t, service::Admission::Grant grant);
@@ -119,8 +124,7 @@ class WatchStream final : public BidiStream, public WatchSink {
 
   std::string user_;  ///< see user_name_of()
   rpc::ClientMemory::Charge charge_{api_.config.client_memory, rpc::ClientMemory::Account::kept};
-  Message queued_;  ///< set while it waits for its turn. The stream is paused meanwhile
-  service::Admission::Waiter waiter_;
+  std::unique_ptr<Queued> queued_;  ///< the stream is paused while it is set
   std::int64_t next_id_ = 0;
   std::map<std::int64_t, WatcherId> by_id_;
   std::unordered_map<WatcherId, Watcher> by_hub_id_;
