@@ -16,6 +16,8 @@ constexpr std::string_view kCommitNoteCell = "known";
 constexpr Duration kCommitNoteInterval = std::chrono::milliseconds(2);
 constexpr std::size_t kMaxRuns = 256;
 constexpr std::size_t kMaxRunsOfRange = 32;
+constexpr std::size_t kFirstRuns = 2;          // Lineage::shorten() always keeps these
+constexpr std::size_t kRunsAfterLogBase = 32;  // a restart derives these from the log, beyond the stored runs
 
 }  // namespace
 
@@ -74,9 +76,21 @@ void LogLineage::extend(Lineage& lineage, LogIndex last) const {
   }
 }
 
+/// During a long absence, the runs in the middle are forgotten. The oldest ones are for the absent member, and the
+/// newest ones for all others. They have room for a whole lineage, in case a restart has lost the minimum match index.
+void LogLineage::forget_runs() {
+  std::vector<Lineage::Run>& runs = committed_runs_.runs;
+  const std::size_t newest = is_range(group_) ? kMaxRunsOfRange : kMaxRuns;
+  const auto needed = runs.end() - std::ranges::lower_bound(runs, min_match_, {}, &Lineage::Run::last);
+  committed_runs_.shorten(std::max(newest, static_cast<std::size_t>(needed) + kFirstRuns));
+  if (const std::size_t oldest = newest + kRunsAfterLogBase; runs.size() > oldest + newest) {
+    runs.erase(runs.begin() + static_cast<std::ptrdiff_t>(oldest), runs.end() - static_cast<std::ptrdiff_t>(newest));
+  }
+}
+
 Lineage LogLineage::up_to(EntryId id) {
   extend(committed_runs_, id.index);
-  committed_runs_.shorten(is_range(group_) ? kMaxRunsOfRange : kMaxRuns);
+  forget_runs();
   return committed_runs_.up_to(id);
 }
 
@@ -110,6 +124,13 @@ LogIndex LogLineage::find_fork(const LogSummary& own, const LogSummary& other) c
   }
   const EntryId last = other.lineage.last();
   return other.last_checksum != 0 && has_other_payload(last, other.last_checksum) ? last.index : LogIndex();
+}
+
+/// A lineage that begins after the commit index has not forgotten anything: a damaged log has lost its beginning.
+bool LogLineage::hides_fork(const LogSummary& own, const Lineage& snapshot) {
+  const bool is_within =
+      !snapshot.runs.empty() && snapshot.runs.front().first <= own.committed && own.committed <= snapshot.last().index;
+  return is_within && !snapshot.covers(own.committed) && last_common_entry(own.lineage, snapshot).index < own.committed;
 }
 
 LogIndex LogLineage::find_fork(std::span<const consensus::Entry> entries) const {

@@ -4,7 +4,9 @@
 // The lineage of the discarded part is stored with the log's base. The rest is derived from the log when it is needed,
 // so appending an entry costs nothing. The commit index is stored lazily, as a part of other writes.
 //
-// Invariant: `committed_runs_` reaches at least to the last discarded entry, and has only committed entries.
+// Invariants:
+// 1. `committed_runs_` reaches at least to the last discarded entry, and has only committed entries.
+// 2. It is bounded, but keeps the run in which the slowest member's log ends, however long that member is absent.
 // Owned by the replica, on the node's loop.
 
 #include <optional>
@@ -27,6 +29,8 @@ class LogLineage {
   void reset(Lineage known, EntryId discarded);
   /// Returns true if the commit index has entered another term.
   bool on_commit(LogIndex index);
+  /// Every member has had the entries up to `index`, so the runs before it may be forgotten.
+  void on_min_match(LogIndex index) { min_match_ = index; }
   [[nodiscard]] LogIndex committed() const { return committed_.index; }
   [[nodiscard]] bool terms_rise() const { return terms_rise_; }
   /// The lineage up to the committed entry `id`. Call it before that entry is discarded.
@@ -44,6 +48,10 @@ class LogLineage {
   /// Looks for operations that would overwrite a committed entry. After a restart, the core knows fewer of those.
   [[nodiscard]] LogIndex find_fork(const consensus::Persist& write) const;
 
+  /// True if the lineage of a snapshot has forgotten the runs that could show or rule out a fork. `own` is the result
+  /// of summarize().
+  [[nodiscard]] static bool hides_fork(const LogSummary& own, const Lineage& snapshot);
+
   /// The log operation that stores the commit index; none if it is stored already, or was stored a moment ago.
   [[nodiscard]] std::optional<wal::LogOp> next_commit_note();
   /// Lets the next call of next_commit_note() follow the last one at once.
@@ -52,6 +60,7 @@ class LogLineage {
  private:
   /// Adds the log's entries up to `last`, or up to the first gap.
   void extend(Lineage& lineage, LogIndex last) const;
+  void forget_runs();
   [[nodiscard]] bool has_other_payload(EntryId id, std::uint32_t checksum) const;
 
   const GroupId group_;
@@ -59,7 +68,8 @@ class LogLineage {
   const bool terms_rise_;
   Lineage committed_runs_;  ///< may lag behind `committed_`
   EntryId committed_;
-  LogIndex noted_;  ///< the commit index that the log has
+  LogIndex min_match_;  ///< none after a restart, until a leader has heard from all members
+  LogIndex noted_;      ///< the commit index that the log has
   Instant next_note_ = Instant::min();
 };
 

@@ -54,8 +54,44 @@ TEST_F(LogLineageTest, ARangeKeepsFewerRunsThanOtherGroups) {
   for (std::uint64_t term = 6; term <= 300; ++term) {
     append({term});
   }
+  LogLineage range(kFirstRangeGroup, node_, true);
+  lineage_.on_min_match(LogIndex(300));
+  range.on_min_match(LogIndex(300));
   EXPECT_EQ(lineage_.up_to(id(300, 300)).runs.size(), 256U);
-  EXPECT_EQ(LogLineage(kFirstRangeGroup, node_, true).up_to(id(300, 300)).runs.size(), 32U);
+  EXPECT_EQ(range.up_to(id(300, 300)).runs.size(), 32U);
+}
+
+TEST_F(LogLineageTest, KeepsTheRunOfAnAbsentMemberUntilItHasCaughtUp) {
+  for (std::uint64_t term = 6; term <= 300; ++term) {
+    append({term});
+  }
+  LogLineage range(kFirstRangeGroup, node_, true);
+  range.on_min_match(LogIndex(100));
+  const Lineage kept = range.up_to(id(300, 300));
+  EXPECT_EQ(kept.runs.size(), 96U);
+  for (const std::uint64_t index : {1U, 3U, 100U, 161U, 269U}) {
+    EXPECT_TRUE(kept.covers(LogIndex(index))) << index;
+  }
+
+  LogLineage restarted(kFirstRangeGroup, node_, true);
+  restarted.reset(kept, id(300, 300));
+  EXPECT_EQ(restarted.up_to(id(300, 300)), kept);
+  restarted.on_min_match(LogIndex(300));
+  EXPECT_EQ(restarted.up_to(id(300, 300)).runs.size(), 32U);
+}
+
+TEST_F(LogLineageTest, ASnapshotHidesAForkIfItHasForgottenTheRunOfTheCommitIndex) {
+  const auto hides_fork = [this](std::vector<Lineage::Run> runs) {
+    return LogLineage::hides_fork(summary(), {std::move(runs)});
+  };
+  EXPECT_TRUE(hides_fork({run(1, 1, 1), run(8, 9, 7)}));
+  EXPECT_TRUE(hides_fork({run(1, 1, 1), run(2, 2, 2), run(8, 9, 7)}));
+  EXPECT_TRUE(hides_fork({run(1, 1, 1), run(4, 9, 7)})) << "it has other entries after the commit index";
+  EXPECT_FALSE(hides_fork({run(1, 1, 1), run(4, 9, 3)})) << "it has a later entry of this log";
+  EXPECT_FALSE(hides_fork({run(3, 3, 4), run(8, 9, 7)})) << "it shows the fork";
+  EXPECT_FALSE(hides_fork({run(1, 2, 1)})) << "it replaces nothing";
+  EXPECT_FALSE(hides_fork({run(8, 9, 7)})) << "its sender's log was damaged";
+  EXPECT_FALSE(hides_fork({}));
 }
 
 TEST_F(LogLineageTest, TheCommitIndexOnlyRisesAndReportsANewTerm) {

@@ -91,6 +91,7 @@ LogOp ReplicaImpl::to_log_op(PersistOp& op, LogIndex& lowest) {
               std::erase_if(changes_, [&one](const auto& change) { return change.first <= one.id.index; });
               discarded_ = one.id;
               throttle_.on_discarded(one.id.index);
+              lineage_.on_min_match(core_->status().min_match);
               return LogOp{.kind = LogOp::Kind::discard_below,
                            .entry = {.id = one.id},
                            .blob = encode_log_base(base_membership_, lineage_up_to(one.id))};
@@ -121,6 +122,7 @@ void ReplicaImpl::process_effect(Send& effect) { outbox_.send(std::move(effect),
 void ReplicaImpl::process_effect(Commit& effect) {
   const std::size_t awaited = node_.history.is_checked ? former_voters().size() : 0;
   if (lineage_.on_commit(effect.up_to)) {
+    lineage_.on_min_match(core_->status().min_match);
     exchange_.on_changed();
   }
   // A recovery waits for a removed voter until it knows of this commit, and that voter may soon be gone.

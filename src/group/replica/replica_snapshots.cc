@@ -18,6 +18,13 @@ namespace quorate::group {
 
 using namespace consensus;  // this file uses the contract's types throughout
 
+namespace {
+
+/// Older members forget the runs of a lineage that an absent member needs.
+constexpr Version kKeepsNeededRunsVersion = 6;
+
+}  // namespace
+
 void ReplicaImpl::on_snapshot_message(NodeId from, const SnapshotMessage& message) {
   if (stopped_) {
     return;
@@ -326,6 +333,14 @@ bool ReplicaImpl::adopts(const SnapshotReceived& snapshot) {
   const LogSummary sender{.lineage = offered_lineage_, .committed = snapshot.id.index};
   if (node_.history.is_checked && (status().role == consensus::Role::leader ||
                                    !lineage_.find_fork(lineage_.summarize(status().last), sender).is_none())) {
+    return false;
+  }
+  // A disk that was rolled back or damaged may end anywhere in the group's history, and is repaired without proof.
+  const bool needs_proof = node_.history.is_checked && node_.cluster_version >= kKeepsNeededRunsVersion &&
+                           !has_untrusted_state() && !has_loss();
+  if (needs_proof && LogLineage::hides_fork(lineage_.summarize(status().last), offered_lineage_)) {
+    trace("group.snapshot_lacks_proof", lineage_.committed().value());
+    node_.owner.quarantine({group_, lineage_.committed()});
     return false;
   }
   handle(snapshot);

@@ -345,7 +345,7 @@ void SnapshotReceiver::adopt_if_allowed() {
   const consensus::SnapshotReceived snapshot{
       .id = incoming_->offer.id, .membership = incoming_->offer.membership, .generation = incoming_->generation};
   incoming_->stage = Stage::adopted;
-  if (!owner_.adopts(snapshot)) {
+  if (!owner_.adopts(snapshot) && !stopped_) {  // a quarantine stops the receiver
     node_.traces.trace({"group.snapshot_not_needed", group_.value(), snapshot.id.index.value()});
     give_up(SnapshotEnd::Outcome::succeeded);
   }

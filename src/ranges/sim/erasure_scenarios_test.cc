@@ -24,8 +24,9 @@ class ErasureScenario : public Scenario {
     nodes.service.max_cluster_version = max_cluster_version;
     return nodes;
   }
-  explicit ErasureScenario(KeySpaceKind kind = KeySpaceKind::raw, Version max_cluster_version = 0)
-      : Scenario(key_space(kind), six_servers(max_cluster_version)) {}
+  explicit ErasureScenario(KeySpaceKind kind = KeySpaceKind::raw, sim::NodeSettings nodes = six_servers(0),
+                           std::size_t replicas = 3)
+      : Scenario(key_space(kind, replicas), std::move(nodes)) {}
 
   Descriptor listed(const std::string& key) { return key_space_on(kAdmin).range_table().find(key)->descriptor; }
   void order(Step step) { EXPECT_TRUE(result_of(send(StepCommand{std::move(step)}))); }
@@ -101,7 +102,7 @@ class ErasureScenario : public Scenario {
 
 class ErasureScenarioWithHeldVersion : public ErasureScenario {
  protected:
-  ErasureScenarioWithHeldVersion() : ErasureScenario(KeySpaceKind::raw, 5) {}
+  ErasureScenarioWithHeldVersion() : ErasureScenario(KeySpaceKind::raw, six_servers(5)) {}
 };
 
 // ---- proof for an erasure -----------------------------------------------------------------------------------
@@ -217,6 +218,75 @@ TEST_F(ErasureScenario, AfterARecoveryOnlyANodeWithLaterWritesKeepsItsReplica) {
   wait(60);
   EXPECT_FALSE(server(1).host().has_group(group_of(lost)));
   expect_kept(lost, "a=new ");
+}
+
+// ---- snapshots after many elections -------------------------------------------------------------------------
+
+/// The logs are short, so a server that was away gets a snapshot.
+class ManyElections : public ErasureScenario {
+ protected:
+  static sim::NodeSettings short_logs() {
+    sim::NodeSettings nodes = six_servers(0);
+    nodes.log_tail_entries = 2;
+    return nodes;
+  }
+  explicit ManyElections(std::size_t replicas = 3) : ErasureScenario(KeySpaceKind::raw, short_logs(), replicas) {}
+
+  /// Passes the range's leadership back and forth between two servers.
+  void elect(Number one, Number other, int elections) {
+    for (int count = 0; count < elections; ++count) {
+      order({.kind = Step::Kind::lead, .range = listed("a").id, .leader = NodeId(count % 2 == 0 ? one : other)});
+      wait(1);
+    }
+    wait(60);
+  }
+};
+
+TEST_F(ManyElections, AnAbsentMemberReturnsByItself) {
+  elect(2, 1, 40);
+  crash(3);
+  elect(2, 1, 110);
+  start(3);
+  wait(30);
+  EXPECT_FALSE(is_quarantined(3));
+  EXPECT_GT(traced("group.snapshot_adopted"), 0U);
+  EXPECT_EQ(status(3, "a").commit, status(1, "a").commit);
+}
+
+TEST_F(ManyElections, AnOldCopyOfADiskIsRepairedByItself) {
+  elect(2, 1, 4);
+  const std::function<void()> roll_back = copy_disks({3});
+  elect(2, 1, 40);
+  roll_back();
+  EXPECT_FALSE(is_quarantined(3));
+  EXPECT_GT(traced("group.snapshot_adopted"), 0U);
+}
+
+TEST_F(ManyElections, DoNotHideTheForkOfAMember) {
+  elect(2, 1, 4);
+  fork_from_server_3("a", 1);
+  move_listed("a", {3, 4, 5});
+  elect(4, 5, 110);
+  expect_kept(listed("a").id, "a=lost0 ");
+}
+
+class ManyElectionsOfFive : public ManyElections {
+ protected:
+  ManyElectionsOfFive() : ManyElections(5) {}
+};
+
+/// The lineage keeps the runs of server 6, and forgets those of server 3. So nothing shows that it has not forked.
+TEST_F(ManyElectionsOfFive, AMemberWithoutProofStopsInsteadOfTakingASnapshot) {
+  move_listed("a", {1, 2, 3, 4, 6});
+  cluster.end_checks(nullptr);
+  crash(6);
+  elect(2, 1, 70);
+  crash(3);
+  elect(2, 1, 40);
+  start(3);
+  wait(30);
+  EXPECT_TRUE(is_quarantined(3));
+  EXPECT_EQ(traced("group.snapshot_lacks_proof"), 1U);
 }
 
 // ---- a move beside the removal of a member ------------------------------------------------------------------

@@ -41,6 +41,9 @@ enum Bug {
     RecoveredParentProvesChild,
     RecoveryProvesAbsorbedKeys,
     SnapshotReplacesSetAside,
+    SnapshotTrustsShortLineage,
+    /// Takes out a premise, to show that it is needed.
+    PromisesNewChild,
 }
 
 #[derive(Clone, Copy, Debug, Hash, PartialEq)]
@@ -327,6 +330,20 @@ impl Erasure {
         Some(ends.iter().any(agrees) && (ends.iter().all(agrees) || self.has(Bug::OneEndSuffices)))
     }
 
+    /// `LocalRanges::may_install_snapshot()` and `ReplicaImpl::adopts()`. The leader's lineage may have forgotten any run.
+    /// A member is then quarantined, as for a fork, so it takes only a snapshot that is known to have its entries.
+    fn may_replace(&self, cluster: &Cluster, node: usize, range: usize, replica: &Replica) -> Option<bool> {
+        if replica.is_set_aside {
+            return Some(self.has_proof(cluster, node, range, replica)? || self.has(Bug::SnapshotReplacesSetAside));
+        }
+        let (leader, own) = (cluster.log(range), &replica.log);
+        if own.entries.is_empty() {
+            // The code cannot compare first states. That they are equal is a premise.
+            return Some(own.first == leader.first || self.has(Bug::PromisesNewChild));
+        }
+        Some(self.has_all(&leader.entries, false, &own.entries) || self.has(Bug::SnapshotTrustsShortLineage))
+    }
+
     fn recover(&self, state: &mut State, range: usize, node: Option<usize>) -> Option<()> {
         let keys = state.cluster.listed[range]?.keys;
         let copy = match node {
@@ -420,10 +437,7 @@ impl Erasure {
                 require(cluster.has_leader(range) && cluster.listed[range]?.members & 1 << node != 0)?;
                 let log = cluster.log(range).clone();
                 if let Some(replica) = &state.replicas[node][range] {
-                    // The lineages may be too short to show a fork.
-                    let may_replace =
-                        self.has_proof(cluster, node, range, replica)? || self.has(Bug::SnapshotReplacesSetAside);
-                    require(replica.is_set_aside && may_replace)?;
+                    require(self.may_replace(cluster, node, range, replica)?)?;
                     state.erase(node, range);
                 }
                 state.replicas[node][range] = Some(Replica { log, origin: None, is_set_aside: false });
@@ -565,6 +579,8 @@ pub fn searches() -> Vec<Search> {
         (Bug::IgnoresUnknownCommit, moves, NO_LOSS),
         (Bug::TrustsOwnRemoval, moves, NO_LOSS),
         (Bug::SnapshotReplacesSetAside, moves, NO_LOSS),
+        (Bug::SnapshotTrustsShortLineage, moves, NO_LOSS),
+        (Bug::PromisesNewChild, splits, NO_LOSS),
         (Bug::NewChildNeedsNoProof, splits, NO_LOSS),
         (Bug::NewChildHasNoProof, splits, FREES_SPACE),
         (Bug::TrustsOwnSeal, merges, NO_LOSS),
