@@ -6,6 +6,8 @@
 
 #include "base/text.h"
 #include "net/peer/handshake.h"
+#include "node/discovery/forcing_order.h"
+#include "node/service.h"
 
 namespace quorate::node {
 namespace {
@@ -56,11 +58,15 @@ Instant AutoJoin::after(int election_timeouts) const {
 // ---- empty servers ------------------------------------------------------------------------------------------
 
 group::JoinResponse AutoJoin::consider(std::string_view question) {
+  if (std::optional<group::JoinResponse> response = respond_to_leader_query(question, host_)) {
+    return *std::move(response);
+  }
   if (is_name(question)) {
     return {.listed_urls = urls_of(config_.read_list(), question)};
   }
-  return {.join_status = join_status_of(question),
-          .listed_urls = config_.is_authoritative ? hex(config_.recovery_id) : ""};
+  return {
+      .join_status = join_status_of(question),
+      .listed_urls = config_.is_authoritative ? hex(id_of(ForcingOrder{kFirstGroup}, config_.recovery_id, host_)) : ""};
 }
 
 JoinStatus AutoJoin::join_status_of(std::string_view urls) {

@@ -144,9 +144,11 @@ health::NodeReport HealthMonitor::report() {
   }
   add_peers(report);
   report.history = history_findings(node_);
-  const auto lacks_leader = [](const health::ServiceReport& one) { return one.needs_leader && one.leader.is_none(); };
-  if (std::ranges::any_of(report.services, lacks_leader)) {
-    report.advice_to_continue = node_.options().advice_to_continue;
+  const auto lacks_leader = [](const health::ServiceReport& one) {
+    return one.is_hosted && one.needs_leader && one.leader.is_none();
+  };
+  if (const auto stuck = std::ranges::find_if(report.services, lacks_leader); stuck != report.services.end()) {
+    report.advice_to_continue = advice_to_continue(node_, stuck->first_group);
   }
   if (!report.history.empty() && report.history.front().member == report.self && !node_.is_ready()) {
     report.not_ready = report.history.front().headline + "; " + report.history.front().advice;

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/text.h"
+#include "node/discovery/forcing_order.h"
 #include "node/node.h"
 
 namespace quorate::node {
@@ -118,6 +119,16 @@ std::vector<health::Finding> history_findings(const Node& node) {
                                                                  : quarantine_finding(node, peer, refusal.divergence));
   }
   return findings;
+}
+
+std::string advice_to_continue(const Node& node, GroupId leaderless) {
+  const NodeOptions& options = node.options();
+  std::string advice = options.advice_to_continue;
+  for (std::size_t at = 0; options.auto_join && (at = advice.find(kOrderIdPlaceholder)) != std::string::npos;) {
+    const ForcingOrder order{leaderless, /*is_unconditional=*/true};
+    advice.replace(at, kOrderIdPlaceholder.size(), hex(id_of(order, options.auto_join->recovery_id, node.host())));
+  }
+  return advice;
 }
 
 }  // namespace quorate::node

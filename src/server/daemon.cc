@@ -10,7 +10,7 @@
 #include "env/rocksdb/store.h"
 #include "group/conditions/disk_reserve.h"
 #include "node/consistency/consistency_check.h"
-#include "node/discovery/bootstrap.h"
+#include "node/discovery/forcing_order.h"
 #include "node/member_group.h"
 #include "node/second_cluster_check.h"
 #include "server/config/consensus_protocol.h"
@@ -104,8 +104,7 @@ std::optional<peer::Divergence> fork_to_give_up(const group::Host& host) {
 }
 
 /// How an operator makes this member's data the cluster's, when a rollback or a fork has left it without a leader.
-std::string advice_to_continue(const MemberOptions& member, const ClusterIdentity& identity,
-                               std::uint64_t data_dir_id) {
+std::string advice_to_continue(const MemberOptions& member, const ClusterIdentity& identity) {
   const std::string guide = ": docs/operating/one-history.md#if-no-leader-is-elected";
   if (!identity.quorum_sizes.are_majorities()) {
     return "stop all members, back up " + member.name + " with `quorate backup create DIR --data-dir " +
@@ -114,15 +113,16 @@ std::string advice_to_continue(const MemberOptions& member, const ClusterIdentit
   if (member.members_file.empty()) {
     return "stop all members, keep their directories, and start " + member.name + " with --force-new-cluster" + guide;
   }
-  const std::string value = member.name + "/" + hex(node::unconditional_recovery_id_of(identity.cluster, data_dir_id));
-  return "this splits a cluster that has a leader again, so act only while this finding lasts, and stop the others "
-         "afterwards. Add the line `force-new-cluster " +
-         value + "` to its members file, and restart it. With the Helm chart: " +
+  const std::string value = member.name + "/" + std::string(node::kOrderIdPlaceholder);
+  return "add the line `force-new-cluster " + value +
+         "` to its members file, restart it, and then stop the others. The ID is void once a leader is elected. With "
+         "the Helm chart: " +
          "helm upgrade RELEASE CHART --reuse-values --set forceNewCluster=" + value + " && kubectl delete pod " +
          member.name + guide;
 }
 
-void warn_of_new_cluster(const ServerOptions& options, ClusterId cluster, bool has_forcing_line, EventLog& log) {
+void warn_of_new_cluster(const ServerOptions& options, ClusterId cluster, EventLog& log) {
+  const bool has_forcing_line = options.member.server_file && options.member.server_file->recovery_id != 0;
   const bool is_forced = options.member.force_new_cluster;
   std::string next_step = "no action needed; to rejoin the other servers, restore their zoo.cfg entries and move '" +
                           options.member.data_dir + "' aside";
@@ -178,9 +178,7 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
   const bool is_forced = options.member.force_new_cluster;
   const Result<bool> ignores_flag = ignores_force_flag(options, *resources, had_data, log);
   QUORATE_TRY(ignores_flag);
-  const bool has_forcing_line =
-      had_data && is_forced_by_file(options, resources->directory->cluster(), resources->directory->data_dir_id(), log);
-  forces_new_cluster = (forces_new_cluster && !*ignores_flag) || has_forcing_line;
+  forces_new_cluster = forces_new_cluster && !*ignores_flag;
   if (forces_new_cluster) {
     identity->cluster = ClusterId(posix::SystemEntropy().between(1, UINT64_MAX - 1));
   }
@@ -193,6 +191,10 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
     opened = daemon->open_node();
   }
   QUORATE_TRY(opened);
+  if (had_data && !forces_new_cluster && is_forced_by_file(options, *daemon->node_, log)) {
+    daemon.reset();
+    return open(options, products, log, true);
+  }
   const std::optional<EntrySkip>& skip = options.member.skip_entry;
   if (skip && is_due(*skip, *daemon->resources_.directory)) {
     const bool is_forcing = is_forced || forces_new_cluster;
@@ -223,7 +225,7 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
   // Store the new cluster id last, so that the node can still rejoin its former peers if a step above fails.
   if (forces_new_cluster) {
     QUORATE_TRY(daemon->resources_.directory->change_cluster(identity->cluster));
-    warn_of_new_cluster(options, identity->cluster, has_forcing_line, log);
+    warn_of_new_cluster(options, identity->cluster, log);
   }
   QUORATE_TRY(daemon->node_->start());
   log.info("listening",
@@ -276,7 +278,7 @@ Result<node::NodeOptions> Daemon::node_options() {
   options.cores = protocol_.cores;
   options.host.mesh.instance = resources_.instance;
   options.host.force_new_cluster = forces_new_cluster_;
-  options.advice_to_continue = advice_to_continue(options_.member, identity_, resources_.instance.data_dir_id);
+  options.advice_to_continue = advice_to_continue(options_.member, identity_);
   const auto can_commit_alone = [&] {
     return protocol_.keeps_log() && !protocol_.cores.uses_members_before_commit && identity_.quorum_sizes.fit(1);
   };

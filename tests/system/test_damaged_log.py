@@ -63,6 +63,18 @@ def damage_value(node, key):
     raise AssertionError(f"{node.name} has {key} nowhere in its log")
 
 
+def damage_last_write(node):
+    """Flips one bit of the last frame of a group. Erases the marks after its batch, which would show that it was durable."""
+    path = segment(node)
+    content = bytearray(path.read_bytes())
+    found = list(frames(content))
+    last = max(number for number, (at, _, _) in enumerate(found) if content[at + HEAD_BYTES] == FRAME_WITH_ENTRIES)
+    content[found[last][0] + HEAD_BYTES + 1] ^= 0x10
+    for at, size, _ in found[last + 2:]:
+        content[at:at + size] = bytes(size)
+    path.write_bytes(content)
+
+
 def damage_table(node):
     """Changes some bytes of the largest file of the record store."""
     def written():  # a new table is empty at first

@@ -16,6 +16,7 @@ from ranges import RangeCluster, RangeNode
 from raw_client import RawClient
 from register_client import Register
 from test_alone import ListedNode
+from test_damaged_log import damage_last_write
 from test_members import etcdctl, grow, id_of
 from zookeeper_servers import Ensemble, ask, client
 
@@ -36,6 +37,16 @@ class FullNode(RangeNode):
 def full(tmp_path):
     with RangeCluster(tmp_path / "c", node_type=FullNode) as made:
         yield made.start().wait_linked()
+
+
+@pytest.fixture
+def listed(tmp_path):
+    with Cluster(tmp_path / "c", node_type=ListedNode) as cluster:
+        file = cluster.directory / "members"
+        file.write_text(cluster.initial_cluster().replace(",", "\n") + "\n")
+        start(*cluster.nodes)
+        subprocess.run([BINARY, "member", "bootstrap", file], check=True, timeout=120)
+        yield cluster.wait_healthy().wait_linked()
 
 
 def copy(directory):
@@ -226,26 +237,105 @@ def test_the_printed_command_heals_a_newest_disk_that_starts_late(cluster):
     wait_until_repaired(*cluster.nodes)
 
 
+def stop_without_leader(cluster):
+    """Rolls n1 back while n2 is down. Returns the line that doctor prints for the members file."""
+    n1, n2, n3 = cluster.nodes
+    take_copies(n1)
+    cluster.wait_linked()
+    n2.kill()
+    put(n3, "acknowledged")
+    roll_back(n1)
+    n1.start()
+    return advice_of_doctor(cluster, r"n3 has the newest disk.*`(force-new-cluster n3/\w+)`.*kubectl delete pod n3")[1]
+
+
+def add_line(cluster, line):
+    file = cluster.directory / "members"
+    file.write_text(f"{file.read_text()}{line}\n")
+
+
+def is_forced_at_start(node):
+    node.start()
+    wait_for(lambda: node.get("/version")[0] == 200, 60, "it has started")
+    return "this is now the only member" in node.log()[node.log_start:]
+
+
 @once
-def test_with_a_members_file_the_printed_line_continues_from_the_newest_disk(tmp_path):
-    with Cluster(tmp_path / "c", node_type=ListedNode) as cluster:
-        n1, n2, n3 = cluster.nodes
-        file = cluster.directory / "members"
-        file.write_text(cluster.initial_cluster().replace(",", "\n") + "\n")
-        start(*cluster.nodes)
-        subprocess.run([BINARY, "member", "bootstrap", file], check=True, timeout=120)
-        cluster.wait_healthy().wait_linked()
-        take_copies(n1)
-        cluster.wait_linked()
-        n2.kill()  # it is lost
-        put(n3, "acknowledged")
-        roll_back(n1)
-        n1.start()
-        line = advice_of_doctor(cluster, r"n3 has the newest disk.*`(force-new-cluster n3/\w+)`.*kubectl delete pod n3")[1]
-        file.write_text(f"{file.read_text()}{line}\n")
-        n3.stop()
-        wait_until_repaired(n3.start())
-        assert etcd_keys(n3) == {"acknowledged"}
+def test_with_a_members_file_the_printed_line_continues_from_the_newest_disk(listed):
+    n3 = listed.nodes[2]
+    add_line(listed, stop_without_leader(listed))
+    n3.stop()
+    assert is_forced_at_start(n3)
+    wait_until_repaired(n3)
+    assert etcd_keys(n3) == {"acknowledged"}
+
+
+@once
+def test_the_printed_line_is_void_once_the_member_has_had_a_leader(listed):
+    n1, n2, n3 = listed.nodes
+    line = stop_without_leader(listed)
+    wait_until_repaired(n2.start(), n1, n3)
+    put(n3, "healed")
+    listed.kill_all()  # so that no peer can object
+    add_line(listed, line)
+    assert not is_forced_at_start(n3)
+    assert "the cluster has had a leader since it was printed" in n3.log()
+
+
+@once
+def test_the_printed_line_is_refused_while_the_others_have_a_leader(listed):
+    n1, n2, n3 = listed.nodes
+    for node in (n1, n2):  # at once, or each would be the other's prover
+        node.pause()
+    for node in (n1, n2):
+        node.kill()
+    take_copies(n1, n2)
+    n2.stop()
+    put(n3, "lost")
+    n3.kill()
+    roll_back(n1, n2)
+    start(n1, n2)
+    put(n1, "new")
+    n3.start()
+    wait_for(lambda: n3.metric("quorate_quarantined"), 60, "the quarantine")
+    for node in (n1, n2):
+        node.kill()
+    add_line(listed, advice_of_doctor(listed, r"`(force-new-cluster n3/\w+)`")[1])
+    start(n1, n2)
+    wait_until_repaired(n1, n2)
+    n3.stop()
+    assert not is_forced_at_start(n3)
+    assert "the other members have a leader" in n3.log()
+
+
+@once
+def test_a_second_removal_keeps_the_directory_of_the_first(listed):
+    n3, file = listed.nodes[2], listed.directory / "members"
+    lines = file.read_text()
+    for count in (1, 2):
+        before = len(n3.log())
+        file.write_text("".join(line for line in lines.splitlines(keepends=True) if not line.startswith("n3=")))
+        wait_for(lambda: "this server continues without data" in n3.log()[before:], 60, "the removal")
+        assert len(list(n3.data_dir.parent.glob(f"{n3.data_dir.name}.removed-*"))) == count
+        file.write_text(lines)
+        wait_until_repaired(n3)
+
+
+@once
+def test_after_a_damaged_last_write_doctor_names_the_missing_voter_and_the_command(cluster):
+    n1, n2, n3 = cluster.wait_linked().nodes
+    n2.kill()  # it is lost
+    put(n1, "acknowledged")
+    n1.kill()
+    damage_last_write(n1)
+    n1.start()
+    advice_of_doctor(cluster, "the last log write of member n1 is damaged.*start n2")
+    name = advice_of_doctor(cluster, r"has the newest disk.*stop all members, keep their directories, and start (\w+) with --force-new-cluster")[1]
+    (newest,) = (node for node in (n1, n3) if node.name == name)
+    cluster.kill_all()
+    newest.extra_flags = ["--force-new-cluster"]
+    wait_until_repaired(newest.start())
+    assert etcd_keys(newest) == {"acknowledged"}
 
 
 def test_a_disk_that_predates_a_member_is_repaired(cluster):

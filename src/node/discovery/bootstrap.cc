@@ -25,23 +25,6 @@ constexpr int kRoundsPerElectionTimeout = 4;
 
 }  // namespace
 
-std::string objection_to_forcing(ClusterId cluster, std::span<const group::MembersReply> others,
-                                 bool is_unconditional) {
-  std::size_t survivors = 1;
-  std::size_t voters = 0;
-  for (const group::MembersReply& other : others) {
-    if (other.join_status == JoinStatus::no_data) {
-      continue;
-    }
-    if (other.cluster != cluster) {
-      return "another server already runs cluster " + hex(other.cluster.value());
-    }
-    ++survivors;
-    voters = std::max(voters, other.configuration.membership.voters.size());
-  }
-  return !is_unconditional && voters > 0 && 2 * survivors > voters ? "a majority of the members has its data" : "";
-}
-
 Bootstrap::Bootstrap(NodeContext context, std::string name, ServerList servers, std::set<NodeId> old_ids,
                      env::Transport& transport, std::function<void(BootstrapResult)> ended)
     : context_(std::move(context)),

@@ -26,7 +26,6 @@
 #include <memory>
 #include <optional>
 #include <set>
-#include <span>
 #include <string>
 #include <vector>
 
@@ -40,12 +39,6 @@
 
 namespace quorate::node {
 
-/// The id in an order to force a new cluster. It names one data directory in one cluster, so the order is void once it
-/// was carried out, and after any other founding.
-[[nodiscard]] inline std::uint64_t recovery_id_of(ClusterId cluster, std::uint64_t data_dir_id) {
-  return cluster.value() ^ data_dir_id;
-}
-
 /// The result of the bootstrap.
 struct BootstrapResult {
   std::string own_urls;  ///< this server's URLs in the lists of the other servers
@@ -55,16 +48,6 @@ struct BootstrapResult {
   std::optional<peer::MembersQuery::Outcome> reported;
   ServerList servers{};  ///< the list of the last round
 };
-
-/// Why a member of `cluster` must not force a new cluster, given the other listed servers' responses to a
-/// removal_query(). Empty if it may. This catches a forgotten instruction, and one that was given to two members.
-[[nodiscard]] std::string objection_to_forcing(ClusterId cluster, std::span<const group::MembersReply> others,
-                                               bool is_unconditional = false);
-/// Like recovery_id_of(), but a majority that has its data is no objection. After a rollback or a fork, such a majority
-/// may be unable to elect a leader. Only then is this id shown.
-[[nodiscard]] inline std::uint64_t unconditional_recovery_id_of(ClusterId cluster, std::uint64_t data_dir_id) {
-  return recovery_id_of(cluster, ~data_dir_id);
-}
 
 class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner {
  public:

@@ -150,17 +150,5 @@ TEST_F(EmptyServer, DoesNotTakeAnIdThatIsBeingReplacedFromALaggingServer) {
   EXPECT_TRUE(joins_at_once()) << "lagging servers do not delay the new id";
 }
 
-TEST(ForcingANewCluster, IsRefusedIfTheQuorumIsBackOrAnotherMemberWasForced) {
-  const group::MembersReply empty{.cluster = ClusterId(1), .join_status = JoinStatus::no_data};
-  group::MembersReply survivor{.cluster = ClusterId(7), .join_status = JoinStatus::member};
-  survivor.configuration.membership.voters = {NodeId(1), NodeId(2), NodeId(3), NodeId(4), NodeId(5)};
-  EXPECT_EQ(objection_to_forcing(ClusterId(7), {}), "");
-  EXPECT_EQ(objection_to_forcing(ClusterId(7), std::array{empty, empty, survivor}), "");
-  EXPECT_EQ(objection_to_forcing(ClusterId(7), std::array{empty, survivor, survivor}),
-            "a majority of the members has its data");
-  EXPECT_EQ(objection_to_forcing(ClusterId(7), std::array{empty, survivor, survivor}, /*is_unconditional=*/true), "");
-  EXPECT_EQ(objection_to_forcing(ClusterId(8), std::array{empty, survivor}), "another server already runs cluster 7");
-}
-
 }  // namespace
 }  // namespace quorate::node

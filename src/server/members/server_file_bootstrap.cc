@@ -11,6 +11,7 @@
 #include "env/posix/loop.h"
 #include "env/posix/tcp_transport.h"
 #include "node/discovery/bootstrap.h"
+#include "node/discovery/forcing_order.h"
 #include "server/config/quorum_sizes.h"
 #include "server/listen/tls_setup.h"
 #include "server/members/identity_resolution.h"
@@ -85,15 +86,20 @@ Result<MemberOptions> options_after(const node::BootstrapResult& result, MemberO
   return options;
 }
 
-/// Deletes what earlier removals have set aside, so that a volume that is scaled down and up many times does not fill.
-void delete_set_aside(const std::filesystem::path& directory) {
-  const std::string prefix = directory.filename().string() + std::string(kRemovedSuffix);
-  std::error_code error;
-  for (const auto& entry : std::filesystem::directory_iterator(directory / "..", error)) {
-    if (entry.path().filename().string().starts_with(prefix)) {
-      std::filesystem::remove_all(entry.path(), error);
+std::vector<group::MembersReply> ask_listed_servers(const ServerOptions& server, const std::string& question) {
+  std::vector<std::string> addresses;
+  for (const InitialMember& line : server.member.initial_cluster) {
+    if (line.name != server.member.name) {
+      addresses.push_back(line.peer_urls.front().transport_address());
     }
   }
+  std::vector<group::MembersReply> responses;
+  for (const auto& outcome : query_members(addresses, server.peers, question)) {
+    if (std::optional<group::MembersReply> response = group::members_reply_in(outcome.response)) {
+      responses.push_back(std::move(*response));
+    }
+  }
+  return responses;
 }
 
 Status set_aside(const std::string& directory, const std::string& suffix) {
@@ -156,34 +162,26 @@ Result<ClusterIdentity> join_or_bootstrap(const ServerOptions& server, const con
   return node::choose_identity(*bootstrapped, theirs, before);
 }
 
-bool is_forced_by_file(const ServerOptions& server, ClusterId cluster, std::uint64_t data_dir_id, EventLog& log) {
+bool is_forced_by_file(const ServerOptions& server, const node::Node& node, EventLog& log) {
   const MemberOptions& options = server.member;
   if (!options.server_file || options.server_file->recovery_id == 0) {
     return false;
   }
-  const bool is_unconditional =
-      options.server_file->recovery_id == node::unconditional_recovery_id_of(cluster, data_dir_id);
-  if (const std::uint64_t id = node::recovery_id_of(cluster, data_dir_id);
-      options.server_file->recovery_id != id && !is_unconditional) {
+  const std::uint64_t recovery_id = node.options().auto_join->recovery_id;
+  const std::optional<node::ForcingOrder> order =
+      node::find_order(options.server_file->recovery_id, recovery_id, node.host());
+  if (!order) {
+    const std::uint64_t id = node::id_of(node::ForcingOrder{node::kFirstGroup}, recovery_id, node.host());
     log.warn(
         "force-new-cluster in the members file is ignored",
-        {{"why", "it was already used, or is meant for other data"},
+        {{"why",
+          "it was already used, the cluster has had a leader since it was printed, or it is meant for other data"},
          {"next", "remove that line; only if a majority is lost now, change it to " + options.name + "/" + hex(id)}});
     return false;
   }
-  std::vector<std::string> addresses;
-  for (const InitialMember& line : options.initial_cluster) {
-    if (line.name != options.name) {
-      addresses.push_back(line.peer_urls.front().transport_address());
-    }
-  }
-  std::vector<group::MembersReply> others;
-  for (const auto& outcome : query_members(addresses, server.peers, node::removal_query(read_server_list(options)))) {
-    if (std::optional<group::MembersReply> response = group::members_reply_in(outcome.response)) {
-      others.push_back(std::move(*response));
-    }
-  }
-  const std::string objection = node::objection_to_forcing(cluster, others, is_unconditional);
+  const std::string objection = node::objection_to_forcing(
+      node.identity().cluster, *order, ask_listed_servers(server, node::removal_query(read_server_list(options))),
+      ask_listed_servers(server, node::leader_query(order->group)));
   if (!objection.empty()) {
     log.warn("force-new-cluster in the members file is ignored", {{"why", objection}, {"next", "remove that line"}});
   }
@@ -192,9 +190,7 @@ bool is_forced_by_file(const ServerOptions& server, ClusterId cluster, std::uint
 
 Status wait_until_added_again(const ServerOptions& server, NodeId removed, std::set<NodeId> old_ids, EventLog& log) {
   const MemberOptions& options = server.member;
-  if (options.server_file->is_authoritative) {
-    delete_set_aside(options.data_dir);
-  } else {
+  if (!options.server_file->is_authoritative) {
     log.warn("this server was removed from the cluster: it serves no clients and waits until it is added again",
              {{"member", hex(removed.value())},
               {"next", "stop it; or add it with reconfig; or, if the other servers still list it, stop it, move '" +
@@ -210,7 +206,9 @@ Status wait_until_added_again(const ServerOptions& server, NodeId removed, std::
   log.info(options.server_file->is_authoritative ? "this server continues without data"
                                                  : "this server was added again, and joins as a new member",
            {{"former data", options.data_dir + suffix},
-            {"next", "keep the former data if disks were rolled back: it may have the only copy of some writes"}});
+            {"next",
+             "keep the former data if disks were rolled back: it may have the only copy of some writes. Otherwise you "
+             "can delete it"}});
   return {};
 }
 

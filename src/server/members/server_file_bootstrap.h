@@ -7,6 +7,7 @@
 
 #include "consensus/contract/protocol.h"
 #include "node/discovery/server_list.h"
+#include "node/node.h"
 #include "server/config/options.h"
 #include "server/logging/event_log.h"
 #include "server/members/identity.h"
@@ -28,10 +29,9 @@ namespace quorate::server {
                                                         const consensus::Protocol& protocol,
                                                         const std::optional<ClusterIdentity>& before, EventLog& log);
 
-/// True if the members file tells this member of `cluster` to force a new cluster, and the other servers give no reason
-/// against it. The line takes effect only once; see node::recovery_id_of().
-[[nodiscard]] bool is_forced_by_file(const ServerOptions& server, ClusterId cluster, std::uint64_t data_dir_id,
-                                     EventLog& log);
+/// True if the members file tells `node`, which is open, to force a new cluster, and the other servers give no reason
+/// against it. See node/discovery/forcing_order.h.
+[[nodiscard]] bool is_forced_by_file(const ServerOptions& server, const node::Node& node, EventLog& log);
 
 /// For a server whose member `removed` was removed from the cluster. Waits indefinitely until the server is added
 /// again, unless it has a members file. Then moves the former member's data aside, so that the server restarts empty.
