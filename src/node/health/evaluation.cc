@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 #include <tuple>
+#include <utility>
 
 #include "node/health/member_findings.h"
 #include "node/health/service_findings.h"
@@ -25,41 +26,75 @@ bool is_leaderless(const ClusterSummary& summary, const ServiceSummary& service)
   return has_one_log && service.report->needs_leader && service.report->is_hosted;
 }
 
-/// Compares logs as an election does. A quarantined member counts too, because its disk may be the one to keep.
+/// A sort key for a member's copy of a service. Logs compare as in an election. A member that follows a leader reports
+/// no last entry, and counts as newer.
+using Recency = std::tuple<bool, Term, LogIndex>;
+
+Recency recency_of(const NodeReport& node, const ServiceSummary& service) {
+  const ServiceReport* const its = node.find_service(*service.report);
+  return its == nullptr ? Recency() : Recency(!its->leader.is_none(), its->last_entry.term, its->last_entry.index);
+}
+
+/// The members that can continue alone. A quarantined member counts too, because its disk may be the one to keep.
+std::vector<const NodeReport*> intact_members(const ClusterSummary& summary, const ServiceSummary& service) {
+  std::vector<const NodeReport*> members;
+  for (const NodeReport& node : summary.reports()) {
+    if (node.find_service(*service.report) != nullptr &&
+        std::ranges::none_of(node.services, &ServiceReport::is_in_repair)) {
+      members.push_back(&node);
+    }
+  }
+  return members;
+}
+
+/// Names each service of which another member has newer data than `chosen`. Empty if there is none.
+std::string describe_newer_services(const ClusterSummary& summary, const NodeReport& chosen) {
+  std::string text;
+  for (const ServiceSummary& service : summary.services()) {
+    const auto recency = [&service](const NodeReport& node) { return recency_of(node, service); };
+    const NodeReport& newest = *std::ranges::max_element(summary.reports(), {}, recency);
+    if (recency(newest) > recency(chosen)) {
+      text += (text.empty() ? ", but " : ", and ") + summary.name_of(newest.self) + " has newer data of " +
+              service.report->name;
+    }
+  }
+  return text;
+}
+
+/// The first service without a leader decides. The other services break a tie.
 std::optional<Finding> find_newest_disk(const ClusterSummary& summary) {
   const auto stuck =
       std::ranges::find_if(summary.services(), [&](const auto& one) { return is_leaderless(summary, one); });
   if (stuck == summary.services().end()) {
     return std::nullopt;
   }
-  const NodeReport* newest = nullptr;
-  std::tuple<Term, LogIndex, LogIndex> newest_log;
-  for (const NodeReport& node : summary.reports()) {
-    const ServiceReport* const its = node.find_service(*stuck->report);
-    if (its == nullptr || std::ranges::any_of(node.services, &ServiceReport::is_in_repair)) {
-      continue;
-    }
-    if (const std::tuple log(its->last_entry.term, its->last_entry.index, its->commit); !newest || log > newest_log) {
-      newest = &node;
-      newest_log = log;
-    }
-  }
-  if (newest == nullptr) {
+  const std::vector<const NodeReport*> members = intact_members(summary, *stuck);
+  if (members.empty()) {
     return std::nullopt;
   }
+  const NodeReport* const newest = std::ranges::max(members, {}, [&](const NodeReport* node) {
+    std::vector<Recency> services{recency_of(*node, *stuck)};
+    for (const ServiceSummary& service : summary.services()) {
+      services.push_back(recency_of(*node, service));
+    }
+    return std::pair(services, node->find_service(*stuck->report)->commit);
+  });
+  const std::string newer = describe_newer_services(summary, *newest);
   const std::string command = newest->advice_to_continue.empty()
                                   ? "see docs/operating/one-history.md#if-no-leader-is-elected"
                                   : newest->advice_to_continue;
-  return Finding{.urgency = Urgency::now,
-                 .kind = std::string(kNewestDiskFinding),
-                 .headline = stuck->report->name + " has no leader; of the members that responded, " +
-                             summary.name_of(newest->self) + " has the newest disk",
-                 .impact = "the members wait, and keep their data",
-                 .advice =
-                     "start all members. Only if that is impossible, or no leader is elected within a minute, "
-                     "continue without the writes that this disk lacks: " +
-                     command,
-                 .member = newest->self};
+  return Finding{
+      .urgency = Urgency::now,
+      .kind = std::string(kNewestDiskFinding),
+      .headline = stuck->report->name + " has no leader; of the members that responded, " +
+                  summary.name_of(newest->self) + " has the newest disk" + newer,
+      .impact = std::string("the members wait, and keep their data") +
+                (newer.empty() ? "" : ". No disk has all writes, so back up the newer data before you continue"),
+      .advice =
+          "start all members. Only if that is impossible, or no leader is elected within a minute, "
+          "continue without the writes that this disk lacks: " +
+          command,
+      .member = newest->self};
 }
 
 /// Puts the reported rollbacks, forks and quarantines first, each once. They replace the findings that they cause.

@@ -298,6 +298,26 @@ TEST_F(RulesTest, WithoutALeaderAfterARollbackTheNewestDiskIsNamed) {
   EXPECT_EQ(newest_disk().member, NodeId());
 }
 
+TEST_F(RulesTest, TheNewestDiskIsChosenByAllServices) {
+  for (const std::uint64_t id : {1U, 2U, 3U}) {
+    for (ServiceReport& service : node(id).services) {
+      service.leader = NodeId();
+      service.last_entry = {LogIndex(100), Term(2)};
+    }
+  }
+  node(1).history = {{.kind = std::string(kRollbackFinding), .headline = "rolled back", .member = NodeId(1)}};
+  const auto headline = [this] {
+    const std::vector<Finding> findings = evaluate(ClusterSummary(reports_));
+    return std::ranges::find(findings, kNewestDiskFinding, &Finding::kind)->headline;
+  };
+  tree(2).last_entry.index = LogIndex(101);
+  EXPECT_TRUE(headline().ends_with("n2 has the newest disk")) << headline();
+  node(3).services[0].last_entry.index = LogIndex(101);
+  EXPECT_TRUE(headline().ends_with("n3 has the newest disk, but n2 has newer data of tree")) << headline();
+  tree(1).leader = NodeId(1);
+  EXPECT_TRUE(headline().ends_with("n3 has the newest disk, but n1 has newer data of tree")) << headline();
+}
+
 TEST_F(RulesTest, a_report_is_decoded_as_it_was_encoded_also_with_later_fields) {
   node(1).peers[0].clock_offset = -std::chrono::seconds(2);
   unlink(1, 3, {"refused"});
