@@ -11,8 +11,10 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <memory>
 #include <set>
+#include <string>
 #include <unordered_map>
 #include <utility>
 #include <variant>
@@ -20,11 +22,24 @@
 
 #include "base/assert.h"
 #include "base/match.h"
+#include "node/health/finding.h"
 #include "node/node.h"
 #include "node/replicas/life_cycle.h"
 #include "node/replicas/set_aside_list.h"
 
 namespace quorate::node {
+
+/// The finding for ReplicaSet::unanswered_groups(). `groups` names them, and `service` their product.
+[[nodiscard]] inline health::Finding unanswered_finding(const std::string& node, const std::string& groups,
+                                                        const std::string& service) {
+  return {.urgency = health::Urgency::later,
+          .kind = "replica_awaits_proof",
+          .headline = "node " + node + " cannot erase its former replica of " + groups + ": no leader responds",
+          .impact = "the replica keeps its disk space until a leader shows that it has the replica's writes",
+          .advice = "start the group's voters, and check their links to " + node +
+                    ". A leader that runs 0.6 does not respond, so finish the upgrade",
+          .resolved_message = "no former replica of " + service + " on " + node + " waits for a leader any more"};
+}
 
 template <class Replica, class Creation = std::monostate>
 class ReplicaSet {
@@ -97,6 +112,26 @@ class ReplicaSet {
   [[nodiscard]] bool is_set_aside(GroupId group) const { return set_aside_.groups().contains(group); }
   void set_aside(GroupId group) { set_aside_.add(group); }
   void take_back(GroupId group) { set_aside_.remove(group); }
+  /// Call it with each result of decide() that is carried out.
+  void on_action(GroupId group, ReplicaAction action) {
+    if (action == ReplicaAction::ask_for_proof && !is_set_aside(group)) {
+      asks_since_.try_emplace(group, node_.context().clock.now());
+    } else {
+      asks_since_.erase(group);
+    }
+  }
+  /// The groups whose leader has not responded to requests for proof for a long time, in ascending order.
+  [[nodiscard]] std::vector<GroupId> unanswered_groups() const {
+    constexpr int kElectionTimeoutsToRespond = 30;
+    const NodeContext& context = node_.context();
+    std::vector<GroupId> all;
+    for (const auto& [group, since] : asks_since_) {
+      if (context.clock.now() - since > kElectionTimeoutsToRespond * context.election_timeout) {
+        all.push_back(group);
+      }
+    }
+    return all;
+  }
 
   // ---- transitions
   void on_creating(GroupId group, Creation creation = {}) { advance(group, Creating{creation}); }
@@ -159,6 +194,7 @@ class ReplicaSet {
 
   Node& node_;
   SetAsideList set_aside_{node_};
+  std::map<GroupId, Instant> asks_since_;  ///< for proof, without a response
   const State absent_{};
   std::unordered_map<GroupId, State> states_;
 };

@@ -78,7 +78,8 @@ health::ServiceReport RangesService::health() const {
   // case the finding about the range table explains the problem.
   const GroupId range_table = range_table_group(kind());
   if (context_.node.is_ready() && !context_.node.host().status(range_table).leader.is_none()) {
-    report.alarms = diagnose_ranges(statistics_.persistent(), settings_.key_space.placement, kind());
+    std::ranges::move(diagnose_ranges(statistics_.persistent(), settings_.key_space.placement, kind()),
+                      std::back_inserter(report.alarms));
     if (transactions_ != nullptr) {
       const TransactionsReport known = report_on(*transactions_, context_.node.identity().self);
       std::ranges::move(diagnose_transactions(known), std::back_inserter(report.alarms));

@@ -259,9 +259,16 @@ void KeySpace::start(const std::function<void()>& ready) {
 }
 
 health::ServiceReport KeySpace::health() const {
-  return {.quorum_sizes = parts_->context.node.options().service.quorum_sizes,
-          .not_ready =
-              parts_->is_registered ? parts_->readiness.missing() : "it has not registered in the range table yet"};
+  const node::NodeOptions& node_options = parts_->context.node.options();
+  health::ServiceReport report{.quorum_sizes = node_options.service.quorum_sizes,
+                               .not_ready = parts_->is_registered ? parts_->readiness.missing()
+                                                                  : "it has not registered in the range table yet"};
+  if (const std::vector<GroupId> groups = parts_->ranges.unanswered_groups(); !groups.empty()) {
+    const std::string first = "range " + std::to_string(range_of(groups.front()).value());
+    const std::string more = groups.size() == 1 ? "" : " and " + std::to_string(groups.size() - 1) + " more";
+    report.alarms.push_back(node::unanswered_finding(node_options.published.name, first + more, parts_->owner.name()));
+  }
+  return report;
 }
 
 std::optional<std::string> KeySpace::needs(NodeId member) const {

@@ -151,7 +151,9 @@ Status MemberGroups::reconcile_all() {
     if (Replica* const replica = replicas_.running(id)) {
       replica->testimony.clear();
     }
-    switch (replicas_.decide(id, facts)) {
+    const node::ReplicaAction action = replicas_.decide(id, facts);
+    replicas_.on_action(id, action);
+    switch (action) {
       case node::ReplicaAction::none: break;
       case node::ReplicaAction::ask_for_proof: ask_for_proof(id); break;
       case node::ReplicaAction::take_back: replicas_.take_back(id); break;
@@ -726,6 +728,9 @@ health::ServiceReport MemberGroups::health() const {
          .impact = "it may have acknowledged commands that the group lacks, so it is kept. It serves nothing",
          .advice = "on this member, save it with Node::backup_set_aside. Only then call Node::delete_set_aside",
          .resolved_message = "the replica of " + group_text(id) + " is no longer set aside"});
+  }
+  for (const GroupId id : replicas_.unanswered_groups()) {
+    findings.push_back(node::unanswered_finding(node_.options().published.name, group_text(id), group_text(id)));
   }
   return {.start_hint = "the library",
           .alarms = std::move(findings),

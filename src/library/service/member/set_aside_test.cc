@@ -47,6 +47,21 @@ TEST_F(SetAsideGroups, AnOrdinaryMoveSetsNothingAside) {
   EXPECT_EQ(back_up(4).error().code, v1::ErrorCode::refused);
 }
 
+TEST_F(SetAsideGroups, AReplicaWithoutALeadersResponseIsAFinding) {
+  lead(kFirstTimeline, 3);
+  kill(4);
+  begin_move("3");
+  run_until([this] { return view().placed->wanted.voters.size() == 1 && !view().is_moving(); });
+  run(200);
+  kill(3);
+  start(4, counter());
+  run_until([this] { return !groups(4).health().alarms.empty(); });
+  EXPECT_EQ(groups(4).health().alarms.front().kind, "replica_awaits_proof");
+  start(3, counter());
+  run_until([this] { return !has_replica(4); });
+  EXPECT_TRUE(groups(4).health().alarms.empty());
+}
+
 TEST_F(SetAsideGroups, AForkedReplicaIsKeptUntilTheApplicationDeletesIt) {
   fork_and_move_away();
   start(4, counter());

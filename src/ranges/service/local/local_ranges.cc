@@ -282,7 +282,9 @@ void LocalRanges::reconcile_set_aside(std::uint64_t) {
 
 bool LocalRanges::reconcile(RangeId range) {
   const Facts facts = facts_of(range);
-  switch (replicas_.decide(group_of(range), facts)) {
+  const node::ReplicaAction action = replicas_.decide(group_of(range), facts);
+  replicas_.on_action(group_of(range), action);
+  switch (action) {
     case node::ReplicaAction::none: break;
     case node::ReplicaAction::wait: return false;
     case node::ReplicaAction::ask_for_proof: proofs_.ask(*find(range)); return false;

@@ -75,6 +75,8 @@ class LocalRanges {
   [[nodiscard]] bool is_set_aside(RangeId range) const { return replicas_.is_set_aside(group_of(range)); }
   /// The replicas that are set aside, in ascending order.
   [[nodiscard]] std::vector<const LocalRange*> set_aside() const;
+  /// See ReplicaSet::unanswered_groups().
+  [[nodiscard]] std::vector<GroupId> unanswered_groups() const { return replicas_.unanswered_groups(); }
   /// Begins to erase a replica that is set aside, on an operator's request. ErrorCode::busy: its data is still needed.
   [[nodiscard]] Status delete_set_aside(RangeId range);
 

@@ -71,6 +71,18 @@ TEST(RangeProofs, EraseAReplicaThatHasLeftOnlyIfAVoterTestifies) {
   });
 }
 
+TEST(RangeProofs, ALeaderThatNeverRespondsIsReported) {
+  LocalNode n({.replicas = {kWhole}, .needs_proofs = true});
+  leave(n);
+  n.run(29s);
+  EXPECT_TRUE(n.ranges.unanswered_groups().empty());
+  n.run(2s);
+  EXPECT_EQ(n.ranges.unanswered_groups(), std::vector{group_of(RangeId(1))});
+  testify(n, held(2));
+  n.run(60s);
+  EXPECT_TRUE(n.ranges.unanswered_groups().empty()) << "a replica that is set aside has its own finding";
+}
+
 TEST(RangeProofs, ComeOnlyFromALeader) {
   const auto prepare = [](LocalNode& n) { n.replica(1).append().append().commit().own.term = Term(2); };
   const auto observe = [](LocalNode& n) -> std::string {
