@@ -347,6 +347,46 @@ TEST_P(HostThatMissedThePlacement, GivesAReplacedTimelineNoQuorumAfterItsRemoval
 
 // ---- removing members
 
+/// The parameter is the number of milliseconds by which the removal follows the move. It may be negative.
+class MoveBesideRemoval : public HostedGroups, public ::testing::WithParamInterface<int> {};
+
+/// The cluster commits slowly. Meanwhile the group could move, because it needs neither of the slow disks.
+TEST_P(MoveBesideRemoval, LeavesTheGroupAQuorum) {
+  move("1");
+  run(100);
+  process(4).may_end = true;
+  nodes[1].disk_delay = nodes[2].disk_delay = 60ms;
+  const auto remove = [this] { process(1).member->changes().remove("4", [](const v1::Result<void>&) {}); };
+  GetParam() < 0 ? remove() : begin_move("4");
+  run(std::abs(GetParam()));
+  GetParam() < 0 ? begin_move("4") : remove();
+  run(500);
+  allow_commits();
+  run(500);
+  const bool is_removed = table().members().size() == 3;
+  if (is_removed) {
+    kill(4);
+  }
+  const std::uint64_t host = is_removed ? 1 : 4;
+  process(host).group = await(call(host)).value();  // the replica may be a new one
+  EXPECT_TRUE(submit(host, "count"));
+}
+
+INSTANTIATE_TEST_SUITE_P(Library, MoveBesideRemoval, ::testing::Values(-30, -5, -2, -1, 0, 5, 70));
+
+/// A placement that is proposed just after the check of a removal precedes that removal in the log. It can then be
+/// committed alone. This test appends such a removal itself.
+TEST_F(HostedGroups, AGroupDoesNotMoveToAMemberWhoseRemovalIsInTheLog) {
+  move("1");
+  process(4).may_end = true;
+  announce_move("4", "");
+  stall_commits();
+  server(1).host().replica(node::MemberGroup::kGroup).reconfigure(RequestId(UINT32_MAX), {.voters = ids_of("123")}, {});
+  run(100);
+  ASSERT_TRUE(server(1).member_sync().members().status().is_changing_members);
+  EXPECT_EQ(groups(1).core_status(1).membership.voters, ids_of("1"));
+}
+
 TEST_F(HostedGroups, NoMemberLeavesWhileAGroupMayBeStarting) {
   run(10);
   const NodeId member = id_of(3);
