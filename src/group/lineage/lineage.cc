@@ -35,6 +35,12 @@ std::optional<Term> Lineage::term_at(LogIndex index) const {
 
 Lineage Lineage::up_to(EntryId id) const {
   const auto run = std::ranges::lower_bound(runs, id.index, {}, &Run::last);
+  const bool is_in_gap = run != runs.end() && id.index < run->first && !id.index.is_none();
+  if (is_in_gap) {
+    Lineage part{{runs.begin(), run}};  // an absent member may need these runs
+    part.runs.push_back({id.index, id.index, id.term});
+    return part;
+  }
   if (!covers(id.index) || run->term != id.term) {
     return id.index.is_none() ? Lineage() : Lineage{{{id.index, id.index, id.term}}};
   }

@@ -37,7 +37,7 @@ struct Lineage {
   /// The term of the entry at `index`; none if the lineage is not known there.
   [[nodiscard]] std::optional<Term> term_at(LogIndex index) const;
   [[nodiscard]] bool covers(LogIndex index) const { return term_at(index).has_value(); }
-  /// The part that ends with the entry `id`. If this lineage lacks that entry, the result has only `id`.
+  /// The part that ends with the entry `id`. Only `id` if this lineage ends before it, or has another entry there.
   [[nodiscard]] Lineage up_to(EntryId id) const;
   /// Forgets the oldest runs beyond `max_runs`, except for those that timeline() needs.
   void shorten(std::size_t max_runs);

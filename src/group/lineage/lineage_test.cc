@@ -65,6 +65,8 @@ TEST(Lineage, IsUnknownBeforeAnEntryThatItLacks) {
   EXPECT_EQ(two_terms().up_to({LogIndex(5), Term(1)}), Lineage{{term_run(1, 5, 1, 11)}});
   EXPECT_EQ(two_terms().up_to({LogIndex(5), Term(2)}), Lineage{{term_run(5, 5, 2, {})}});
   EXPECT_EQ(two_terms().up_to({LogIndex(25), Term(2)}), Lineage{{term_run(25, 25, 2, {})}});
+  const Lineage with_gap{{term_run(1, 9, 1, 11), term_run(30, 39, 7, 77)}};
+  EXPECT_EQ(with_gap.up_to({LogIndex(20), Term(4)}), (Lineage{{term_run(1, 9, 1, 11), term_run(20, 20, 4, {})}}));
 }
 
 TEST(Lineage, KeepsTheTimelineOfARestoredLog) {

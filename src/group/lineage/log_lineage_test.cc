@@ -80,6 +80,19 @@ TEST_F(LogLineageTest, KeepsTheRunOfAnAbsentMemberUntilItHasCaughtUp) {
   EXPECT_EQ(restarted.up_to(id(300, 300)).runs.size(), 32U);
 }
 
+TEST_F(LogLineageTest, KeepsTheRunOfAnAbsentMemberIfTheLogBeginsAmongTheForgottenRuns) {
+  for (std::uint64_t term = 6; term <= 300; ++term) {
+    append({term});
+  }
+  LogLineage range(kFirstRangeGroup, node_, true);
+  range.on_min_match(LogIndex(100));
+  ASSERT_FALSE(range.up_to(id(300, 300)).covers(LogIndex(250)));
+
+  LogLineage restarted(kFirstRangeGroup, node_, true);
+  restarted.reset(range.up_to(id(250, 250)), id(250, 250));
+  EXPECT_TRUE(restarted.up_to(id(300, 300)).covers(LogIndex(100)));
+}
+
 TEST_F(LogLineageTest, ASnapshotHidesAForkIfItHasForgottenTheRunOfTheCommitIndex) {
   const auto hides_fork = [this](std::vector<Lineage::Run> runs) {
     return LogLineage::hides_fork(summary(), {std::move(runs)});
