@@ -115,7 +115,8 @@ std::string advice_to_continue(const MemberOptions& member, const ClusterIdentit
   }
   const std::string value = member.name + "/" + std::string(node::kOrderIdPlaceholder);
   return "add the line `force-new-cluster " + value +
-         "` to its members file, restart it, and then stop the others. The ID is void once a leader is elected. With "
+         "` to its members file, restart it, and then stop the others. If the cluster heals first, remove the line. "
+         "With "
          "the Helm chart: " +
          "helm upgrade RELEASE CHART --reuse-values --set forceNewCluster=" + value + " && kubectl delete pod " +
          member.name + guide;

@@ -1,6 +1,6 @@
 #pragma once
-// The line `force-new-cluster NAME/ID` of a members file. It stays in that file, so it must be void at all later
-// starts.
+// The line `force-new-cluster NAME/ID` of a members file. It stays in that file, so a later start must not
+// obey it again.
 //
 // Invariants:
 // 1. An id names one data directory in one cluster. So it is void once it was used, and after any other founding.
