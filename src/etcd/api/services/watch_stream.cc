@@ -90,6 +90,7 @@ void WatchStream::add_watches(service::UsageTables& watches, std::size_t samples
 // ---- requests
 
 void WatchStream::on_message(rpc::Call&, Buffer bytes) {
+  QUORATE_ASSERT(queued_ == nullptr, "a stream is paused while its request waits", by_id_.size());
   std::optional<Message> message = parse(bytes);
   if (!message) {
     finish(kMalformed);
@@ -127,8 +128,10 @@ std::optional<WatchStream::Message> WatchStream::parse(const Buffer& bytes) {
 }
 
 void WatchStream::on_admitted(std::uint64_t, service::Admission::Grant grant) {
-  call_.resume_messages();
   const std::unique_ptr<Queued> queued = std::move(queued_);
+  if (transfer_ == nullptr) {  // a transfer pauses the stream too
+    call_.resume_messages();
+  }
   serve_admitted(queued->message, std::move(grant));
 }
 
@@ -407,7 +410,9 @@ void WatchStream::end_transfer() {
   for (const Control& control : controls) {
     send_control(control);
   }
-  call_.resume_messages();
+  if (queued_ == nullptr) {
+    call_.resume_messages();
+  }
 }
 
 /// A client that does not read must not delay a compaction forever. When it resumes its watch, it learns of the
