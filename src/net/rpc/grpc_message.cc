@@ -1,6 +1,7 @@
 #include "net/rpc/grpc_message.h"
 
 #include <algorithm>
+#include <bit>
 
 namespace quorate::rpc {
 namespace {
@@ -47,7 +48,7 @@ MessageReader::Event MessageReader::next(ByteView& input, std::size_t max_bytes,
   const std::size_t needed = partial_.size() + size;
   if (needed > partial_.capacity()) {
     std::string larger;  // partial_.reserve() would double the capacity, even beyond the length
-    larger.reserve(std::min<std::size_t>(length_, needed * 2));
+    larger.reserve(std::min<std::size_t>(length_, std::bit_ceil(needed)));  // a full window wastes nothing
     larger.append(partial_).swap(partial_);
   }
   partial_.append(input.substr(0, size));
