@@ -23,8 +23,8 @@ class AccountGate final : public MemoryGate {
         waiter_(memory, account, Callback<>::to<&AccountGate::on_room>(this)) {}
 
   [[nodiscard]] bool is_short() const override { return memory_->is_short(account_); }
-  [[nodiscard]] bool is_small(std::uint64_t bytes) const override {
-    return bytes <= kSmallResponseBytes || service::MemoryWaiter::is_small(*memory_, account_, bytes);
+  [[nodiscard]] bool overtakes(std::uint64_t bytes) override {
+    return bytes <= kSmallResponseBytes || service::MemoryWaiter::overtakes(*memory_, account_, bytes);
   }
   [[nodiscard]] bool has_room(Callback<> on_room) override {
     on_room_ = on_room;

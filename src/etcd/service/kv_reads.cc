@@ -70,7 +70,7 @@ std::uint64_t KvReads::estimate(const service::Request& request) const {
 
 void KvReads::serve_or_wait(service::Request& request) {
   const bool has_memory = waiting_.empty() && !context_.memory.reads->is_short();
-  if (has_memory || context_.memory.reads->is_small(estimate(request))) {
+  if (has_memory || context_.memory.reads->overtakes(estimate(request))) {
     serve_now(request);
     return;
   }

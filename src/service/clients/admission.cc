@@ -70,7 +70,7 @@ std::size_t Admission::bytes_of(const Demand& demand, Account account) const {
 }
 
 bool Admission::has_room(Account account, std::size_t bytes) const {
-  return bytes == 0 || memory_->has_room(account) || MemoryWaiter::is_small(*memory_, account, bytes);
+  return bytes == 0 || memory_->has_room(account) || MemoryWaiter::overtakes(*memory_, account, bytes);
 }
 
 bool Admission::has_room_for_page(const Demand& demand, std::string_view connection) {

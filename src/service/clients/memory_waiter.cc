@@ -18,8 +18,14 @@ std::size_t MemoryWaiter::overdraft_bytes(const rpc::MemoryAccounts& memory, Acc
   return overdraft - std::min(overdrawn, overdraft);
 }
 
-bool MemoryWaiter::is_small(const rpc::MemoryAccounts& memory, Account account, std::size_t bytes) {
-  return bytes < overdraft_bytes(memory, account) / kSmallItemsPerOverdraft;
+bool MemoryWaiter::overtakes(rpc::MemoryAccounts& memory, Account account, std::size_t bytes) {
+  // Slow clients could refill the overdraft as it drains. The account would then stay short, and the waiters starve.
+  const bool may_starve_waiters = memory.overtaken_bytes(account) >= memory.share_bytes(account) / 3;
+  if (may_starve_waiters || bytes >= overdraft_bytes(memory, account) / kSmallItemsPerOverdraft) {
+    return false;
+  }
+  memory.on_overtaken(account, bytes);
+  return true;
 }
 
 bool MemoryWaiter::admits(std::size_t bytes) {
@@ -32,7 +38,7 @@ bool MemoryWaiter::admits_part(std::size_t bytes) {
   if (memory_ == nullptr) {
     return true;
   }
-  const bool overdraws = is_overdue_ ? overdraft_bytes(*memory_, account_) > 0 : is_small(*memory_, account_, bytes);
+  const bool overdraws = is_overdue_ ? overdraft_bytes(*memory_, account_) > 0 : overtakes(*memory_, account_, bytes);
   return overdraws || line_.has_room();
 }
 

@@ -7,6 +7,7 @@
 //
 // Invariants:
 //   1. An item that is small, compared with what is left of the overdraft, passes at once. So some always remains.
+//      The same waiters are overtaken by at most a third of the share, unless a stalled client is disconnected.
 //   2. An overdue item of any size passes while anything is left.
 //   3. All other items wait in order, until the account is below its share.
 // An Admission::Waiter uses it for its demand. A request that learns the size of its response only after its admission
@@ -35,13 +36,13 @@ class MemoryWaiter {
   void set_overdue(bool is_overdue);
   [[nodiscard]] bool is_waiting() const { return line_.is_waiting(); }
 
-  /// True if an item of this size need not wait in line.
-  [[nodiscard]] static bool is_small(const rpc::MemoryAccounts& memory, Account account, std::size_t bytes);
+  /// True if an item of this size need not wait in line. It then counts as having overtaken the waiters.
+  [[nodiscard]] static bool overtakes(rpc::MemoryAccounts& memory, Account account, std::size_t bytes);
   /// The bytes that are left of the account's overdraft.
   [[nodiscard]] static std::size_t overdraft_bytes(const rpc::MemoryAccounts& memory, Account account);
 
  private:
-  const rpc::MemoryAccounts* const memory_;
+  rpc::MemoryAccounts* const memory_;
   const Account account_;
   const Callback<> on_room_;
   rpc::MemoryAccounts::Waiter line_;

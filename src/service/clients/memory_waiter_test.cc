@@ -51,8 +51,36 @@ TEST_F(MemoryWaiterTest, SmallWritesPassWhileALargeOneExceedsTheShare) {
   memory.set_max_write_bytes(3 * kLargeBytes);
   rpc::MemoryAccounts::Charge writes(&memory, Account::writes);
   writes.set(5 * kLargeBytes);
-  EXPECT_TRUE(MemoryWaiter::is_small(memory, Account::writes, 15'000));
-  EXPECT_FALSE(MemoryWaiter::is_small(memory, Account::writes, 16'000));
+  EXPECT_TRUE(MemoryWaiter::overtakes(memory, Account::writes, 15'000));
+  EXPECT_FALSE(MemoryWaiter::overtakes(memory, Account::writes, 16'000));
+}
+
+TEST_F(MemoryWaiterTest, BecomingOverdueResumesOnlyAnItemThatWaits) {
+  waiter.set_overdue(true);
+  EXPECT_EQ(resumptions, 0);
+}
+
+TEST_F(MemoryWaiterTest, WithoutAccountsThereIsAlwaysRoom) {
+  EXPECT_TRUE(MemoryWaiter(nullptr, Account::responses, {}).admits(kLargeBytes));
+}
+
+TEST_F(MemoryWaiterTest, SmallItemsOvertakeTheSameWaitersOnlyForAWhile) {
+  const auto count_overtaking = [this] {
+    int items = 0;
+    while (items < 1000 && MemoryWaiter::overtakes(memory, Account::responses, 100'000)) {
+      ++items;
+    }
+    return items;
+  };
+  EXPECT_EQ(count_overtaking(), 1000) << "nobody waits";
+  for (int round = 1; round <= 2; ++round) {
+    ASSERT_FALSE(waiter.admits(kLargeBytes));
+    EXPECT_EQ(count_overtaking(), 160);
+    others.set(0);
+    loop.pass(std::chrono::milliseconds(1));
+    EXPECT_EQ(resumptions, round);
+    others.set(kShareBytes);
+  }
 }
 
 TEST_F(MemoryWaiterTest, TheOverdraftHasALimit) {

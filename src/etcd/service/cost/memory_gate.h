@@ -23,7 +23,7 @@ class MemoryGate {
   virtual ~MemoryGate() = default;
   [[nodiscard]] virtual bool is_short() const { return false; }
   /// True if an item of this size may be built now, although the memory is short or others wait.
-  [[nodiscard]] virtual bool is_small(std::uint64_t /*bytes*/) const { return true; }
+  [[nodiscard]] virtual bool overtakes(std::uint64_t /*bytes*/) { return true; }
   /// True if one more item of any size may be built now. Otherwise `on_room` is called later, and should ask again.
   [[nodiscard]] virtual bool has_room(Callback<> /*on_room*/) { return true; }
   /// Sets the memory that the gate's user holds or expects, and that the frontend does not know of yet.

@@ -93,6 +93,9 @@ bool MemoryAccounts::Waiter::has_room() {
     }
     return true;
   }
+  if (balance.waiters.empty() && !balance.is_resuming) {
+    balance.overtaken_bytes = 0;
+  }
   is_waiting_ = true;
   place_ = balance.waiters.insert(balance.waiters.end(), this);
   memory_->schedule_waiters();
@@ -262,6 +265,7 @@ void MemoryAccounts::close_largest(std::size_t (Holder::*size)() const, std::siz
     }
     wanted_bytes = excess_of(wanted_bytes, held);
     ++cut_off_count_;
+    balance(Account::responses).overtaken_bytes = 0;  // the waiters were held up by this connection
     report_(holder->remote(), held);
     holder->cut_off();
   }

@@ -138,6 +138,11 @@ class MemoryAccounts {
   void set_max_write_bytes(std::size_t bytes) { max_write_bytes_ = bytes; }
   /// True if a new waiter of the account would not have to wait.
   [[nodiscard]] bool has_room(Account account) const { return balance(account).waiters.empty() && !is_short(account); }
+  /// The bytes that have passed the account's waiters, since these began to wait or a connection was closed for them.
+  [[nodiscard]] std::size_t overtaken_bytes(Account account) const {
+    return balance(account).waiters.empty() ? 0 : balance(account).overtaken_bytes;
+  }
+  void on_overtaken(Account account, std::size_t bytes) { balance(account).overtaken_bytes += bytes; }
   /// True if the holder `connection` may get another HTTP page. Anybody may ask for pages, so the unread ones of an
   /// address get only a part of what is free, and delay no other response. Takes time for each holder.
   [[nodiscard]] bool has_room_for_page(std::string_view connection);
@@ -165,6 +170,7 @@ class MemoryAccounts {
   struct Balance {
     std::atomic<std::size_t> bytes = 0;  ///< only the loop writes it
     std::list<Waiter*> waiters;
+    std::size_t overtaken_bytes = 0;
     bool is_resuming = false;  ///< true during a waiter's callback
     std::string last_host;     ///< of the last waiter that got room
   };
