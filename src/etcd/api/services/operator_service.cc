@@ -12,7 +12,7 @@ namespace quorate::etcd {
 namespace {
 
 /// An operator call that is waiting for a response from another service of this node. That service owns this object.
-/// It keeps the request's grant even if the client has left, so the service needs no limit of its own.
+/// It keeps the request's grant even if the client has left, so a flood of abandoned calls is slowed too.
 class OperatorsCall final : public rpc::CallOwner {
  public:
   explicit OperatorsCall(Request& request)
