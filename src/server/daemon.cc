@@ -192,7 +192,12 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
     opened = daemon->open_node();
   }
   QUORATE_TRY(opened);
-  if (had_data && !forces_new_cluster && is_forced_by_file(options, *daemon->node_, log)) {
+  Result<bool> is_ordered = false;
+  if (had_data && !forces_new_cluster) {
+    is_ordered = is_forced_by_file(options, *daemon->node_, log);
+  }
+  QUORATE_TRY(is_ordered);
+  if (*is_ordered) {
     daemon.reset();
     return open(options, products, log, true);
   }
@@ -307,7 +312,8 @@ Result<node::NodeOptions> Daemon::node_options() {
                          .read_list = read_list,
                          .list_decides_addresses = !member.server_file->clients_change_members,
                          .is_authoritative = member.server_file->is_authoritative,
-                         .recovery_id = node::recovery_id_of(identity_.cluster, resources_.directory->data_dir_id()),
+                         .recovery_id = node::recovery_id_of(
+                             identity_.cluster, resources_.directory->data_dir_id() + refused_orders(member.data_dir)),
                          .member_command = "quorate member --endpoints=" + urls_text(options_.clients.listen_urls),
                          .restart_bootstrap = restart_bootstrap};
   }

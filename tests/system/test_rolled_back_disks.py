@@ -306,6 +306,9 @@ def test_the_printed_line_is_refused_while_the_others_have_a_leader(listed):
     n3.stop()
     assert not is_forced_at_start(n3)
     assert "the other members have a leader" in n3.log()
+    for node in listed.nodes:
+        node.kill()
+    assert not is_forced_at_start(n3), "the refusal is stored"
 
 
 @once

@@ -5,7 +5,7 @@
 // Invariants:
 // 1. An id names one data directory in one cluster. So it is void once it was used, and after any other founding.
 // 2. It also names the last entry of a group without a leader. So it is void once this member has followed a leader.
-// 3. A member that has missed that leader asks the other servers before it obeys.
+// 3. A member that has missed that leader asks the other servers before it obeys. Their objection voids the id.
 // Pure functions.
 
 #include <cstdint>

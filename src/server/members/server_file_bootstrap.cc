@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
+#include <fstream>
 #include <memory>
 #include <string>
 #include <utility>
@@ -13,6 +14,7 @@
 #include "node/discovery/bootstrap.h"
 #include "node/discovery/forcing_order.h"
 #include "server/config/quorum_sizes.h"
+#include "server/data/wal_directory.h"
 #include "server/listen/tls_setup.h"
 #include "server/members/identity_resolution.h"
 #include "server/members/members_response.h"
@@ -21,6 +23,7 @@ namespace quorate::server {
 namespace {
 
 constexpr std::string_view kRemovedSuffix = ".removed-";  // followed by the member id
+constexpr char kRefusedOrdersFile[] = "/refused_orders";
 
 /// Runs a node::Bootstrap on its own loop until it has a result. If this server was removed from the cluster, `removed`
 /// is its former id, and `old_ids` are the member ids that it knew then.
@@ -162,7 +165,13 @@ Result<ClusterIdentity> join_or_bootstrap(const ServerOptions& server, const con
   return node::choose_identity(*bootstrapped, theirs, before);
 }
 
-bool is_forced_by_file(const ServerOptions& server, const node::Node& node, EventLog& log) {
+std::uint64_t refused_orders(const std::string& data_dir) {
+  std::uint64_t count = 0;
+  std::ifstream(data_dir + kRefusedOrdersFile) >> count;
+  return count;
+}
+
+Result<bool> is_forced_by_file(const ServerOptions& server, const node::Node& node, EventLog& log) {
   const MemberOptions& options = server.member;
   if (!options.server_file || options.server_file->recovery_id == 0) {
     return false;
@@ -175,7 +184,8 @@ bool is_forced_by_file(const ServerOptions& server, const node::Node& node, Even
     log.warn(
         "force-new-cluster in the members file is ignored",
         {{"why",
-          "it was already used, the cluster has had a leader since it was printed, or it is meant for other data"},
+          "it was already used or refused, the cluster has had a leader since it was printed, or it is meant for other "
+          "data"},
          {"next", "remove that line; only if a majority is lost now, change it to " + options.name + "/" + hex(id)}});
     return false;
   }
@@ -184,6 +194,11 @@ bool is_forced_by_file(const ServerOptions& server, const node::Node& node, Even
       ask_listed_servers(server, node::leader_query(order->group)));
   if (!objection.empty()) {
     log.warn("force-new-cluster in the members file is ignored", {{"why", objection}, {"next", "remove that line"}});
+  }
+  // Otherwise a later start, before the other servers, would obey the order after all.
+  if (!objection.empty() && order->is_unconditional) {
+    const std::string count = std::to_string(refused_orders(options.data_dir) + 1) + "\n";
+    QUORATE_TRY(write_file_durably(options.data_dir + kRefusedOrdersFile, count));
   }
   return objection.empty();
 }

@@ -31,7 +31,9 @@ namespace quorate::server {
 
 /// True if the members file tells `node`, which is open, to force a new cluster, and the other servers give no reason
 /// against it. See node/discovery/forcing_order.h.
-[[nodiscard]] bool is_forced_by_file(const ServerOptions& server, const node::Node& node, EventLog& log);
+[[nodiscard]] Result<bool> is_forced_by_file(const ServerOptions& server, const node::Node& node, EventLog& log);
+/// How many unconditional orders this data directory has refused. It is a part of the next order's id.
+[[nodiscard]] std::uint64_t refused_orders(const std::string& data_dir);
 
 /// For a server whose member `removed` was removed from the cluster. Waits indefinitely until the server is added
 /// again, unless it has a members file. Then moves the former member's data aside, so that the server restarts empty.
