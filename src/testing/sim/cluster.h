@@ -59,6 +59,11 @@ class ClusterObserver {
   [[nodiscard]] virtual std::unique_ptr<IdleClient> connect_idle_client(Server& /*member*/) { return nullptr; }
   /// Changes the product's groups for `time` from now, so that a rollback of disks can undo that.
   virtual void reorganize(Duration /*time*/) {}
+  /// Blocking. Writes only to one placed group of which `host` has a replica, and returns that group; none if it
+  /// cannot.
+  virtual GroupId write_to_placed_group(const Server& /*host*/) { return {}; }
+  /// Blocking. Tries to make the replica of that group obsolete, while `host` is down.
+  virtual void take_placed_group(GroupId /*group*/, const Server& /*host*/) {}
   /// Called at intervals after a rollback of disks. Does what the product's runbook asks for. Returns what is still
   /// wrong, or an empty text.
   [[nodiscard]] virtual std::string recover_from_rollback() { return {}; }
@@ -82,6 +87,8 @@ class Cluster final : public TraceSink {
   std::unique_ptr<Narrator> narrator;       ///< null: the run prints nothing
   /// From now on, checks the invariants of all consensus cores at every step.
   CoreChecks& check_cores();
+  /// Only after check_cores().
+  [[nodiscard]] CoreChecks& core_checks() const { return *core_checks_; }
   /// Ends the checks of the cores and the products, which assume that disks forget nothing. From now on `successor`
   /// observes the cores, and only fail_always() records violations.
   void end_checks(CoreObserver* successor);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -10,8 +11,9 @@
 #include "codec/crc32c.h"
 #include "consensus/quorum/quorum.h"
 #include "group/range_groups.h"
-#include "node/health/evaluation.h"
 #include "testing/sim/core_checks.h"
+#include "testing/sim/faults/doctor.h"
+#include "testing/sim/faults/voter_changes.h"
 
 namespace quorate::sim {
 namespace {
@@ -149,15 +151,22 @@ class Rollback final : ClusterObserver {
       return;
     }
     cluster_.end_checks(&entries_);
-    copy_disks(may_lose_writes);
-    const bool is_witnessed =
-        may_lose_writes && faults_random_.chance(1, 2) ? roll_back_amid_faults() : roll_back(may_lose_writes);
+    cluster_.core_checks().add(voter_changes_.emplace(cluster_));
+    bool is_witnessed = false;
+    if (may_lose_writes && has_ranges() && Random(random_).split("one group").chance(1, 4)) {
+      roll_back_one_group();
+    } else {
+      copy_disks(may_lose_writes);
+      is_witnessed =
+          may_lose_writes && faults_random_.chance(1, 2) ? roll_back_amid_faults() : roll_back(may_lose_writes);
+    }
+    (void)run_doctor(cluster_);  // some servers may still be down
     cluster_.start_all();
     if (is_witnessed && !has_changed_voters_) {
       require_repair("after the rollback");
     }
     std::string wrong = await_repair();
-    check(/*was_prover_reachable=*/is_witnessed && !has_added_voter_, /*is_settled=*/wrong.empty());
+    check(/*was_prover_reachable=*/is_witnessed && !has_unknown_voter_, /*is_settled=*/wrong.empty());
     for (std::size_t left = all_.size(); !cluster_.has_failed() && follow_doctor(wrong); --left) {
       if (left == 0) {
         cluster_.fail_always("I-24: a server is quarantined after each rejoin" + cluster_.describe());
@@ -220,6 +229,7 @@ class Rollback final : ClusterObserver {
     if (prover != nullptr) {
       cluster_.start(*prover);
     }
+    note_unknown_voters();
     put_copies_back(Provers::stay_up);
     // Only a start that the copy lacks is certain to be on the prover's disk.
     const bool is_witnessed = prover != nullptr && were_stopped_;
@@ -229,11 +239,51 @@ class Rollback final : ClusterObserver {
     cluster_.run_for(timeout() * (2 + pick(8)));
     inject_faults(random_.between(0, 3));
     cluster_.network().heal_all();
-    // Ranges move by themselves, and each move adds a voter.
-    const bool has_ranges = any_replica([](GroupId group, const auto&) { return group::is_range(group); });
-    has_added_voter_ |= has_ranges;
-    has_changed_voters_ |= has_ranges;
+    has_changed_voters_ |= voter_changes_->has_any();  // ranges move by themselves
     return is_witnessed;
+  }
+
+  /// One prover alone keeps a write, and nothing else has changed since the copies. The others go on without it, and
+  /// take the write's group away from it. So no other fork quarantines the prover before it asks for proof.
+  void roll_back_one_group() {
+    cluster_.trace({"sim.rollback_of_one_group"});
+    const Server& prover = *all_.begin()[pick(all_.size())];
+    for (Server* server : all_) {
+      if (server != &prover) {
+        cluster_.log_event("the operator copies the disk of " + server->name());
+        copies_[server->number()] = server->snapshot_disk();
+      }
+    }
+    for (ClusterObserver* product : cluster_.observers) {
+      if (const GroupId group = product->write_to_placed_group(prover); !group.is_none()) {
+        cluster_.run_for(timeout() / 2);
+        for (const auto& [host, put_back] : copies_) {
+          take_down(cluster_.server(host));  // so the prover commits nothing else while it stores the write
+        }
+        cluster_.run_for(time_to_store());
+        put_copies_back(Provers::crash);
+        product->take_placed_group(group, prover);
+        return;
+      }
+    }
+    put_copies_back(Provers::crash);
+  }
+
+  /// Call it when the rolled-back servers are about to start.
+  void note_unknown_voters() {
+    VoterChanges::Members intact;
+    VoterChanges::Members reachable;
+    for (const Server* server : intact_servers()) {
+      intact.insert(server->id());
+      if (server->is_running()) {
+        reachable.insert(server->id());
+      }
+    }
+    has_unknown_voter_ = voter_changes_->has_unknown_voter(intact, reachable);
+    if (has_unknown_voter_) {
+      cluster_.log_event("no reachable server knows a voter that was added");
+      cluster_.trace({"sim.unknown_voter"});
+    }
   }
 
   void inject_faults(std::uint64_t count) {
@@ -291,7 +341,6 @@ class Rollback final : ClusterObserver {
     cluster_.log_event(leader->name() + " is asked to make " + member.name() + (is_added ? " a voter" : " a learner"));
     members_->toggle_vote(*leader, member.id());
     has_changed_voters_ = true;
-    has_added_voter_ |= is_added;
     cluster_.run_for(timeout() / 2);
     if (cuts_off_leader) {
       take_down(*leader);
@@ -341,6 +390,9 @@ class Rollback final : ClusterObserver {
         return holds(group, one->host().status(group).membership.voters);
       });
     });
+  }
+  [[nodiscard]] bool has_ranges() const {
+    return any_replica([](GroupId group, const auto&) { return group::is_range(group); });
   }
   /// Groups may differ in their voters or weights, so a fork in one can quarantine the majority of another.
   [[nodiscard]] bool may_have_lost_quorum() const {
@@ -534,11 +586,7 @@ class Rollback final : ClusterObserver {
     if (wrong.empty() && giving_up.empty()) {
       return false;
     }
-    std::vector<health::NodeReport> reports;
-    for (const Server* server : cluster_.members()) {
-      reports.push_back(server->node().health().report());
-    }
-    const std::vector<health::Finding> findings = health::evaluate(health::ClusterSummary(std::move(reports)));
+    const std::vector<health::Finding> findings = run_doctor(cluster_);
     for (const health::Finding& finding : findings) {
       cluster_.log_event("doctor says: " + finding.headline);
     }
@@ -617,10 +665,11 @@ class Rollback final : ClusterObserver {
   MembershipOperator* const members_;
   const std::vector<Server*> all_;
   CommittedEntries entries_{cluster_};
+  std::optional<VoterChanges> voter_changes_;
   std::map<std::uint32_t, std::function<void()>> copies_;  ///< by host; each puts its copy back
   bool is_rolled_back_ = false;
   bool has_changed_voters_ = false;  ///< since the copies were taken
-  bool has_added_voter_ = false;
+  bool has_unknown_voter_ = false;   ///< the second premise does not hold
   bool is_forced_ = false;
   bool were_stopped_ = false;  ///< when the copies were taken
   std::size_t verdicts_ = 0;   ///< how often a server has accepted the proof of a prover
