@@ -45,16 +45,19 @@ struct RangeObserver::Watcher final : RangeWatcher {
 
   void on_command_applied(const RangeStateMachine& state_machine, WallTime time, const Request& request,
                           const Reply& reply) override {
+    observer.erasure_check_.on_command_applied(server, state_machine, request, reply);
     if (observer.is_checking_) {
       observer.on_command_applied(server, {state_machine.applied(), time, request, reply, state_machine.state()});
     }
   }
   void on_configured(const RangeStateMachine& state_machine) override {
+    observer.erasure_check_.on_configured(server, state_machine);
     if (observer.is_checking_) {
       observer.on_configured(server, state_machine);
     }
   }
   void on_recovered(const RangeStateMachine& state_machine) override {
+    observer.erasure_check_.on_recovered(server, state_machine);
     if (observer.is_checking_) {
       observer.on_recovered(server, state_machine);
     }
@@ -86,6 +89,7 @@ RangeObserver::~RangeObserver() = default;
 
 void RangeObserver::observe(sim::CoreChecks& cores, const sim::RunPrinter* printer) {
   cores.add(memory_check_.emplace(cluster_, cores.logs(), printer));
+  cores.add(set_aside_check_.emplace(cluster_, cores.logs()));
 }
 
 /// True if the member's range table has a new range with fewer than three voters. The checker learns of such a range
@@ -174,6 +178,16 @@ void RangeObserver::on_trace(const TraceEvent& event) {
   if (std::ranges::count(kGivingUp, event.name) != 0) {
     check_copies_soon(RangeId());
   }
+  if (event.name == "ranges.replica_left" || event.name == "ranges.replica_of_gone_range") {
+    erasure_check_.on_erased(cluster_.server(NodeId(event.b)), RangeId(event.a));
+  } else if (event.name == "replica.set_aside" && is_checking_) {
+    set_aside_check_->on_set_aside(cluster_.server(NodeId(event.b)), range_of(GroupId(event.a)));
+  }
+}
+
+void RangeObserver::on_process_ended(Server& server) {
+  erasure_check_.on_process_ended(server);
+  set_aside_check_->on_process_ended(server);
 }
 
 void RangeObserver::check_copies_soon(RangeId range) {
@@ -214,6 +228,7 @@ void RangeObserver::on_command_applied(Server& server, const AppliedCommand& app
   }
   count(server, applied, is_new);
   copy_check_.on_command_applied(applied);
+  set_aside_check_->on_command_applied(server, applied);
   if (is_new) {
     check_copies_soon(applied.after.descriptor.id);
   }

@@ -17,8 +17,10 @@
 
 #include "ranges/sim/checker.h"
 #include "ranges/sim/copy_check.h"
+#include "ranges/sim/erasure_check.h"
 #include "ranges/sim/key_space_service.h"
 #include "ranges/sim/replica_memory_check.h"
+#include "ranges/sim/set_aside_check.h"
 
 namespace quorate::ranges::simulated {
 
@@ -52,6 +54,8 @@ class RangeObserver final : public sim::ClusterObserver {
   [[nodiscard]] bool has_first_ranges() const;
   /// If the event says that a node discarded data, schedules a check that a majority still has the keys (RG-6).
   void on_trace(const TraceEvent& event) override;
+  void on_process_ended(Server& server) override;
+  [[nodiscard]] ErasureCheck& erasure_check() { return erasure_check_; }
   /// Compares the server's replicas with the history, including their keys.
   void audit(Server& server);
   /// Reports the running servers' data to the checker. A recovery must preserve that data.
@@ -81,7 +85,9 @@ class RangeObserver final : public sim::ClusterObserver {
   const ServerOptions options_;
   std::array<Checker, 2> checkers_;  ///< by KeySpaceKind
   std::optional<ReplicaMemoryCheck> memory_check_;
+  std::optional<SetAsideCheck> set_aside_check_;
   CopyCheck copy_check_{cluster_};
+  ErasureCheck erasure_check_{cluster_};
   std::set<RangeId> unchecked_;  ///< the ranges queued by check_copies_soon()
   bool is_checking_ = true;      ///< false after a rollback of disks, because the checkers model one history
   std::map<NodeId, std::unique_ptr<Watcher>> watchers_;

@@ -602,7 +602,8 @@ void LocalRanges::erase(RangeId range, const Facts& facts) {
     context_.node.stop_with(begun.error());
     return;
   }
-  context_.trace(stage_of(range) == Stage::retiring ? "ranges.replica_left" : "ranges.replica_of_gone_range", range);
+  context_.trace(stage_of(range) == Stage::retiring ? "ranges.replica_left" : "ranges.replica_of_gone_range", range,
+                 context_.self.value());
   if (LocalRange* local = replicas_.started(group_of(range)); local != nullptr) {
     if (const auto indexed = by_start_.find(local->descriptor().start);
         indexed != by_start_.end() && indexed->second == range) {

@@ -1,6 +1,7 @@
 #include "ranges/sim/run/operator.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 #include <tuple>
 #include <utility>
@@ -96,7 +97,7 @@ void Operator::delete_set_aside(std::uint64_t) {
     for (KeySpace* key_space : server->is_member() ? key_spaces_of(*server) : std::vector<KeySpace*>()) {
       for (const RangeState& state : key_space->set_aside()) {
         std::ignore = key_space->read_set_aside(state.descriptor.id, "");  // the deletion may overtake the read
-        if (key_space->delete_set_aside(state.descriptor.id)) {
+        if (ranges_.erasure_check().delete_set_aside(*key_space, state.descriptor.id)) {
           cluster_.log_event("the operator deletes " + text_of(state.descriptor.id) + " on " + server->name());
         }
       }
@@ -366,6 +367,29 @@ void Operator::lose_two_servers() {
     }
     return is_done;
   });
+}
+
+void Operator::take_range_from(RangeId range, const Server& host) {
+  constexpr int kAttempts = 8;
+  const bool prefers_merge = random_.chance(4, 5);
+  for (int left = kAttempts; left > 0; --left) {
+    cluster_.run_for(4 * cluster_.election_timeout());
+    const Server* const server = cluster_.any_server(random_);
+    const RangeEntry* const entry = server == nullptr ? nullptr : key_space_of(*server).range_table().find(range);
+    if (entry == nullptr) {
+      return;
+    }
+    std::vector<NodeView> others = key_space_of(*server).nodes();
+    std::erase_if(others, [&host](const NodeView& node) { return node.id == host.id(); });
+    const auto& all = key_space_of(*server).range_table().ranges;
+    const auto listed = all.find(entry->descriptor.start);
+    if (listed != all.begin() && (prefers_merge || others.size() < entry->descriptor.voters.size())) {
+      const RangeId target = std::prev(listed)->second.descriptor.id;
+      send(*server, StepCommand{{.kind = Step::Kind::merge, .range = target, .source = range}});
+    } else if (entry->descriptor.has_member(host.id())) {
+      send(*server, StepCommand{draw_move(entry->descriptor, others)});
+    }
+  }
 }
 
 std::string Operator::recover_from_rollback() {

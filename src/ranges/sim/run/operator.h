@@ -29,6 +29,9 @@ class Operator {
   /// Begins the unsafe recovery of ranges without a leader. Returns what keeps any range from serving, or an empty
   /// text.
   [[nodiscard]] std::string recover_from_rollback();
+  /// Merges `range` into its left neighbour, or moves it to other nodes than `host`. Runs the simulation until the
+  /// range has left `host`, but for a limited time.
+  void take_range_from(RangeId range, const Server& host);
   /// From now on, reads and deletes the replicas that are set aside, every few election timeouts.
   void delete_set_aside(std::uint64_t = 0);
 

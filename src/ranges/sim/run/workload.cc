@@ -189,7 +189,7 @@ class RangeWorkload final : public sim::Workload {
       return sim::AccessResult::not_promised;
     }
     // No other client has these keys. A prewrite would need the history of a transaction, so none is sent.
-    const Buffer key = Buffer::copy_of("!" + std::to_string(++accesses_));
+    const Buffer key = Buffer::copy_of(marker_after("", ++accesses_));
     const std::optional<RangeView> range = key_space.locate(key.view());
     if (!range) {
       return sim::AccessResult::failed;
@@ -217,7 +217,7 @@ class RangeWorkload final : public sim::Workload {
   GroupId start_write(Server& member, const std::string& value, sim::WriteDone done) override {
     const std::vector<KeySpace*> key_spaces = key_spaces_of(member);
     KeySpace& key_space = *key_spaces[random_.between(0, key_spaces.size() - 1)];
-    const Buffer key = Buffer::copy_of("!" + std::to_string(++accesses_));
+    const Buffer key = Buffer::copy_of(marker_after("", ++accesses_));
     const std::optional<RangeView> range = key_space.locate(key.view());
     if (!range) {
       done("no range has the key");
@@ -249,6 +249,29 @@ class RangeWorkload final : public sim::Workload {
   }
 
   void reorganize(Duration time) override { operator_.start(time); }
+
+  GroupId write_to_placed_group(const Server& host) override {
+    KeySpace& key_space = *key_spaces_of(host).front();
+    std::vector<const RangeStateMachine*> hosted = state_machines_of(host);
+    std::erase_if(hosted, [&](const RangeStateMachine* one) {
+      return kind_of(one->range()) != KeySpaceKind::raw || !one->state().descriptor.has_voter(host.id());
+    });
+    if (hosted.empty()) {
+      return {};
+    }
+    // Only a small range with a left neighbour can be merged away.
+    const auto cost_of_merge = [](const RangeStateMachine* one) {
+      return std::pair(one->state().descriptor.start.empty(), one->state().size_bytes);
+    };
+    const Descriptor range = std::ranges::min(hosted, {}, cost_of_merge)->state().descriptor;
+    const Buffer key = Buffer::copy_of(marker_after(range.start, ++accesses_));
+    (void)call(key_space, {range.id, range.version, Put{{{key, key}}}});
+    return group_of(range.id);
+  }
+  void take_placed_group(GroupId group, const Server& host) override {
+    operator_.take_range_from(range_of(group), host);
+  }
+
   std::string recover_from_rollback() override { return operator_.recover_from_rollback(); }
 
   void on_process_ended(Server& server) override {
