@@ -147,6 +147,35 @@ TEST_F(BackPressureTest, TheRequestsOfAWatchStreamWaitForAdmission) {
   EXPECT_FALSE(watch.is_paused);
 }
 
+TEST_F(BackPressureTest, TheEndOfALargeRevisionResumesNoStreamWhoseRequestWaits) {
+  fill(4000, 1000);
+  etcdserverpb::WatchRequest with_values;
+  ASSERT_TRUE(with_values.ParseFromString(std::string(watch_request("k", "l").view())));
+  with_values.mutable_create_request()->set_prev_kv(true);
+  CountingCall& watch = call("Watch/Watch", Buffer::adopt(with_values.SerializeAsString()));
+  run();
+  // Other calls of the same client keep the stream's next request in the queue.
+  struct HeldGrants {
+    void add(std::uint64_t, service::Admission::Grant grant) { grants.push_back(std::move(grant)); }
+    std::vector<service::Admission::Grant> grants;
+  } held;
+  std::deque<service::Admission::Waiter> others(1000);
+  const auto keep = Callback<service::Admission::Grant>::to<&HeldGrants::add>(&held);
+  for (service::Admission::Waiter& other : others) {
+    admission.enqueue({"", watch.remote()}, {service::Admission::Kind::call, std::chrono::seconds(1)}, other, keep);
+  }
+  api.on_message(watch, watch_request("a"));
+  ASSERT_TRUE(watch.is_paused);
+  call("KV/DeleteRange", encode_request(wire::DeleteRangeRequest{.key = "k", .range_end = "l"}));
+  run();
+  ASSERT_GT(watch.bytes, 4000U * 1000);
+  EXPECT_TRUE(watch.is_paused);
+  others.clear();
+  held.grants.clear();
+  run();
+  EXPECT_FALSE(watch.is_paused);
+}
+
 TEST_F(BackPressureTest, AnOperatorsCallKeepsItsGrantAfterItsClientHasLeft) {
   const Buffer request = Buffer::adopt(service::encode_operator_request("check", {}));
   for (int i = 0; i < 2000; ++i) {
