@@ -21,6 +21,7 @@
 #include "server/listen/tls_setup.h"
 #include "server/members/can_stop.h"
 #include "server/members/compare_calls.h"
+#include "server/members/demote_call.h"
 #include "server/members/identity_resolution.h"
 #include "server/members/server_file_bootstrap.h"
 #include "server/members_port.h"
@@ -389,6 +390,9 @@ Status Daemon::open_services() {
     calls[std::string(service::kUsageCall)].is_polled = true;
     calls[std::string(kCanStopCall)] = can_stop_call(*node_);
     add_compare_calls(*node_, calls);
+    if (protocol_.keeps_log()) {
+      calls[std::string(kDemoteCall)] = demote_call(*node_);
+    }
     for (ServiceFrontend* front : frontends_) {
       front->add_operator_calls(calls);
     }

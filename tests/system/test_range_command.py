@@ -129,6 +129,45 @@ def test_a_backup_has_each_key_once_while_ranges_change_and_a_node_fails(tmp_pat
         assert [(one["start"], one["is_split_by_hand"]) for one in other.ranges()] == [("", False), ("l", True)]
 
 
+def members_of(cluster):
+    """The names of all members, and of the voters."""
+    view = json.loads(wait_for(lambda: cluster.member("list", "-w", "json").stdout, 60, "the members"))
+    return sorted(one["name"] for one in view["members"]), sorted(one["name"] for one in view["members"] if one["id"] in view["voters"])
+
+
+def test_member_set_drains_and_removes_several_members_and_its_dry_run_refuses_the_same(tmp_path):
+    with RangeCluster(tmp_path / "c", 5, ["--range-split-load=0", "--election-timeout=500"]) as cluster:
+        client = RawClient(cluster.start())
+        cluster.range("split", "--count", 6)
+        pairs = {bytes([first]): b"value" for first in range(0, 256, 16)}
+        for key, value in pairs.items():
+            client.put(key, value)
+        cluster.range("move", range_of(cluster, "a")["id"], "--voters", "n1,n2,n3")
+        for dry in (["--dry-run"], []):
+            refused = cluster.member("set", "n4,n5", *dry)
+            assert refused.returncode == 1 and "would lose its majority" in refused.stderr, refused
+        assert "to be drained and removed permanently: n2" in cluster.member("set", "n1,n4,n5", "--dry-run").stdout
+        assert all(one["state"] == "up" for one in cluster.shares().values())
+
+        done = cluster.member("set", "n1,n4,n5")
+        assert done.returncode == 0 and len((done.stdout + done.stderr).splitlines()) < 15, done
+        wait_for(lambda: len(cluster.running) == 3, 60, "the removed members stop")
+        assert members_of(cluster) == (["n1", "n4", "n5"], ["n1", "n4", "n5"])
+        assert all(one["voters"] == ["n1", "n4", "n5"] for one in cluster.ranges())
+        assert RawClient(cluster).everything() == pairs
+        assert "nothing to do" in cluster.member("set", "n1,n4,n5").stdout
+
+
+def test_doctor_names_the_command_that_reduces_the_voters_to_five(tmp_path):
+    with RangeCluster(tmp_path / "c", 7, STILL) as cluster:
+        command = findings(cluster.start())["many_voters"]["do"].split("`")[1].split()
+        done = cluster.member(*command[2:])
+        assert done.returncode == 0, done
+        members, voters = members_of(cluster)
+        assert (len(members), len(voters)) == (7, 5) and "many_voters" not in findings(cluster)
+        assert "keeps at least 5 voters" in cluster.member("set", "n1,n2,n3", "--keep-others", "--dry-run").stderr
+
+
 def test_a_range_without_majority_is_reported_and_recovered_only_on_demand(tmp_path):
     with RangeCluster(tmp_path / "c", 5, [*STILL, "--election-timeout=500"]) as cluster:
         client = RawClient(cluster.start())

@@ -3,14 +3,13 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
-#include <iostream>
 #include <optional>
 #include <thread>
 #include <vector>
 
 #include <CLI/CLI.hpp>
-#include <unistd.h>
 
+#include "admin/member_set.h"
 #include "admin/members_file_commands.h"
 #include "base/text.h"
 #include "cluster/client.h"
@@ -32,7 +31,6 @@ constexpr std::string_view kMemberCommand = "quorate member";
 using Clock = std::chrono::steady_clock;
 
 constexpr auto kMembershipPollInterval = std::chrono::milliseconds(200);
-constexpr const char* kSet = "/quorate.v1.Membership/Set";
 constexpr const char* kAddLearner = "/quorate.v1.Membership/AddLearner";
 constexpr const char* kRemove = "/etcdserverpb.Cluster/MemberRemove";
 constexpr const char* kUpdate = "/etcdserverpb.Cluster/MemberUpdate";
@@ -43,10 +41,9 @@ struct MemberOptions {
   client::Security security;
   std::string format = "simple";
   std::string member;  ///< name, id or peer URL
-  std::string voters;
+  MemberSetOptions set;
   std::string name;
   std::string peer_urls;
-  bool dry_run = false;
   int timeout = 60;   ///< seconds
   int stop_wait = 0;  ///< seconds to wait for the member to become safe to stop
 
@@ -209,151 +206,16 @@ int change_one(ClusterClient& cluster, const MemberOptions& options, const char*
   return 0;
 }
 
-/// The ids of the requested voters, in ascending order.
-Result<std::vector<std::uint64_t>> resolve(const MembershipView& view, const std::string& names) {
-  std::vector<std::uint64_t> ids;
-  for (const std::string_view name : split_items(names)) {
-    const Result<const v1::MemberDescription*> member = view.find(name);
-    QUORATE_TRY(member);
-    ids.push_back((*member)->id());
-  }
-  std::ranges::sort(ids);
-  ids.erase(std::ranges::unique(ids).begin(), ids.end());
-  return ids;
-}
-
-/// Describes the requested voters that lag too far behind. Empty if there are none.
-std::string who_is_behind(const MembershipView& view, const std::vector<std::uint64_t>& voters) {
-  std::string text;
-  for (const std::uint64_t id : voters) {
-    const v1::MemberDescription* member = view.find(id);
-    const bool is_up_to_date = member != nullptr && (view.votes(id) || member->match() * 10 >= view.commit * 9);
-    if (!is_up_to_date) {
-      text += (text.empty() ? "" : ", ") + view.label(id) + " has " +
-              std::to_string(member == nullptr ? 0 : member->match()) + " of " + std::to_string(view.commit) +
-              " entries";
-    }
-  }
-  return text;
-}
-
-std::string describe_deciders(const MembershipView& view, const std::vector<std::uint64_t>& voters) {
-  return voters.size() == 1 ? view.label(voters.front()) + " alone forms a quorum"
-                            : describe_quorum(view, voters) + " form a quorum";
-}
-
-/// Asks for confirmation, but only if stdin is a terminal. `leaving`: the voters that the change removes.
-bool is_confirmed(const std::string& leaving) {
-  if (leaving.empty() || ::isatty(STDIN_FILENO) == 0) {
-    return true;
-  }
-  std::fprintf(stderr, "Permanently remove %s? Type yes to confirm: ", leaving.c_str());
-  std::string response;
-  std::getline(std::cin, response);
-  return response == "yes";
-}
-
-/// Prints the planned change, and returns the names of the removed voters. `out` is stderr if stdout carries JSON.
-std::string print_plan(std::FILE* out, const MembershipView& view, const std::vector<std::uint64_t>& voters) {
-  std::fprintf(out, "current: %s\n", describe_deciders(view, view.voters).c_str());
-  std::fprintf(out, "joint:   both %s and %s\n", describe_quorum(view, view.voters).c_str(),
-               describe_quorum(view, voters).c_str());
-  std::fprintf(out, "final:   %s\n", describe_deciders(view, voters).c_str());
-  std::string leaving;
-  for (const v1::MemberDescription& member : view.members) {
-    const bool votes_then = std::ranges::find(voters, member.id()) != voters.end();
-    if (view.votes(member.id()) && !votes_then) {
-      std::fprintf(out, "to be removed permanently: %s (%s)\n", member.name().c_str(), hex(member.id()).c_str());
-      leaving += (leaving.empty() ? "" : ", ") + view.label(member.id());
-    }
-  }
-  return leaving;
-}
-
-bool is_done(const MembershipView& view, const std::vector<std::uint64_t>& voters) {
-  std::vector<std::uint64_t> now = view.voters;
-  std::ranges::sort(now);
-  return view.outgoing_voters.empty() && now == voters;
-}
-
-int set(ClusterClient& cluster, const MemberOptions& options) {
-  Result<MembershipView> view = cluster.fetch_view();
+int set(ClusterClient& cluster, MemberOptions options) {
+  options.set.wait = std::chrono::seconds(options.timeout);
+  const Result<MembershipView> view = set_members(cluster, options.set, options.is_json() ? stderr : stdout);
   if (!view) {
     return print_error(kMemberCommand, view.error().text);
   }
-  const Result<std::vector<std::uint64_t>> voters = resolve(*view, options.voters);
-  if (!voters) {
-    return print_error(kMemberCommand, voters.error().text);
+  if (options.is_json()) {
+    print_json(*view);
   }
-  if (!view->quorum_sizes.fit(voters->size())) {
-    return print_error(
-        kMemberCommand,
-        "the cluster was bootstrapped with --phase-1-quorum=" + std::to_string(view->quorum_sizes.phase_1) +
-            " and --phase-2-quorum=" + std::to_string(view->quorum_sizes.phase_2) + ", which do not allow " +
-            std::to_string(voters->size()) +
-            " voters: neither size may exceed the number of voters, and their sum must exceed it (0 means a majority)");
-  }
-  std::FILE* const out = options.is_json() ? stderr : stdout;
-  const std::string leaving = print_plan(out, *view, *voters);
-  const auto finish = [&](const std::string& text) {
-    std::fprintf(out, "%s\n", text.c_str());
-    if (options.is_json()) {
-      print_json(*view);
-    }
-    return 0;
-  };
-  if (options.dry_run || is_done(*view, *voters)) {
-    return finish(options.dry_run ? "nothing was changed (--dry-run)"
-                                  : "nothing to do: these members are already the voters");
-  }
-  if (!is_confirmed(leaving)) {
-    return print_error(kMemberCommand, "nothing was changed");
-  }
-  const auto began = Clock::now();
-  const auto deadline = began + std::chrono::seconds(options.timeout);
-  std::string said;
-  const auto say = [&said, out](const std::string& line) {
-    if (line != said) {
-      std::fprintf(out, "%s\n", line.c_str());
-      std::fflush(out);
-      said = line;
-    }
-  };
-  std::string last_error = "no response";
-  while (Clock::now() < deadline) {
-    if (!view) {
-      last_error = view.error().text;
-    } else if (is_done(*view, *voters)) {
-      const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - began).count();
-      return finish("done in " + std::to_string(took) + " ms: " + describe_deciders(*view, *voters));
-    } else if (!view->outgoing_voters.empty()) {
-      say("in joint consensus: " + describe_quorum(*view, view->outgoing_voters) + ", and " +
-          describe_quorum(*view, view->voters));
-    } else if (!view->told_by_leader) {
-      const std::string lost = describe_lost_leader(*view);
-      last_error = lost.empty() ? "the leader, " + view->label(view->leader) + ", is unreachable" : lost;
-      say("waiting: " + last_error);
-    } else if (const std::string behind = who_is_behind(*view, *voters); !behind.empty()) {
-      last_error = behind;
-      say("waiting: " + behind);
-    } else {
-      say("requesting the membership change from the leader");
-      v1::SetRequest request;
-      request.mutable_voters()->Add(voters->begin(), voters->end());
-      if (const auto response = cluster.change(kSet, request); !response) {
-        // It is safe to repeat the request, because it names the complete set of voters.
-        last_error = response.error().text;
-        say("retrying: " + last_error);
-      } else {
-        view = cluster.fetch_view();
-        continue;
-      }
-    }
-    std::this_thread::sleep_for(kMembershipPollInterval);
-    view = cluster.fetch_view();
-  }
-  return print_error(kMemberCommand, "timed out after " + std::to_string(options.timeout) + " s (" + last_error +
-                                         "); run `quorate member list` to see the current state");
+  return 0;
 }
 
 int rejoin(const std::string& data_dir) {
@@ -395,12 +257,14 @@ int member_command(std::span<const std::string> arguments) {
       app.add_subcommand("can-stop", "exit 0 if the member can be stopped without any service losing quorum or data"));
   add_seconds_flag(*can_stop_app, "--wait", options.stop_wait, "seconds to wait for the member to become safe to stop",
                    0);
-  CLI::App* set_app = app.add_subcommand("set", "replace the set of voters, using joint consensus");
-  set_app->add_option("VOTERS", options.voters, "comma-separated names or IDs; all other voters are removed")
+  CLI::App* set_app = app.add_subcommand("set", "replace the set of voters; with ranges, drain the members that leave");
+  set_app
+      ->add_option("VOTERS", options.set.members,
+                   "comma-separated names or IDs; all other voters are removed, and with ranges all other members")
       ->required();
-  set_app->add_flag("--dry-run", options.dry_run,
-                    "print the current, joint and final quorums without changing anything");
-  add_seconds_flag(*set_app, "--wait", options.timeout, "seconds to wait for lagging members to catch up");
+  set_app->add_flag("--keep-others", options.set.keeps_others, "make the other voters learners, and remove no member");
+  set_app->add_flag("--dry-run", options.set.is_dry_run, "check and print the plan without changing anything");
+  add_seconds_flag(*set_app, "--wait", options.timeout, "give up after this many seconds without progress");
   std::string data_dir;
   CLI::App* rejoin_app =
       app.add_subcommand("rejoin", "move a quarantined member's data aside, so that it gets the majority's");

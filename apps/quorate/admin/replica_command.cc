@@ -9,9 +9,9 @@
 
 #include "base/text.h"
 #include "cluster/client.h"
+#include "cluster/progress.h"
 #include "codec/field_list.h"
 #include "dev/status_output.h"
-#include "range/client.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
 #include "server/members/compare_calls.h"
@@ -123,7 +123,7 @@ class ReplicaComparer {
   std::map<GroupId, Group> groups_;
   std::map<std::string, int> failures_;
   std::random_device random_;
-  range_cli::Progress progress_;
+  Progress progress_;
   std::size_t finished_ = 0;
   std::uint64_t records_ = 0;
 };

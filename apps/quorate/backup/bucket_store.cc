@@ -13,6 +13,7 @@
 #include "backup/read_ahead.h"
 #include "backup/repository.h"
 #include "base/text.h"
+#include "cluster/progress.h"
 #include "codec/sha256.h"
 #include "env/posix/entropy.h"
 #include "range/client.h"
@@ -129,7 +130,7 @@ class BucketStore final : public archive::ObjectStore {
   Result<std::string> send(const std::string& method, const std::string& path, std::optional<ByteView> body = {}) {
     const HttpCall call = request(method, path, body);
     const auto deadline = std::chrono::steady_clock::now() + (is_down_ ? std::chrono::seconds() : retry_timeout_);
-    range_cli::Progress progress;
+    Progress progress;
     bool was_refused = false;
     for (int attempts = 1;; ++attempts) {
       Result<std::string> result = attempt(call);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "cluster/progress.h"
 #include "etcd/rpc.pb.h"
 #include "range/client.h"
 #include "zookeeper/migration/ensemble_client.h"
@@ -140,7 +141,7 @@ class Znodes final : public LiveKeys {
     constexpr std::size_t kStepBytesWithoutPaths = 64;
     const std::string child = (path == "/" ? "" : path) + "/quorate-undo";
     const std::size_t steps_at_once = 1 + kRequestBytes / (2 * child.size() + kStepBytesWithoutPaths);
-    range_cli::Progress progress;
+    Progress progress;
     while (steps > 0) {
       if (range_cli::is_interrupted()) {
         return fail(ErrorCode::io, "interrupted");

@@ -11,6 +11,7 @@
 #include <zstd.h>
 
 #include "base/text.h"
+#include "cluster/progress.h"
 #include "cluster/status.h"
 #include "codec/crc32c.h"
 #include "codec/reader.h"
@@ -177,7 +178,7 @@ class Repository final : public archive::ObjectStore {
   const std::string key_;  ///< empty: no encryption
   const std::string key_id_ = key_.empty() ? "" : codec::sha256("id" + key_).substr(0, kKeyIdBytes);
   std::mutex mutex_;
-  range_cli::Progress progress_;
+  Progress progress_;
   std::uint64_t transferred_ = 0;
 };
 

@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "admin/member_set.h"
 #include "base/text.h"
 #include "cluster/health_evaluation.h"
 #include "cluster/metrics_text.h"
@@ -159,6 +160,21 @@ void ClusterChecker::check_voters() {
                          .headline = "the cluster has only two voters",
                          .impact = "if either fails, all writes fail: this is less available than a single member",
                          .advice = "add a third voter: `quorate member add`"});
+  }
+  if (view_.voters.size() > kMaxAdvisedVoters && view_.needs_leader() && view_.quorum_sizes.are_majorities()) {
+    std::vector<std::uint64_t> kept = view_.voters;
+    std::ranges::sort(kept, {}, [this](std::uint64_t id) {
+      return std::tuple(id != view_.leader, response_of(observed_.responses, id) == nullptr, view_.label(id));
+    });
+    kept.resize(kMaxAdvisedVoters);
+    findings_.push_back(
+        {.urgency = Urgency::later,
+         .kind = "many_voters",
+         .headline = "the cluster has " + std::to_string(view_.voters.size()) + " voters; five are enough",
+         .impact = "each write waits for " + std::to_string(view_.voters.size() / 2 + 1) + " disks instead of 3",
+         .advice = "make the others learners: `quorate member set " +
+                   join(kept, ",", [this](std::uint64_t id) { return view_.label(id); }) +
+                   " --keep-others`. This does not apply to a members file or a zoo.cfg, which decide who votes"});
   }
   if (!view_.outgoing_voters.empty()) {
     findings_.push_back({.urgency = Urgency::later,

@@ -277,12 +277,4 @@ void catch_interruptions() {
 
 bool is_interrupted() { return g_is_range_command_interrupted; }
 
-void Progress::report(const std::string& line) {
-  if (const auto now = std::chrono::steady_clock::now(); now >= next_ && line != last_line_) {
-    std::fprintf(stderr, "%s\n", line.c_str());
-    next_ = now + std::chrono::seconds(1);
-    last_line_ = line;
-  }
-}
-
 }  // namespace quorate::range_cli

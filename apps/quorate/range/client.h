@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "cluster/client.h"
+#include "cluster/progress.h"
 #include "ranges/admin/messages.h"
 
 namespace quorate::range_cli {
@@ -87,15 +88,5 @@ class RangeClient {
 /// signal of the same kind terminates the process.
 void catch_interruptions();
 [[nodiscard]] bool is_interrupted();
-
-/// Reports the progress of a long command on stderr: at most one line per second, and only if it has changed.
-class Progress {
- public:
-  void report(const std::string& line);
-
- private:
-  std::chrono::steady_clock::time_point next_ = std::chrono::steady_clock::now() + std::chrono::seconds(1);
-  std::string last_line_;
-};
 
 }  // namespace quorate::range_cli

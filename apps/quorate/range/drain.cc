@@ -1,5 +1,7 @@
 // `quorate range drain`: empties a node, and removes it from the cluster. `undrain` cancels a drain.
 
+#include "range/drain.h"
+
 #include <algorithm>
 #include <chrono>
 #include <thread>
@@ -135,7 +137,78 @@ Status print_drain_state(const ranges::NodeView& node, const Options& options, s
   return {};
 }
 
+bool is_among(const std::vector<NodeId>& nodes, NodeId node) { return std::ranges::count(nodes, node) != 0; }
+
+/// can_drain() for the client's current key space.
+Result<bool> can_drain_key_space(RangeClient& client, const std::vector<NodeId>& leaving) {
+  QUORATE_TRY(client.refresh_nodes());
+  std::vector<NodeId> staying;
+  std::uint64_t usable = 0;
+  for (const ranges::NodeTotals& one : client.nodes().nodes) {
+    if (!is_among(leaving, one.node.id) && one.node.health == ranges::NodeView::Health::up) {
+      staying.push_back(one.node.id);
+      usable += one.is_usable() ? 1U : 0U;
+    }
+  }
+  const bool has_room = usable >= client.nodes().replicas;
+  Result<bool> result = has_room;
+  const auto check = [&](const ranges::RangeReport& range) {
+    const std::vector<NodeId>& voters = range.descriptor.voters;
+    if (!result || std::ranges::find_first_of(voters, leaving) == voters.end()) {
+      return;
+    }
+    const std::string name = "range " + std::to_string(range.descriptor.id.value());
+    const auto left = std::ranges::count_if(voters, [&](NodeId node) { return is_among(staying, node); });
+    if (range.leader.is_none()) {
+      result = fail(ErrorCode::busy, name + " has no leader, so it cannot move");
+    } else if (!has_room && 2 * left <= std::ssize(voters)) {
+      result = fail(ErrorCode::invalid, name + " would lose its majority: it needs " +
+                                            std::to_string(client.nodes().replicas) + " nodes, and " +
+                                            std::to_string(usable) + " of those that stay can take replicas");
+    }
+  };
+  if (client.nodes().ranges != 0) {
+    QUORATE_TRY(client.for_each_range({.limit = UINT64_MAX}, check));
+  }
+  return result;
+}
+
 }  // namespace
+
+Result<bool> can_drain(RangeClient& client, const std::vector<NodeId>& leaving) {
+  bool has_room = true;
+  for (const ranges::KeySpaceKind kind : client.key_spaces()) {
+    client.use(kind);
+    const Result<bool> here = can_drain_key_space(client, leaving);
+    QUORATE_TRY(here);
+    has_room = has_room && *here;
+  }
+  return has_room;
+}
+
+Status begin_drain(RangeClient& client, const std::vector<NodeId>& leaving) {
+  for (const ranges::KeySpaceKind kind : client.key_spaces()) {
+    client.use(kind);
+    for (const ranges::NodeTotals& one : client.nodes().nodes) {
+      if (is_among(leaving, one.node.id)) {
+        QUORATE_TRY(client.run_admin_command(ranges::DrainCommand{.node = one.node.id, .is_draining = true}));
+      }
+    }
+  }
+  return {};
+}
+
+Result<std::uint64_t> count_replicas(RangeClient& client, const std::vector<NodeId>& nodes) {
+  std::uint64_t replicas = 0;
+  for (const ranges::KeySpaceKind kind : client.key_spaces()) {
+    client.use(kind);
+    QUORATE_TRY(client.refresh_nodes());
+    for (const ranges::NodeTotals& one : client.nodes().nodes) {
+      replicas += is_among(nodes, one.node.id) ? one.replicas : 0;
+    }
+  }
+  return replicas;
+}
 
 Status undrain_node(RangeClient& client, const Options& options) {
   const Result<std::vector<Share>> shares = find_shares(client, options.node);

@@ -84,6 +84,11 @@ kustomize.toolkit.fluxcd.io/prune: disabled
 {{- end }}
 {{- end }}
 
+{{/* The search for surplus pods and volumes ends before this ordinal. Ordinals have no gaps, so the first few suffice. */}}
+{{- define "quorate.ordinalLimit" -}}
+{{ max 10 (add .Values.replicas 5) }}
+{{- end }}
+
 {{/*
 Fails if a pod from this ordinal on has a volume. Its old cluster could run beside a new one. Takes the root context, the ordinal and
 the remedy. Only Helm itself can look this up; `helm template` finds nothing.
@@ -91,7 +96,7 @@ the remedy. Only Helm itself can look this up; `helm template` finds nothing.
 {{- define "quorate.refuseOldVolumes" -}}
 {{- $ := first . }}
 {{- $remedy := last . }}
-{{- range untilStep (int (index . 1)) 9 1 }}
+{{- range untilStep (int (index . 1)) (int (include "quorate.ordinalLimit" $)) 1 }}
 {{- $claim := printf "data-%s-%d" (include "quorate.name" $) . }}
 {{- if lookup "v1" "PersistentVolumeClaim" $.Release.Namespace $claim }}
 {{- fail (printf "the claim %s may have the data of an earlier cluster: %s" $claim $remedy) }}
@@ -110,7 +115,7 @@ had removed. Its cluster then continues. Without a request for a new one, the su
 {{- $listed := len (regexFindAll "=https?://" $file -1) }}
 {{- $hasData := false }}
 {{- $hasSurplus := false }}
-{{- range until 9 }}
+{{- range until (int (include "quorate.ordinalLimit" .)) }}
 {{- if lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s-%d" $name .) }}
 {{- $hasData = or $hasData (lt . $listed) }}
 {{- $hasSurplus = or $hasSurplus (ge . $replicas) }}
@@ -215,7 +220,7 @@ containers:
       - /etc/quorate/members/members
       - --wait=86400
       {{- if eq (last .) "wait-removed" }}
-      - --surplus={{ range $i, $ordinal := untilStep (int $.Values.replicas) 10 1 }}{{ if $i }},{{ end }}{{ include "quorate.peerUrl" (list $ $ordinal) }}{{ end }}
+      - --surplus={{ range $i, $ordinal := untilStep (int $.Values.replicas) (int (include "quorate.ordinalLimit" $)) 1 }}{{ if $i }},{{ end }}{{ include "quorate.peerUrl" (list $ $ordinal) }}{{ end }}
       {{- end }}
       {{- include "quorate.peerTlsFlags" $ | indent 6 }}
     volumeMounts:
