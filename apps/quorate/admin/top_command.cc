@@ -8,6 +8,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "cluster/key_space_calls.h"
 #include "cluster/status.h"
 #include "cluster/zookeeper_login.h"
 #include "codec/field_list.h"
@@ -15,6 +16,7 @@
 #include "dev/status_output.h"
 #include "net/client/rpc_client.h"
 #include "ranges/admin/key_text.h"
+#include "ranges/admin/messages.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
 #include "service/clients/client_usage.h"
@@ -57,6 +59,7 @@ TopColumn top_column_named(std::string_view name) {
 
 struct TopTables {
   std::array<std::vector<TopRow>, service::kUsageTables> tables;
+  std::vector<ranges::RangeReport> hot_keys;
   std::vector<Error> errors;       ///< of the members that are not included
   std::set<std::string> withheld;  ///< see UsageReport
 };
@@ -82,6 +85,18 @@ Result<service::UsageReport> fetch_usage(const ClusterClient& cluster, const Nod
     return fail(ErrorCode::invalid, member.endpoint + " sent a malformed report");
   }
   return *report;
+}
+
+/// The ranges that cannot split, because most of their requests go to one key. Empty for a caller who is not root.
+std::vector<ranges::RangeReport> fetch_hot_keys(const ClusterClient& cluster,
+                                                const std::vector<NodeResponse>& members) {
+  std::vector<ranges::RangeReport> all;
+  for (const std::string& response : call_key_spaces(cluster, members, service::kCommandMethod, ranges::kHotKeysCall)) {
+    const ranges::RangeList list = ranges::decode_range_list(response).value_or(ranges::RangeList());
+    all.insert(all.end(), list.ranges.begin(), list.ranges.end());
+  }
+  std::ranges::stable_sort(all, std::greater<>(), &ranges::RangeReport::load);
+  return all;
 }
 
 /// Fails if no member has sent its report.
@@ -110,6 +125,8 @@ Result<TopTables> collect_top(ClusterClient& cluster, std::string_view sort, std
   if (!top.errors.empty() && top.errors.size() == members.size()) {
     return std::unexpected(top.errors.front());
   }
+  top.hot_keys = fetch_hot_keys(cluster, members);
+  top.hot_keys.resize(std::min(top.hot_keys.size(), max_rows));
   const TopColumn column = top_column_named(sort);
   for (std::size_t i = 0; i < top.tables.size(); ++i) {
     std::vector<TopRow>& rows = top.tables[i];
@@ -133,11 +150,19 @@ std::string json_of(const TopTables& top) {
         .number("watches", static_cast<std::uint64_t>(row.watches))
         .done();
   };
+  const auto hot_key_json = [](const ranges::RangeReport& range) {
+    return json::Object()
+        .text("key", ranges::key_text(range.hot_key))
+        .number("range", range.descriptor.id.value())
+        .number("requests_per_second", range.load)
+        .done();
+  };
   const auto& [clients, users, prefixes] = top.tables;
   return json::Object()
       .add("clients", json::list(clients, row_json))
       .add("users", json::list(users, row_json))
       .add("prefixes", json::list(prefixes, row_json))
+      .add("hot_keys", json::list(top.hot_keys, hot_key_json))
       .add("withheld", json::texts(top.withheld))
       .add("errors", json::list(top.errors, [](const Error& error) { return json::text(error.text); }))
       .done();
@@ -156,7 +181,12 @@ std::string text_of(const TopTables& top) {
     }
     text += (i == 0 ? "" : "\n") + table_of(std::move(lines));
   }
-  return text;
+  std::vector<std::vector<std::string>> keys = {{"HOT KEY", "RANGE", "REQUESTS/S"}};
+  for (const ranges::RangeReport& range : top.hot_keys) {
+    keys.push_back(
+        {ranges::key_text(range.hot_key), std::to_string(range.descriptor.id.value()), std::to_string(range.load)});
+  }
+  return text + (top.hot_keys.empty() ? "" : "\n" + table_of(std::move(keys)));
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "cluster/cluster_json.h"
 #include "codec/json.h"
 #include "node/health/version_hold.h"
+#include "ranges/admin/blocker_text.h"
 #include "server/config/flag_values.h"
 
 namespace quorate {
@@ -119,11 +120,12 @@ ClusterStatus summarize_cluster(const std::vector<NodeResponse>& responses) {
   for (Finding& problem : health.findings) {
     const bool is_about_backups =
         problem.kind == health::kBackupFinding || problem.kind == health::kBackupFailureFinding;
-    // Past restarts and old backups do not affect clients, and must not fail the command: scripts wait for it to
-    // succeed.
+    const bool is_about_placement = problem.kind.starts_with(ranges::kBlockedFinding);
+    // Past restarts, old backups and blocked moves do not affect clients, and must not fail the command: scripts wait
+    // for it to succeed.
     if (problem.kind == health::kStandbyFinding) {
       status.standby = std::move(problem.headline);
-    } else if (problem.kind != "member_restarts" && !is_about_backups) {
+    } else if (problem.kind != "member_restarts" && !is_about_backups && !is_about_placement) {
       status.problems.push_back(std::move(problem.headline));
     }
   }

@@ -9,6 +9,7 @@
 #include "cluster/status.h"
 #include "codec/json.h"
 #include "range/subcommands.h"
+#include "ranges/admin/blocker_text.h"
 #include "ranges/admin/key_text.h"
 #include "ranges/admin/range_map.h"
 #include "server/command_line/output.h"
@@ -46,6 +47,16 @@ std::string step_json(const RangeClient& client, const ranges::Step& step) {
       .done();
 }
 
+bool is_blocked(const RangeReport& range) { return range.blocker.goal != ranges::Blocker::Goal::none; }
+
+std::string blocker_json(const RangeClient& client, const ranges::Blocker& blocker) {
+  return json::Object()
+      .text("goal", ranges::name_of(blocker.goal))
+      .text("cause", ranges::name_of(blocker.cause))
+      .text("node", client.name_of(blocker.node))
+      .done();
+}
+
 std::string range_json(const RangeClient& client, const RangeReport& range) {
   const ranges::Descriptor& descriptor = range.descriptor;
   return json::Object()
@@ -66,6 +77,7 @@ std::string range_json(const RangeClient& client, const RangeReport& range) {
       .number("load", range.load)
       .text("state", ranges::name_of(range.condition))
       .add("step", range.step ? step_json(client, *range.step) : "null")
+      .add("blocker", is_blocked(range) ? blocker_json(client, range.blocker) : "null")
       .done();
 }
 
@@ -90,6 +102,10 @@ std::string placement_text(const RangeClient& client, const RangeReport& range) 
   if (range.step) {
     return "range " + std::to_string(range.step->range.value()) + " " +
            ranges::step_text(*range.step, client.nodes().nodes) + "; why: " + range.step->reason;
+  }
+  if (is_blocked(range)) {
+    const auto& [goal, cause, node] = range.blocker;
+    return ranges::blocker_text(goal, cause, client.name_of(node)) + "; " + std::string(ranges::advice_for(cause));
   }
   switch (range.condition) {
     case ranges::Condition::no_majority: return "blocked until quorum is restored; run `quorate doctor` for advice";

@@ -1,10 +1,14 @@
 #include "ranges/admin/findings.h"
 
 #include <algorithm>
+#include <map>
+#include <set>
 #include <span>
 #include <string>
 
+#include "base/name_list.h"
 #include "base/text.h"
+#include "ranges/admin/blocker_text.h"
 #include "ranges/admin/key_spaces.h"
 #include "ranges/admin/key_text.h"
 
@@ -108,6 +112,65 @@ void diagnose_layout(const RangeStatistics& statistics, const PlacementOptions& 
   }
 }
 
+/// One finding for each cause, with the most urgent goal that it blocks.
+void diagnose_blockers(const RangeStatistics& statistics, std::vector<Finding>& findings) {
+  struct Blocked {
+    Blocker::Goal goal{};
+    std::vector<RangeId> ranges{};
+    std::set<NodeId> nodes{};
+  };
+  std::map<Blocker::Cause, Blocked> by_cause;
+  for (const auto& [range, blocker] : statistics.blocked) {
+    // The findings about missing replicas and about leaving nodes already ask for another node.
+    if (blocker != Blocker{Blocker::Goal::replication, Blocker::Cause::too_few_nodes}) {
+      Blocked& blocked = by_cause.try_emplace(blocker.cause, Blocked{blocker.goal}).first->second;
+      blocked.goal = std::min(blocked.goal, blocker.goal);
+      blocked.ranges.push_back(range);
+      blocked.nodes.insert(blocker.node);
+    }
+  }
+  for (const auto& [cause, blocked] : by_cause) {
+    std::vector<std::string> names;
+    for (const NodeTotals& one : statistics.nodes) {
+      if (blocked.nodes.contains(one.node.id)) {
+        names.push_back(one.node.name);
+      }
+    }
+    findings.push_back({.urgency = blocked.goal <= Blocker::Goal::free_space ? Urgency::soon : Urgency::later,
+                        .kind = std::string(kBlockedFinding) + std::string(name_of(cause)),
+                        .headline = "placement " + blocker_text(blocked.goal, cause, list_of_members(names)),
+                        .impact = ranges_have(blocked.ranges) + " to stay in place; see " + show_first(blocked.ranges),
+                        .advice = std::string(advice_for(cause)),
+                        .resolved_message = "placement is no longer blocked (" + std::string(name_of(cause)) + ")"});
+  }
+}
+
+bool is_reported_dead(const NodeView& node) { return node.health == NodeView::Health::dead && !node.is_up_for_others; }
+
+/// Reports the zones with several dead nodes, and returns them.
+std::set<std::string> diagnose_zones(const RangeStatistics& statistics, bool has_room, std::vector<Finding>& findings) {
+  std::map<std::string, std::vector<std::string>> dead;
+  for (const NodeTotals& one : statistics.nodes) {
+    if (is_reported_dead(one.node) && !one.node.zone.empty()) {
+      dead[one.node.zone].push_back(one.node.name);
+    }
+  }
+  std::set<std::string> zones;
+  for (const auto& [zone, names] : dead) {
+    if (names.size() > 1) {
+      zones.insert(zone);
+      findings.push_back({.kind = "node_dead",
+                          .headline = std::to_string(names.size()) + " nodes in zone " + zone +
+                                      " have been unreachable for so long that they are considered dead",
+                          .impact = has_room ? "their replicas move to other nodes" : "their replicas cannot be moved",
+                          .advice = "start " + list_of_members(names) +
+                                    ". For each that is permanently lost: `quorate range drain NODE --remove`",
+                          .resolved_message = "zone " + zone + " no longer has several dead nodes"});
+    }
+  }
+  return zones;
+}
+
 void diagnose_node(const NodeTotals& totals, bool has_room, std::vector<Finding>& findings) {
   const std::string& name = totals.node.name;
   const std::string remove = "`quorate range drain " + name + " --remove`";
@@ -119,7 +182,7 @@ void diagnose_node(const NodeTotals& totals, bool has_room, std::vector<Finding>
     replicas = "its replicas (" + std::to_string(totals.replicas) + ") " +
                (is_stuck ? "cannot be moved" : "move to other nodes");
   }
-  if (totals.node.health == NodeView::Health::dead && !totals.node.is_up_for_others) {
+  if (is_reported_dead(totals.node)) {
     findings.push_back({.kind = "node_dead",
                         .headline = "node " + name + " has been unreachable for so long that it is considered dead",
                         .impact = replicas,
@@ -162,9 +225,13 @@ std::vector<Finding> diagnose_ranges(const RangeStatistics& statistics, const Pl
   std::vector<Finding> findings;
   diagnose_availability(statistics, findings);
   diagnose_layout(statistics, options, has_room, findings);
+  const std::set<std::string> reported_zones = diagnose_zones(statistics, has_room, findings);
   for (const NodeTotals& totals : statistics.nodes) {
-    diagnose_node(totals, has_room, findings);
+    if (!is_reported_dead(totals.node) || !reported_zones.contains(totals.node.zone)) {
+      diagnose_node(totals, has_room, findings);
+    }
   }
+  diagnose_blockers(statistics, findings);
   // Add the key space to the text, or a finding would be dropped as a duplicate of the raw key space's finding. A dead
   // node is the exception: it is one problem, and should be reported once.
   for (Finding& finding : findings) {

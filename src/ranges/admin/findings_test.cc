@@ -97,6 +97,26 @@ TEST_F(RangeFindings, ReplicasAreNotApartOnlyIfTheyCouldBe) {
   EXPECT_EQ(kinds(), "ranges_not_apart");
 }
 
+TEST_F(RangeFindings, ABlockerIsNamedOnceItHasLasted) {
+  add_range({1, 2, 3}, 1);
+  add_range({1, 2, 3}, 1);
+  nodes[3].takes_replicas = false;
+  ASSERT_EQ(kinds(), "placement_blocked_disk_slow");
+  EXPECT_EQ(findings()[0].headline, "placement cannot balance the replica counts: the disk is slow on n4");
+  GracePeriodFilter filter(std::chrono::seconds(3));
+  EXPECT_TRUE(filter.filter(statistics(), Instant()).blocked.empty());
+  EXPECT_EQ(filter.filter(statistics(), Instant() + std::chrono::seconds(3)).blocked.size(), 2U);
+}
+
+TEST_F(RangeFindings, TheDeadNodesOfAZoneAreOneFinding) {
+  for (NodeView* node : {&nodes[2], &nodes[3]}) {
+    node->zone = "b";
+    node->health = NodeView::Health::dead;
+  }
+  ASSERT_EQ(kinds(), "node_dead");
+  EXPECT_TRUE(findings()[0].headline.starts_with("2 nodes in zone b "));
+}
+
 TEST_F(RangeFindings, ShortTroubleOfOneRangeAfterAnotherIsNone) {
   using std::chrono::seconds;
   GracePeriodFilter trouble(seconds(3));

@@ -56,6 +56,10 @@ constexpr auto kRangeReportFields = [](auto& field, auto& range) {
   field(5, range.load);
   field(6, range.condition);
   field(8, range.pending);
+  field.if_set(9, range.blocker.goal);
+  field.if_set(10, range.blocker.cause);
+  field.if_set(11, range.blocker.node);
+  field.if_set(12, range.hot_key);
   field.nested_if_set(7, range.step, encode_operator_step, decode_operator_step);
 };
 constexpr auto kRangeListFields = [](auto& field, auto& list) {

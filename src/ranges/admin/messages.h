@@ -27,6 +27,7 @@ inline constexpr std::string_view kSetAsideCall = "set-aside";  ///< response: S
 // The following calls require the root role. They may be retried after ErrorCode::busy.
 inline constexpr std::string_view kAdminCommandCall = "order";  ///< request: AdminCommand
 inline constexpr std::string_view kPlanCall = "plan";           ///< request: RecoverCommand; response: RecoveryPlan
+inline constexpr std::string_view kHotKeysCall = "hot-keys";    ///< response: RangeList, of the ranges with a hot key
 inline constexpr std::string_view kDumpCall = "dump";           ///< raw only; request: Dump; response: Reply
 /// These two have a SetAsideQuery as their request, and fail with ErrorCode::foreign on any other node than it names.
 inline constexpr std::string_view kReadSetAsideCall = "read-set-aside";  ///< response: Reply
@@ -61,6 +62,8 @@ struct RangeReport {
   Condition condition = Condition::ok;
   std::optional<Step> step{};
   std::vector<NodeId> pending{};  ///< voters that are not caught up
+  Blocker blocker{};              ///< its goal is none if nothing is blocked
+  std::string hot_key{};          ///< see RangeView; only for kHotKeysCall
 };
 
 struct RangeList {

@@ -46,6 +46,8 @@ void AdminRpcHandlers::add_to(service::OperatorCalls& calls) {
   add(kMapCall, false, &AdminRpcHandlers::serve_map);
   add(kAdminCommandCall, true, &AdminRpcHandlers::serve_admin_command);
   add(kPlanCall, true, &AdminRpcHandlers::serve_plan);
+  add(kHotKeysCall, true, &AdminRpcHandlers::serve_hot_keys);
+  calls[call_name(kind(), kHotKeysCall)].is_polled = true;
   add(kSetAsideCall, false, &AdminRpcHandlers::serve_set_aside);
   add(kReadSetAsideCall, true, &AdminRpcHandlers::serve_read_set_aside);
   calls[call_name(kind(), kReadSetAsideCall)].is_polled = true;
@@ -105,6 +107,7 @@ Result<RangeList> AdminRpcHandlers::list_ranges(const ListQuery& query) const {
     steps.emplace(step.range, &step);
     steps.emplace(step.source, &step);
   }
+  const std::map<RangeId, Blocker>& blocked = statistics_.current().blocked;
   RangeList list;
   std::size_t key_bytes = 0;
   for (auto at = range_table.ranges.find(first->descriptor.start); at != range_table.ranges.end(); ++at) {
@@ -115,6 +118,7 @@ Result<RangeList> AdminRpcHandlers::list_ranges(const ListQuery& query) const {
     }
     const RangeView view = space_.view_of(at->second);
     const auto step = steps.find(view.descriptor->id);
+    const auto blocker = blocked.find(view.descriptor->id);
     list.ranges.push_back({.descriptor = with_user_keys(*view.descriptor),
                            .left = at == range_table.ranges.begin() ? RangeId() : std::prev(at)->second.descriptor.id,
                            .leader = view.leader,
@@ -122,7 +126,8 @@ Result<RangeList> AdminRpcHandlers::list_ranges(const ListQuery& query) const {
                            .load = view.load,
                            .condition = condition_of(view, nodes, replicas()),
                            .step = step == steps.end() ? std::nullopt : std::optional(*step->second),
-                           .pending = {view.pending.begin(), view.pending.end()}});
+                           .pending = {view.pending.begin(), view.pending.end()},
+                           .blocker = blocker == blocked.end() ? Blocker() : blocker->second});
     key_bytes += at->first.size();
   }
   return list;
@@ -139,6 +144,19 @@ void AdminRpcHandlers::serve_list(const Buffer& request, Done done) {
 void AdminRpcHandlers::serve_map(const Buffer& request, Done done) {
   const std::optional<MapQuery> query = decode_map_query(request.view());
   done(query ? Result<std::string>(draw_map(*query, list_nodes(), space_.ranges(), space_.steps())) : malformed());
+}
+
+void AdminRpcHandlers::serve_hot_keys(const Buffer& /*request*/, Done done) {
+  RangeList list;
+  for (const RangeView& range : space_.ranges()) {
+    if (!range.hot_key.empty() && !range.leader.is_none()) {
+      list.ranges.push_back({.descriptor = with_user_keys(*range.descriptor),
+                             .leader = range.leader,
+                             .load = range.load,
+                             .hot_key = std::string(range.hot_key)});
+    }
+  }
+  done(encode_call(list));
 }
 
 // ---- replicas that are set aside ------------------------------------------------------------------------

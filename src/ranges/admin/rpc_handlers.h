@@ -64,6 +64,7 @@ class AdminRpcHandlers {
 
   void serve_nodes(const Buffer& request, Done done);
   void serve_list(const Buffer& request, Done done);
+  void serve_hot_keys(const Buffer& request, Done done);
   void serve_map(const Buffer& request, Done done);
   void serve_admin_command(const Buffer& request, Done done);
   void serve_plan(const Buffer& request, Done done);

@@ -99,7 +99,7 @@ Condition condition_of(const RangeView& range, std::span<const NodeView> nodes, 
 
 RangeStatistics compute_statistics(std::span<const NodeView> nodes, std::span<const RangeView> ranges,
                                    const PlacementOptions& options) {
-  RangeStatistics statistics{.ranges = ranges.size()};
+  RangeStatistics statistics{.ranges = ranges.size(), .blocked = find_blockers(nodes, ranges, options)};
   std::vector<const NodeView*> some;
   for (const NodeView& node : nodes) {
     if (statistics.nodes.emplace_back(NodeTotals{.node = node}).is_usable()) {
@@ -148,19 +148,22 @@ RangeStatistics compute_statistics(std::span<const NodeView> nodes, std::span<co
 }
 
 RangeStatistics GracePeriodFilter::filter(RangeStatistics statistics, Instant now) {
-  std::map<RangeId, Instant> since;
   is_waiting_ = false;
+  // `before` has the problems of the last call with their beginnings, and `present` gets those of this call.
+  const auto is_young = [&](const auto& before, auto& present, auto problem) {
+    const auto known = before.find(problem);
+    const Instant began = present[problem] = known == before.end() ? now : known->second;
+    is_waiting_ = is_waiting_ || now - began < grace_period_;
+    return now - began < grace_period_;
+  };
+  const auto since = std::exchange(since_, {});
   for (auto* list : {&statistics.no_majority, &statistics.no_leader, &statistics.lost_child, &statistics.not_isolated,
                      &statistics.too_large}) {
-    std::erase_if(*list, [&](RangeId range) {
-      const auto known = since_.find(range);
-      const Instant began = since[range] = known == since_.end() ? now : known->second;
-      const bool is_young = now - began < grace_period_;
-      is_waiting_ = is_waiting_ || is_young;
-      return is_young;
-    });
+    std::erase_if(*list, [&](RangeId range) { return is_young(since, since_, range); });
   }
-  since_ = std::move(since);
+  const auto blocked_since = std::exchange(blocked_since_, {});
+  std::erase_if(statistics.blocked,
+                [&](const auto& one) { return is_young(blocked_since, blocked_since_, one.second.cause); });
   return statistics;
 }
 

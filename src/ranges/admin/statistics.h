@@ -18,6 +18,7 @@
 
 #include "base/time.h"
 #include "env/clock.h"
+#include "ranges/placement/blockers.h"
 #include "ranges/placement/placement.h"
 
 namespace quorate::ranges {
@@ -66,6 +67,7 @@ struct RangeStatistics {
   std::vector<RangeId> under_replicated{};
   std::vector<RangeId> not_isolated{};  ///< two voters share a zone or a host, although that could be avoided
   std::vector<RangeId> too_large{};     ///< larger than four times the maximum range size
+  std::map<RangeId, Blocker> blocked{};
 };
 
 [[nodiscard]] RangeStatistics compute_statistics(std::span<const NodeView> nodes, std::span<const RangeView> ranges,
@@ -84,6 +86,7 @@ class GracePeriodFilter {
  private:
   const Duration grace_period_;
   std::map<RangeId, Instant> since_;
+  std::map<Blocker::Cause, Instant> blocked_since_;
   bool is_waiting_ = false;
 };
 

@@ -243,6 +243,10 @@ Status complete_ranges_settings(KeySpacesSettings& settings, server::ServerOptio
                 "--tikv-raw-listen and --tikv-txn-listen need separate ports: they serve different key spaces");
   }
   raw.key_space.host = server.host_label;
+  if (const std::uint32_t split_load = raw.key_space.split_load; split_load != 0) {
+    std::uint32_t& hot_load = raw.key_space.placement.hot_load;
+    hot_load = std::min(hot_load, split_load - split_load / 3);  // the parts of a split must count as hot
+  }
   transactional.tls = raw.tls;
   transactional.trusts_client_urls = raw.trusts_client_urls;
   transactional.serves_etcd_api = raw.serves_etcd_api;

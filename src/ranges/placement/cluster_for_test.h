@@ -31,6 +31,7 @@ struct ModelCluster {
     std::int64_t size_bytes = 0;
     std::int64_t leaders = 0;
     std::int64_t load = 0;
+    std::int64_t replica_load = 0;
   };
 
   explicit ModelCluster(std::size_t size) {
@@ -129,6 +130,7 @@ struct ModelCluster {
     for (const auto& [id, one] : ranges) {
       for (const NodeId voter : one.descriptor.voters) {
         ++all[voter].replicas;
+        all[voter].replica_load += one.view.sustained_load;
         all[voter].size_bytes += static_cast<std::int64_t>(one.view.size_bytes);
       }
       ++all[one.view.leader].leaders;

@@ -14,11 +14,6 @@ namespace {
 
 /// Two nodes may differ by this percentage of the mean number of leaders.
 constexpr std::int64_t kLeaderTolerancePercent = 3;
-/// Load is moved only to a node whose load is at most this percentage of the hot node's.
-constexpr std::int64_t kColderPercent = 75;
-/// Leaderships are exchanged between two nodes only if that moves more than this percentage of
-/// PlacementOptions::hot_load.
-constexpr std::int64_t kMinShiftPercent = 1;
 
 class LeaderBalance {
  public:
@@ -28,7 +23,8 @@ class LeaderBalance {
         transferable_(layout.nodes().size() * layout.nodes().size()) {
     for (Range& range : layout.ranges()) {
       for (const Node* voter : range.is_idle() ? range.voters : Nodes()) {
-        if (voter != range.leader && voter->view->leader_rank == range.leader->view->leader_rank) {
+        const bool is_as_fit = voter->accepts_more() && voter->view->leader_rank == range.leader->view->leader_rank;
+        if (voter != range.leader && is_as_fit) {
           between(*range.leader, *voter).push_back(&range);
         }
       }
@@ -124,7 +120,7 @@ class LeaderBalance {
     std::ranges::sort(nodes_, {}, [](const Node* node) { return std::pair(-node->load, node->index); });
     for (Node* const from : nodes_) {
       for (auto to = nodes_.rbegin(); *to != from && from->load >= layout_.options().hot_load; ++to) {
-        if (100 * (*to)->load <= kColderPercent * from->load && exchange_for_load(*from, **to)) {
+        if (is_much_colder((*to)->load, from->load) && exchange_for_load(*from, **to)) {
           return true;
         }
       }
@@ -143,9 +139,8 @@ class LeaderBalance {
   }
 
   bool exchange_for_load(const Node& from, const Node& to) {
-    const Exchange exchange =
-        choose_exchange(offers(from, to), offers(to, from), from.leaders <= to.leaders, from.load - to.load,
-                        layout_.options().hot_load * kMinShiftPercent / 100 + 1);
+    const Exchange exchange = choose_exchange(offers(from, to), offers(to, from), from.leaders <= to.leaders,
+                                              from.load - to.load, min_load_shift(layout_.options()));
     if (exchange.given == nullptr) {
       return false;
     }

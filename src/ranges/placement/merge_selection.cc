@@ -1,11 +1,17 @@
 #include "ranges/placement/merge_selection.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <span>
 #include <string>
 
 namespace quorate::ranges::placement {
 namespace {
+
+bool has_lagging_voter(const Range& range) {
+  return range.copies_up < range.voters_up ||
+         std::ranges::any_of(range.voters, [](const Node* voter) { return voter->is_up() && voter->awaits_copy(); });
+}
 
 /// True if `right` is small and cold enough to be merged into its neighbour `left`. The result must stay well below the
 /// split size. `left` must not be hot, because a merge pauses it.
@@ -14,6 +20,9 @@ bool should_merge(const Range& left, const Range& right, const PlacementOptions&
     return false;
   }
   if (!left.is_idle() || !right.is_idle()) {
+    return false;
+  }
+  if (has_lagging_voter(left) || has_lagging_voter(right)) {
     return false;
   }
   if (left.view->size_bytes + right.view->size_bytes > options.range_max_bytes / 2 ||

@@ -1,7 +1,5 @@
 #include "ranges/placement/placement.h"
 
-#include <algorithm>
-
 #include "ranges/placement/leader_balance.h"
 #include "ranges/placement/merge_selection.h"
 #include "ranges/placement/projected_cluster.h"
@@ -20,11 +18,7 @@ std::vector<Step> plan(std::span<const NodeView> nodes, std::span<const RangeVie
   const bool is_repaired = placement::repair(layout);
   placement::drain_leaders(layout);
   placement::relieve_full_disks(layout);
-  // Balancing would take snapshot slots and bandwidth from the replicas that are catching up.
-  const auto waits_for_copy = [](const placement::Range& range) {
-    return range.leader != nullptr && range.copies_up < range.voters_up;
-  };
-  if (options.balances && std::ranges::none_of(layout.ranges(), waits_for_copy)) {
+  if (options.balances && layout.node_awaiting_copy() == nullptr) {
     placement::merge_small_ranges(layout);
     if (is_repaired) {
       placement::balance_replicas(layout);

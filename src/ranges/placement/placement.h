@@ -19,7 +19,7 @@ struct PlacementOptions {
   std::uint64_t range_max_bytes = 96U << 20;
   /// A cold range up to this size merges into its left neighbour, if both together have at most half the maximum.
   std::uint64_t merge_max_bytes = 8U << 20;
-  std::uint32_t hot_load = 2000;    ///< Requests per second above which a node's leaders are balanced by load.
+  std::uint32_t hot_load = 2000;    ///< requests per second above which a node's load is balanced
   std::size_t moves_per_node = 64;  ///< max concurrent moves to one node; fewer if the ranges are large
   std::size_t max_transfers = 256;  ///< max concurrent leadership transfers
   std::size_t max_merges = 16;      ///< max concurrent merges
@@ -51,6 +51,7 @@ struct NodeView {
   /// the reserve; 2: it responds slowly. A healthy node has kHealthyRank plus its leader priority.
   std::uint64_t leader_rank = kHealthyRank;
   bool takes_replicas = true;  ///< false while its disk is slow or below its reserve, or transfers to it fail
+  bool is_full = false;        ///< it takes no replicas because it is short of disk space, inodes or memory
   std::int64_t room_bytes = INT64_MAX / 2;  ///< the disk space that balancing may fill; may be negative
   std::int64_t excess_bytes = 0;            ///< if positive, replicas of this size should leave before the disk is full
   bool is_up_for_others = false;            ///< the node that made this view has no link to it, but another node has
@@ -71,6 +72,10 @@ struct RangeView {
   std::span<const NodeId> next_voters{};
   /// The leader may know of a change of voters that neither the descriptor nor `next_voters` shows.
   bool is_stale = false;
+  /// Like `load`, but without short bursts and dips. Replicas move by this one, because a move is expensive.
+  std::uint32_t sustained_load = 0;
+  /// The key that gets most requests of a hot range, so that no split helps; usually empty. It may be truncated.
+  ByteView hot_key{};
 
   [[nodiscard]] bool is_pending(NodeId voter) const { return std::ranges::find(pending, voter) != pending.end(); }
 };

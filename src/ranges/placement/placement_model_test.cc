@@ -31,14 +31,35 @@ class RandomPlacement {
       begin_steps();
       end_steps(/*may_fail=*/true);
     }
+    settle();
+    check_goals();
+  }
+
+  /// Some nodes are slow, and the measured loads keep changing by up to 10 %. The moves must still end.
+  void run_with_noise() {
+    for (NodeView& node : cluster_.nodes) {
+      node.takes_replicas = below(5) != 0;
+    }
+    int rounds_with_moves = 0;
+    for (int round = 0; round < 60; ++round) {
+      for (auto& [id, range] : cluster_.ranges) {
+        range.view.sustained_load = static_cast<std::uint32_t>(range.view.load * (90 + below(21)) / 100);
+      }
+      const int moves_before = moves_;
+      settle();
+      rounds_with_moves += round >= 20 && moves_ != moves_before ? 1 : 0;
+    }
+    EXPECT_LE(rounds_with_moves, 3) << "noise may reveal a last gain, but must not keep replicas moving";
+  }
+
+ private:
+  void settle() {
     for (int round = 0; begin_steps() || !cluster_.in_progress.empty(); ++round) {
       ASSERT_LT(round, 3000) << "it does not end: " << cluster_.in_progress.back().reason;
       end_steps(/*may_fail=*/false);
     }
-    check_goals();
   }
 
- private:
   std::size_t below(std::size_t limit) { return random_() % limit; }
   [[nodiscard]] bool is_usable(NodeId id) { return cluster_.is_up(id) && !cluster_.node(id).is_draining; }
 
@@ -55,6 +76,7 @@ class RandomPlacement {
     }
     ModelCluster::Range& range = cluster_.add_range({voters.begin(), voters.end()}, below(2) * below(100U << 20));
     range.view.load = static_cast<std::uint32_t>(below(below(4) == 0 ? 4000 : 10));
+    range.view.sustained_load = range.view.load;
     range.view.is_cold = range.view.load < 3;
     range.descriptor.is_manual_split = below(3) == 0;
   }
@@ -97,6 +119,9 @@ class RandomPlacement {
     } else if (step.kind == Step::Kind::move) {
       EXPECT_TRUE(std::ranges::is_sorted(step.voters) && cluster_.has_majority(step.voters)) << step.reason;
       EXPECT_TRUE(std::ranges::all_of(step.voters, [&](NodeId id) { return range.has_voter(id) || is_usable(id); }));
+      ++moves_;
+      EXPECT_TRUE(std::ranges::all_of(
+          step.voters, [&](NodeId id) { return range.has_voter(id) || cluster_.node(id).takes_replicas; }));
       const auto is_alive = [&](NodeId id) { return cluster_.node(id).health != NodeView::Health::dead; };
       EXPECT_GE(std::ranges::count_if(step.voters, is_alive),
                 std::min(std::ranges::count_if(range.voters, is_alive),
@@ -158,12 +183,20 @@ class RandomPlacement {
   std::mt19937_64 random_;
   const std::size_t zones_;  ///< 0: no labels
   ModelCluster cluster_;
+  int moves_ = 0;
 };
 
 TEST(PlacementModel, ReachesItsGoalsSafelyAndThenIsSilent) {
   for (std::uint64_t seed = 1; seed <= 300 && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
     RandomPlacement(seed).run();
+  }
+}
+
+TEST(PlacementModel, SettlesWithSlowNodesAndNoisyLoads) {
+  for (std::uint64_t seed = 1; seed <= 100 && !HasFailure(); ++seed) {
+    SCOPED_TRACE(seed);
+    RandomPlacement(seed).run_with_noise();
   }
 }
 

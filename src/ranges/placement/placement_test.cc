@@ -42,6 +42,55 @@ TEST(Placement, ASickNodeLosesItsLeadersAndGetsNoReplicas) {
   EXPECT_EQ(cluster.shares(&Share::leaders), (std::vector<std::int64_t>{0, 6, 6, 0}));
 }
 
+TEST(Placement, SlowNodesBlockNoMoves) {
+  for (const std::uint64_t slow : {1U, 2U, 3U}) {
+    ModelCluster cluster = cluster_on_first_three(6, 60);
+    for (std::uint64_t id = 1; id <= slow; ++id) {
+      cluster.node(id).leader_rank = 0;
+      cluster.node(id).takes_replicas = false;
+    }
+    cluster.settle();
+    EXPECT_EQ(cluster.shares(&Share::replicas), std::vector<std::int64_t>(6, 30)) << slow;
+  }
+}
+
+TEST(Placement, ALaggingNodeGetsNothingAndBlocksNoMoves) {
+  ModelCluster cluster = cluster_on_first_three(6, 60);
+  const std::vector pending{NodeId(3), NodeId(6)};
+  cluster.add_range(node_ids({4, 5, 6}));
+  for (auto& [id, range] : cluster.ranges) {
+    range.view.pending = pending;
+  }
+  const std::vector<Step> steps = cluster.plan();
+  EXPECT_GT(std::ranges::count(steps, move, &Step::kind), 50);
+  for (const Step& step : steps) {
+    EXPECT_TRUE(step.leader != NodeId(3) && step.leader != NodeId(6)) << step.reason;
+    EXPECT_TRUE(step.range == RangeId(61) || std::ranges::count(step.voters, NodeId(6)) == 0) << step.reason;
+  }
+}
+
+TEST(Placement, ASlowNodeThatAwaitsACopyKeepsItsReplicasButBlocksNoOthers) {
+  ModelCluster cluster = cluster_on_first_three(4, 8);
+  const std::vector pending{NodeId(3)};
+  cluster.range(5).view.pending = pending;
+  cluster.range(2).view.is_cold = true;
+  cluster.node(3).has_uninitialized_replicas = true;
+  cluster.node(3).takes_replicas = false;
+  EXPECT_EQ(cluster.settle()[merge], 0);
+  EXPECT_EQ(cluster.shares(&Share::replicas), (std::vector<std::int64_t>{6, 5, 8, 5}));
+}
+
+TEST(Placement, TheOnlyVoterThatIsCaughtUpStays) {
+  ModelCluster cluster = cluster_on_first_three(4, 8);
+  const std::vector pending{NodeId(2), NodeId(3)};
+  for (auto& [id, range] : cluster.ranges) {
+    range.view.pending = pending;
+  }
+  const std::vector<Step> steps = cluster.plan();
+  ASSERT_FALSE(steps.empty());
+  EXPECT_TRUE(std::ranges::all_of(steps, [](const Step& step) { return step.voters.front() == NodeId(1); }));
+}
+
 TEST(Placement, ASickNodeLosesItsLeadersEvenToDrainingNodes) {
   ModelCluster cluster = cluster_on_first_three(3, 12);
   cluster.node(1).leader_rank = 0;
@@ -90,7 +139,9 @@ TEST(Placement, APendingVoterIsNoCopy) {
   ASSERT_FALSE(needs(cluster.nodes, cluster.views(), NodeId(1)));
   const std::vector pending{NodeId(3)};
   cluster.range(5).view.pending = pending;
+  cluster.node(3).has_uninitialized_replicas = true;
   EXPECT_TRUE(plan(cluster.nodes, cluster.views(), {}, cluster.options).empty()) << "balancing waits for the copy";
+  cluster.node(3).has_uninitialized_replicas = false;
   EXPECT_TRUE(needs(cluster.nodes, cluster.views(), NodeId(1)));
   EXPECT_FALSE(needs(cluster.nodes, cluster.views(), NodeId(3)));
 }
@@ -238,6 +289,67 @@ TEST(Placement, SpreadsHotRangesAndIgnoresNoise) {
     range.view.load = range.view.leader == NodeId(1) ? 1400 : 900;
   }
   EXPECT_TRUE(cluster.plan().empty()) << "no range is clearly hotter than another";
+}
+
+/// Nine nodes in `zones` zones, with even counts. The first six ranges are on n1 to n3.
+ModelCluster cluster_with_hot_ranges(std::uint64_t zones, std::initializer_list<std::uint32_t> loads) {
+  ModelCluster cluster(9);
+  for (NodeView& node : cluster.nodes) {
+    node.zone = std::to_string(node.id.value() % zones);
+  }
+  for (const std::uint64_t first : {1U, 4U, 7U}) {
+    for (int i = 0; i < 30; ++i) {
+      cluster.add_range(node_ids({first, first + 1, first + 2}));
+    }
+  }
+  std::uint64_t id = 0;
+  for (const std::uint32_t load : loads) {
+    RangeView& view = cluster.range(++id).view;
+    view.load = view.sustained_load = load;
+  }
+  return cluster;
+}
+
+TEST(Placement, SpreadsTheReplicasOfHotRangesWithinTheirZones) {
+  for (const std::uint64_t zones : {3U, 9U}) {
+    ModelCluster cluster = cluster_with_hot_ranges(zones, {2000, 2000, 2000, 2000, 2000, 2000});
+    EXPECT_EQ(cluster.settle()[move], 24) << "twelve hot replicas, and a cold one in return for each";
+    EXPECT_EQ(cluster.shares(&Share::replica_load), std::vector<std::int64_t>(9, 4000));
+    EXPECT_EQ(cluster.gap(&Share::replicas), 0);
+  }
+}
+
+TEST(Placement, MovesNoReplicaForOneHotRangeOrALightLoadOrABurst) {
+  EXPECT_EQ(cluster_with_hot_ranges(3, {12'000}).settle()[move], 0);
+  EXPECT_EQ(cluster_with_hot_ranges(3, {300, 300, 300, 300, 300, 300}).settle()[move], 0);
+  ModelCluster cluster = cluster_with_hot_ranges(3, {});
+  cluster.range(1).view.load = cluster.range(2).view.load = 5000;
+  EXPECT_EQ(cluster.settle()[move], 0);
+}
+
+TEST(Placement, IgnoresAGapThatCountingErrorsExplain) {
+  ModelCluster cluster = cluster_with_hot_ranges(3, {10, 5});
+  cluster.options.hot_load = 10;
+  cluster.range(31).view.sustained_load = cluster.range(61).view.sustained_load = 8;
+  EXPECT_EQ(cluster.settle()[move], 0);
+}
+
+TEST(Placement, ASlowNodeGivesHotReplicasAwayAndTakesNoneBack) {
+  ModelCluster cluster = cluster_with_hot_ranges(3, {2000, 2000, 2000, 2000, 2000, 2000});
+  cluster.node(1).takes_replicas = false;
+  cluster.settle();
+  EXPECT_EQ(cluster.shares(&Share::replica_load).front(), 4000);
+  EXPECT_EQ(cluster.shares(&Share::replicas).front(), 26);
+}
+
+TEST(Placement, BalancingSizesOverloadsNoNode) {
+  ModelCluster cluster(2);
+  cluster.options.replicas = 1;
+  for (int i = 0; i < 4; ++i) {
+    cluster.add_range(node_ids({1}), 90U << 20).view.sustained_load = 1000;
+    cluster.add_range(node_ids({2})).view.sustained_load = i == 3 ? 4000 : 0;
+  }
+  EXPECT_EQ(cluster.settle()[move], 0);
 }
 
 TEST(Placement, WaitsWhileLeadersAreUnknown) {

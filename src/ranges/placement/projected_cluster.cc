@@ -19,6 +19,7 @@ constexpr std::size_t kRangesPerUnknownLeader = 50;
 void count_replica(Node& node, const Range& range, int times) {
   node.replicas += times;
   node.size_bytes += times * range.size_bytes();
+  node.replica_load += times * range.sustained_load();
 }
 
 void count_leader(Node* node, const Range& range, int times) {
@@ -73,6 +74,9 @@ void ProjectedCluster::add_nodes(std::span<const NodeView> nodes) {
     };
     nodes_.push_back(
         {.view = &view, .index = index, .zone = first_with(&NodeView::zone), .host = first_with(&NodeView::host)});
+    if (nodes_.back().is_active()) {
+      active_.push_back(&nodes_.back());
+    }
     if (nodes_.back().is_usable()) {
       usable_.push_back(&nodes_.back());
     }
@@ -96,6 +100,7 @@ void ProjectedCluster::add_ranges(std::span<const RangeView> ranges) {
         count_replica(*voter, range, 1);
         range.voters_up += voter->is_up() ? 1U : 0U;
         range.copies_up += voter->is_up() && !view.is_pending(id) ? 1U : 0U;
+        voter->lags = voter->lags || (!view.leader.is_none() && view.is_pending(id));
         range.leader = id == view.leader && voter->is_up() ? voter : range.leader;
       }
     }
@@ -123,6 +128,11 @@ void ProjectedCluster::count_in_progress(std::span<const Step> in_progress) {
       count(step, *range, step.kind == Step::Kind::merge ? named[step.source] : nullptr);
     }
   }
+}
+
+const Node* ProjectedCluster::node_awaiting_copy() const {
+  const auto found = std::ranges::find_if(usable_, &Node::awaits_copy);
+  return found == usable_.end() ? nullptr : *found;
 }
 
 Node* ProjectedCluster::find(NodeId id) {

@@ -7,6 +7,7 @@
 //   2. A range gets at most one step (see `is_free`). Its own fields show the state before that step.
 // An instance serves one call of plan(), and points into its arguments.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -25,21 +26,31 @@ struct Node {
   std::size_t host = 0;   ///< identifies the node's host: the index of the first node on it
   std::int64_t replicas = 0;
   std::int64_t size_bytes = 0;
+  std::int64_t replica_load = 0;  ///< total sustained load of the ranges in which this node votes
   std::int64_t leaders = 0;
   std::int64_t load = 0;              ///< total load of the ranges that this node leads
   std::size_t incoming_replicas = 0;  ///< replicas that are being moved to this node
   std::uint64_t incoming_bytes = 0;
   std::int64_t outgoing_bytes = 0;
+  bool lags = false;  ///< the node is a pending voter of some range
 
   [[nodiscard]] bool is_up() const { return view->health == NodeView::Health::up; }
   [[nodiscard]] bool is_dead() const { return view->health == NodeView::Health::dead; }
+  /// True if balancing may take replicas from the node, however slow or full it is.
+  [[nodiscard]] bool is_active() const { return is_up() && !view->is_draining; }
   /// True if the node may receive replicas and leaderships.
-  [[nodiscard]] bool is_usable() const { return is_up() && !view->is_draining && view->takes_replicas; }
+  [[nodiscard]] bool is_usable() const { return is_active() && view->takes_replicas; }
+  /// True if balancing may add to the node's work. A repair is urgent, and uses a node that lags too.
+  [[nodiscard]] bool accepts_more() const { return is_usable() && !lags; }
+  /// True if the node may wait for the first copy of a split's child. It then needs its replica of the parent.
+  [[nodiscard]] bool awaits_copy() const { return lags && view->has_uninitialized_replicas; }
   /// False if the node is dead or draining, so that its replicas must move to other nodes.
   [[nodiscard]] bool stays() const { return !is_dead() && !view->is_draining; }
   [[nodiscard]] std::string name() const;
 };
 using Nodes = std::span<Node* const>;
+
+[[nodiscard]] constexpr std::size_t majority_of(std::size_t voters) { return voters / 2 + 1; }
 
 struct Range {
   const RangeView* view = nullptr;
@@ -53,15 +64,21 @@ struct Range {
 
   [[nodiscard]] const Descriptor& descriptor() const { return *view->descriptor; }
   [[nodiscard]] std::int64_t size_bytes() const { return static_cast<std::int64_t>(view->size_bytes); }
+  [[nodiscard]] std::int64_t sustained_load() const { return view->sustained_load; }
+  /// A range that has just split off is not cold, although its sustained load is still 0.
+  [[nodiscard]] std::int64_t highest_load() const { return std::max(view->load, view->sustained_load); }
   [[nodiscard]] bool has_voter(const Node& node) const;
   /// True if a placement step may start (`is_free`), and neither a membership change nor a merge has begun.
   [[nodiscard]] bool is_idle() const { return is_free && descriptor().is_steady() && !view->is_merging; }
+  /// True if balancing may replace this voter. The move needs a majority of the new voters that is caught up.
+  [[nodiscard]] bool can_spare(const Node& leaving) const {
+    const bool is_copy = leaving.is_up() && !view->is_pending(leaving.view->id);
+    return copies_up + (is_copy ? 0 : 1) >= majority_of(voters.size()) && !leaving.awaits_copy();
+  }
   /// A hash of the range id that breaks ties between equally good ranges. It spreads the choices over the key space,
   /// because neighbouring ranges are often hot at the same time.
   [[nodiscard]] std::uint64_t tie_breaker() const { return descriptor().id.value() * 0x9E3779B97F4A7C15ULL; }
 };
-
-[[nodiscard]] constexpr std::size_t majority_of(std::size_t voters) { return voters / 2 + 1; }
 
 /// The step with which a search walks through candidate ranges, so that it examines at most 256 of them.
 [[nodiscard]] constexpr std::size_t sample_stride(std::size_t candidates) { return 1 + candidates / 256; }
@@ -82,7 +99,11 @@ class ProjectedCluster {
 
   [[nodiscard]] const PlacementOptions& options() const { return options_; }
   [[nodiscard]] std::span<Node> nodes() { return nodes_; }
+  [[nodiscard]] Nodes active() const { return active_; }
   [[nodiscard]] Nodes usable() const { return usable_; }
+  /// A usable node that awaits a copy; null if there is none.
+  /// Balancing pauses meanwhile, because it would take snapshot slots and bandwidth from that node.
+  [[nodiscard]] const Node* node_awaiting_copy() const;
   /// All ranges, sorted by key.
   [[nodiscard]] std::span<Range> ranges() { return ranges_; }
   /// Null if the node is not in the cluster.
@@ -127,6 +148,7 @@ class ProjectedCluster {
 
   const PlacementOptions& options_;
   std::vector<Node> nodes_;
+  std::vector<Node*> active_;
   std::vector<Node*> usable_;
   std::vector<Node*> voters_;  ///< the voters of all ranges, in one allocation
   std::vector<Range> ranges_;

@@ -9,30 +9,10 @@
 #include <vector>
 
 #include "ranges/placement/range_swap.h"
+#include "ranges/placement/replica_goals.h"
 
 namespace quorate::ranges::placement {
 namespace {
-
-// The replica counts and data sizes of two nodes may differ by these percentages of the mean. Without a tolerance,
-// nearly every split and every write would cause a move.
-constexpr std::int64_t kReplicaTolerancePercent = 2;
-constexpr std::int64_t kSizeTolerancePercent = 10;
-/// Sizes that differ by less than 1/kSizeStepsPerRange of a full range count as equal.
-constexpr std::uint64_t kSizeStepsPerRange = 8;
-
-/// Measures how much these nodes share zones and hosts: locality_overlap(), summed over all pairs.
-int crowding_of(Nodes nodes) {
-  int twice = 0;
-  for (const Node* node : nodes) {
-    twice += locality_overlap(*node, nodes);
-  }
-  return twice / 2;
-}
-
-/// Positive if the range's voters share more zones and hosts after `to` replaces `from`; negative if they share fewer.
-int change_of_crowding(const Range& range, const Node& from, const Node& to) {
-  return locality_overlap(to, range.voters, &from) - locality_overlap(from, range.voters);
-}
 
 /// The best node to take over the replica of `from`, whose disk is filling up; null if there is none.
 Node* find_relief(ProjectedCluster& layout, const Range& range, const Node& from) {
@@ -50,64 +30,46 @@ Node* find_relief(ProjectedCluster& layout, const Range& range, const Node& from
 class ReplicaBalance {
  public:
   explicit ReplicaBalance(ProjectedCluster& layout)
-      : layout_(layout),
-        movable_(layout.nodes().size()),
-        size_step_(static_cast<std::int64_t>(layout.options().range_max_bytes / kSizeStepsPerRange) + 1) {}
+      : layout_(layout), goals_(layout), movable_(layout.nodes().size()), loaded_(layout.nodes().size()) {}
 
   void run() {
-    const int min = min_crowding();
     for (Range& range : layout_.ranges()) {
-      if (is_movable(range) && crowding_of(range.voters) > min && layout_.may_move()) {
+      if (is_movable(range) && goals_.is_crowded(range) && layout_.may_move()) {
         spread(range);
       }
-      if (is_movable(range)) {
-        for (const Node* voter : range.voters) {
-          movable_[voter->index].push_back(&range);
+      for (const Node* voter : is_movable(range) ? range.voters : Nodes()) {
+        movable_[voter->index].push_back(&range);
+        if (range.sustained_load() >= min_load_shift(layout_.options())) {
+          loaded_[voter->index].push_back(&range);
         }
       }
     }
-    const std::int64_t count_tolerance =
-        std::max<std::int64_t>(1, mean(&Node::replicas) * kReplicaTolerancePercent / 100);
-    even_out(&Node::replicas, count_tolerance, &ReplicaBalance::move_for_count);
+    // The load is planned before the counts, so that a new node gets the hot ranges first, and gives nothing back.
     if (layout_.knows_leaders()) {
-      const auto one_range = static_cast<std::int64_t>(layout_.options().range_max_bytes);
-      even_out(&Node::size_bytes, std::max(one_range, mean(&Node::size_bytes) / 100 * kSizeTolerancePercent),
-               &ReplicaBalance::exchange_for_size);
+      even_out(&Node::replica_load, &ReplicaGoals::loads_differ, &ReplicaBalance::exchange_for_load);
+    }
+    even_out(&Node::replicas, &ReplicaGoals::counts_differ, &ReplicaBalance::move_for_count);
+    if (layout_.knows_leaders()) {
+      even_out(&Node::size_bytes, &ReplicaGoals::sizes_differ, &ReplicaBalance::exchange_for_size);
     }
   }
 
  private:
   using Sum = std::int64_t Node::*;
+  using Differ = bool (ReplicaGoals::*)(const Node& from, const Node& to) const;
+  using Shift = bool (ReplicaBalance::*)(Node& from, Node& to);
 
-  /// True if the range is idle and all its voters are usable. A move is too risky while a voter is down.
-  [[nodiscard]] bool is_movable(const Range& range) const {
+  /// True if the range is idle and all its voters are active. A move is too risky while a voter is down.
+  [[nodiscard]] static bool is_movable(const Range& range) {
     return range.is_idle() && range.descriptor().voters.size() == range.voters.size() &&
-           std::ranges::all_of(range.voters, &Node::is_usable);
+           std::ranges::all_of(range.voters, &Node::is_active);
   }
 
-  [[nodiscard]] std::int64_t mean(Sum sum) const {
-    std::int64_t all = 0;
-    for (const Node* node : layout_.usable()) {
-      all += node->*sum;
-    }
-    return all / std::ssize(layout_.usable());
-  }
-
-  /// The lowest crowding_of() score (replicas sharing zones or hosts) that a range can reach on the usable nodes. A
-  /// greedy choice finds it, because each host is in only one zone.
-  [[nodiscard]] int min_crowding() const {
-    std::vector<Node*> others(layout_.usable().begin(), layout_.usable().end());
-    std::vector<Node*> chosen;
-    while (chosen.size() < layout_.options().replicas && !others.empty()) {
-      chosen.push_back(std::ranges::min(others, {}, [&](const Node* node) { return locality_overlap(*node, chosen); }));
-      std::erase(others, chosen.back());
-    }
-    return crowding_of(chosen);
-  }
+  [[nodiscard]] bool may_receive(const Node& node) const { return node.accepts_more() && layout_.may_receive(node); }
 
   [[nodiscard]] bool may_go(const Range& range, const Node& from, const Node& to) const {
     return range.is_free && !range.has_voter(to) && change_of_crowding(range, from, to) <= 0 &&
-           layout_.has_room(to, range);
+           layout_.has_room(to, range) && range.can_spare(from);
   }
 
   /// False if zone isolation forbids moving any replica from `from` into `zone`. The caller can then skip all nodes of
@@ -128,12 +90,9 @@ class ReplicaBalance {
     const Node* best_from = nullptr;
     Node* best_to = nullptr;
     for (Node* const to : layout_.usable()) {
-      if (!layout_.may_receive(*to) || range.has_voter(*to) || !layout_.has_room(*to, range)) {
-        continue;
-      }
-      for (const Node* from : range.voters) {
+      for (const Node* from : may_receive(*to) ? range.voters : Nodes()) {
         const std::pair cost(change_of_crowding(range, *from, *to), to->replicas - from->replicas);
-        if (cost.first < 0 && cost < best) {
+        if (cost.first < 0 && cost < best && may_go(range, *from, *to)) {
           std::tie(best, best_from, best_to) = std::tuple(cost, from, to);
         }
       }
@@ -146,9 +105,9 @@ class ReplicaBalance {
     }
   }
 
-  /// Calls `shift` for the pairs of nodes that differ by more than `tolerance`, the most different first.
-  void even_out(Sum sum, std::int64_t tolerance, bool (ReplicaBalance::*shift)(Node& from, Node& to)) {
-    std::vector<Node*> nodes(layout_.usable().begin(), layout_.usable().end());
+  /// Calls `shift` for the pairs of nodes that `differ`, the most different first.
+  void even_out(Sum sum, Differ differ, Shift shift) {
+    std::vector<Node*> nodes(layout_.active().begin(), layout_.active().end());
     const std::size_t all = layout_.nodes().size();
     // Pairs of nodes for which `shift` has failed. They are not retried: searches are expensive, and the set of
     // candidate ranges only shrinks.
@@ -156,7 +115,7 @@ class ReplicaBalance {
     const auto shift_once = [&] {
       std::ranges::sort(nodes, {}, [sum](const Node* node) { return std::pair(node->*sum, node->index); });
       for (Node* const to : nodes) {
-        for (auto from = nodes.rbegin(); layout_.may_receive(*to) && (*from)->*sum - to->*sum > tolerance; ++from) {
+        for (auto from = nodes.rbegin(); may_receive(*to) && (goals_.*differ)(**from, *to); ++from) {
           const std::size_t pair = (*from)->index * all + to->index;
           if (!has_failed[pair] && may_enter_zone(**from, to->zone) && (this->*shift)(**from, *to)) {
             return true;
@@ -170,12 +129,13 @@ class ReplicaBalance {
     }
   }
 
-  /// Moves one replica to even out the two nodes' replica counts. Picks a range whose size also evens out their stored
-  /// bytes. Prefers a follower replica, which moves without a leadership transfer.
+  /// Moves one replica to even out the two nodes' replica counts. Picks a range that overloads no node, and whose size
+  /// also evens out their stored bytes. Prefers a follower replica, which moves without a leadership transfer.
   bool move_for_count(Node& from, Node& to) {
     const std::int64_t ideal_bytes = (from.size_bytes - to.size_bytes) / (from.replicas - to.replicas);
     const auto cost = [&](const Range& range) {
-      return std::tuple(std::abs(range.size_bytes() - ideal_bytes) / size_step_, range.leader == &from,
+      return std::tuple(goals_.overloads(from, to, range.sustained_load()),
+                        std::abs(range.size_bytes() - ideal_bytes) / goals_.size_step(), range.leader == &from,
                         range.tie_breaker());
     };
     Range* best = nullptr;
@@ -193,39 +153,71 @@ class ReplicaBalance {
     return best != nullptr;
   }
 
-  [[nodiscard]] std::vector<Offer> offers(const Node& from, const Node& to) const {
+  /// The candidates that may go from one node to the other. `stride` skips some of them once one is found.
+  [[nodiscard]] std::vector<Offer> offers(const std::vector<Range*>& candidates, const Node& from, const Node& to,
+                                          std::int64_t (Range::*amount)() const, std::size_t stride = 1) const {
     std::vector<Offer> found;
-    for (Range* const range : movable_[from.index]) {
-      if (may_go(*range, from, to)) {
-        found.push_back({range, range->size_bytes()});
+    for (std::size_t i = 0; i < candidates.size(); i += found.empty() ? 1 : stride) {
+      if (may_go(*candidates[i], from, to)) {
+        found.push_back({candidates[i], (candidates[i]->*amount)()});
       }
     }
     return found;
   }
 
-  bool exchange_for_size(Node& from, Node& to) {
-    const bool must_take = from.replicas <= to.replicas;
-    if (must_take && !layout_.may_receive(from)) {
+  /// True if `from` must take a range in return for one that it gives to `to`. A slow or full node only gives.
+  [[nodiscard]] static bool must_take_back(const Node& from, const Node& to) {
+    return from.accepts_more() && from.replicas <= to.replicas;
+  }
+
+  bool exchange_for_load(Node& from, Node& to) {
+    const bool must_take = must_take_back(from, to);
+    const std::vector<Offer> to_give = offers(loaded_[from.index], from, to, &Range::sustained_load);
+    if (to_give.empty() || (must_take && !may_receive(from))) {
       return false;
     }
+    const std::vector<Range*>& others = movable_[to.index];
+    const std::vector<Offer> to_take = offers(others, to, from, &Range::highest_load, sample_stride(others.size()));
     const Exchange exchange =
-        choose_exchange(offers(from, to), offers(to, from), must_take, from.size_bytes - to.size_bytes, size_step_);
-    if (exchange.given == nullptr) {
+        choose_exchange(to_give, to_take, must_take, certain_load_gap(from, to), min_load_shift(layout_.options()));
+    return begin(exchange, from, to, "hotter",
+                 "the ranges of " + from.name() + " get " + std::to_string(from.replica_load) +
+                     " requests a second, and those of " + to.name() + " get " + std::to_string(to.replica_load));
+  }
+
+  bool exchange_for_size(Node& from, Node& to) {
+    const bool must_take = must_take_back(from, to);
+    if (must_take && !may_receive(from)) {
       return false;
     }
-    const std::string reason =
-        from.name() + " has " + size_text(from.size_bytes) + ", and " + to.name() + " has " + size_text(to.size_bytes);
-    layout_.move(*exchange.given, from, to, reason);
-    if (exchange.taken != nullptr) {
-      layout_.move(*exchange.taken, to, from, "in exchange for a larger range: " + reason);
+    const auto keeps_load_even = [&](const Exchange& one) {
+      const std::int64_t returned = one.taken == nullptr ? 0 : one.taken->sustained_load();
+      return !goals_.overloads(from, to, one.given->sustained_load() - returned);
+    };
+    const Exchange exchange = choose_exchange(offers(movable_[from.index], from, to, &Range::size_bytes),
+                                              offers(movable_[to.index], to, from, &Range::size_bytes), must_take,
+                                              from.size_bytes - to.size_bytes, goals_.size_step(), keeps_load_even);
+    return begin(
+        exchange, from, to, "larger",
+        from.name() + " has " + size_text(from.size_bytes) + ", and " + to.name() + " has " + size_text(to.size_bytes));
+  }
+
+  /// Plans the moves of the exchange. Returns false if it is empty.
+  bool begin(const Exchange& exchange, Node& from, Node& to, const std::string& heavier, const std::string& reason) {
+    if (exchange.given != nullptr) {
+      layout_.move(*exchange.given, from, to, reason);
     }
-    return true;
+    if (exchange.taken != nullptr) {
+      layout_.move(*exchange.taken, to, from, "in exchange for a " + heavier + " range: " + reason);
+    }
+    return exchange.given != nullptr;
   }
 
   ProjectedCluster& layout_;
+  const ReplicaGoals goals_;
   std::vector<std::vector<Range*>> movable_;                            ///< each node's movable ranges, by Node::index
+  std::vector<std::vector<Range*>> loaded_;                             ///< those of them whose load is worth a move
   std::map<std::pair<std::size_t, std::size_t>, bool> may_enter_zone_;  ///< cache of may_enter_zone()
-  const std::int64_t size_step_;
 };
 
 }  // namespace
@@ -246,7 +238,7 @@ void relieve_full_disks(ProjectedCluster& layout) {
 }
 
 void balance_replicas(ProjectedCluster& layout) {
-  if (layout.usable().size() > layout.options().replicas) {
+  if (layout.active().size() > layout.options().replicas) {
     ReplicaBalance(layout).run();
   }
 }

@@ -277,6 +277,7 @@ void ClusterView::add_condition(NodeView& view) const {
   const group::NodeCondition condition = found != nullptr ? *found : group::NodeCondition();
   view.is_up_for_others = conditions.is_reachable_only_for_others(view.id);
   view.takes_replicas = !condition.has_disk_trouble();
+  view.is_full = condition.pressure() != group::Pressure::none;
   if (condition.has_slow_disk || condition.cannot_lead()) {
     view.leader_rank = 0;
   } else if (condition.has_disk_trouble()) {
@@ -319,6 +320,7 @@ void ClusterView::note_conditions() {
       hasher.add(static_cast<std::uint64_t>(bytes <= 0 ? 0 : 1 + std::min<std::int64_t>(bytes / step, 16)));
     }
     hasher.add(view.leader_rank);
+    hasher.add(std::uint64_t{view.is_full});
     hasher.add(std::uint64_t{context_.node.is_unlisted(id)});  // no message announces a change of the members file
     hasher.add(std::uint64_t{std::to_underlying(view.health)} << 2 | (view.takes_replicas ? 2U : 0U) |
                (view.is_up_for_others ? 1U : 0U));
@@ -380,14 +382,18 @@ RangeView ClusterView::view_of(const Descriptor& listed) const {
   const auto reported = reported_.find(listed.id);
   static const RangeHeartbeat kNoHeartbeat;
   const RangeHeartbeat& range_heartbeat = reported == reported_.end() ? kNoHeartbeat : reported->second.range_heartbeat;
+  const NodeId leader = leader_of(listed.id);
+  const bool lacks_sustained_load = range_heartbeat.load != 0 && is_of_older_version(leader);
   return {.descriptor = is_later ? &local->descriptor() : &listed,
-          .leader = leader_of(listed.id),
+          .leader = leader,
           .size_bytes = range_heartbeat.size_bytes,
           .load = range_heartbeat.load,
           .is_cold = range_heartbeat.is_cold,
           .is_merging = range_heartbeat.is_merging,
           .pending = range_heartbeat.pending,
-          .next_voters = range_heartbeat.next_voters};
+          .next_voters = range_heartbeat.next_voters,
+          .sustained_load = lacks_sustained_load ? range_heartbeat.load : range_heartbeat.sustained_load,
+          .hot_key = range_heartbeat.hot_key};
 }
 
 std::vector<RangeView> ClusterView::ranges() const {

@@ -38,7 +38,7 @@ void LeaderTaskScheduler::on_changed(LocalRange& range) {
       ++context_.counts.elections;
       const RangeView before = dependencies_.cluster.view_of(range.descriptor());
       LedRange fresh{.range = &range,
-                     .load = RangeLoad(now, before.load),
+                     .load = RangeLoad(now, before.load, before.sustained_load),
                      .pending = PendingVoters(before.pending),
                      .used_at = now};
       led = &led_.emplace(range.id, std::move(fresh)).first->second;
@@ -210,7 +210,9 @@ void LeaderTaskScheduler::send_heartbeat(LedRange& led) {
                      .has_committed = led.range->replica->committed() > LogIndex(1),
                      .pending = led.pending.voters(),
                      .next_voters = std::move(next_voters),
-                     .listed_index = listed == nullptr ? LogIndex() : listed->descriptor.members_index});
+                     .listed_index = listed == nullptr ? LogIndex() : listed->descriptor.members_index,
+                     .sustained_load = led.load.sustained(),
+                     .hot_key = led.load.hot_key()});
 }
 
 }  // namespace quorate::ranges

@@ -49,6 +49,8 @@ constexpr auto kRangeHeartbeatFields = [](auto& field, auto& range_heartbeat) {
   field(8, range_heartbeat.pending);
   field(9, range_heartbeat.next_voters);
   field.if_set(10, range_heartbeat.listed_index);
+  field.if_set(11, range_heartbeat.sustained_load);
+  field.if_set(12, range_heartbeat.hot_key);
 };
 constexpr auto kProofRequestFields = [](auto& field, auto& request) {
   field.in_order(request.incarnation, request.range, request.asker);

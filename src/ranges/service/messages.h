@@ -26,6 +26,8 @@ struct RangeHeartbeat {
   std::vector<NodeId> pending{};      ///< the voters that are not caught up; see RangeView::pending
   std::vector<NodeId> next_voters{};  ///< see RangeView::next_voters
   LogIndex listed_index{};            ///< Descriptor::members_index in the sender's range table
+  std::uint32_t sustained_load = 0;   ///< see RangeView; version 5 does not send it
+  std::string hot_key{};              ///< see RangeView
   friend bool operator==(const RangeHeartbeat&, const RangeHeartbeat&) = default;
 };
 

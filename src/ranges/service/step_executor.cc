@@ -21,6 +21,19 @@ node::MoveFacts move_facts_of(const LocalRange& range, const RangeTable& range_t
   return facts;
 }
 
+/// Replaces a successor that has disk trouble by another voter that stays, if there is a healthy one. A slow leader
+/// would delay all writes until the move ends.
+NodeId healthy_successor(NodeId successor, const node::MoveFacts& facts, const std::vector<NodeId>& target,
+                         const group::ConditionMonitor& conditions) {
+  const auto is_fit = [&](NodeId voter) {
+    const group::NodeCondition* const condition = conditions.find(voter);
+    return facts.status.membership.is_voter(voter) && std::ranges::count(facts.ready, voter) != 0 &&
+           (condition == nullptr || !condition->has_disk_trouble());
+  };
+  const auto found = std::ranges::find_if(target, is_fit);
+  return found == target.end() ? successor : *found;
+}
+
 }  // namespace
 
 void StepExecutor::begin(const LocalRange& range, const Step& step) {
@@ -56,7 +69,8 @@ Instant StepExecutor::advance_move(const LocalRange& range) {
   Duration pause = context_.election_timeout / kMoveChecksPerElectionTimeout;
   // A move needs the current range table, which a node without a working disk may not have. The planner does not
   // transfer leadership while a move is in progress.
-  if (context_.node.host().conditions().own().cannot_lead()) {
+  const group::ConditionMonitor& conditions = context_.node.host().conditions();
+  if (conditions.own().cannot_lead()) {
     range.replica->transfer_leadership(NodeId());
     pause = context_.election_timeout;
   }
@@ -78,7 +92,7 @@ Instant StepExecutor::advance_move(const LocalRange& range) {
                      pause = context_.election_timeout / 10;
                    },
                    [&](NodeId successor) {
-                     range.replica->transfer_leadership(successor);
+                     range.replica->transfer_leadership(healthy_successor(successor, facts, target, conditions));
                      pause = context_.election_timeout;
                    }},
              stage);

@@ -14,6 +14,7 @@ namespace {
 constexpr std::uint32_t kSamplesPerPeriod = 16;
 constexpr std::uint32_t kHotPeriodsUntilSplit = 5;
 constexpr std::size_t kMaxSampledRequests = std::size_t{4} * kSamplesPerPeriod * kHotPeriodsUntilSplit;
+constexpr std::size_t kMaxHotKeyBytes = 128;
 
 bool halves(std::span<const std::string> sample, const std::string& key) {
   const auto left = static_cast<std::size_t>(std::ranges::count_if(sample, [&](const auto& one) { return one < key; }));
@@ -56,6 +57,11 @@ bool RangeLoad::count(Instant now, ByteView key) {
 void RangeLoad::end_period(Instant now, std::uint32_t hot) {
   const Duration::rep length = std::max<Duration::rep>((now - since_).count(), 1);
   per_second_ = static_cast<std::uint32_t>(requests_ * Duration(std::chrono::seconds(1)).count() / length);
+  std::shift_right(recent_.begin(), recent_.end(), 1);
+  recent_.front() = per_second_;
+  if (per_second_ == 0 && sustained() == 0) {
+    recent_ = {};  // the range is idle, so no further period begins
+  }
   if (hot != 0 && per_second_ >= hot) {
     ++hot_periods_;
     sample_every_ = std::max(requests_ / kSamplesPerPeriod, 1U);
@@ -63,9 +69,16 @@ void RangeLoad::end_period(Instant now, std::uint32_t hot) {
     hot_periods_ = 0;
     sample_every_ = 0;
     sample_ = std::vector<std::string>();
+    hot_key_.clear();
   }
   requests_ = 0;
   since_ = now;
+}
+
+std::uint32_t RangeLoad::sustained() const {
+  auto sorted = recent_;
+  std::ranges::sort(sorted);
+  return sorted[sorted.size() / 2];
 }
 
 std::optional<std::string> RangeLoad::take_split_key(const Descriptor& range) {
@@ -79,6 +92,8 @@ std::optional<std::string> RangeLoad::take_split_key(const Descriptor& range) {
   const std::string& median = sorted[sorted.size() / 2];
   const std::span<const std::string> all = sample;
   const bool is_stable = halves(all.first(all.size() / 2), median) && halves(all.subspan(all.size() / 2), median);
+  const bool has_hot_key = !is_stable && 2 * std::ranges::count(sample, median) > std::ssize(sample);
+  hot_key_ = has_hot_key ? median.substr(0, kMaxHotKeyBytes) : "";
   if (!is_stable) {
     return std::nullopt;
   }

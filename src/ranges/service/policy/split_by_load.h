@@ -4,6 +4,7 @@
 //
 // A value, owned by the range's entry in the LeaderTaskScheduler.
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -21,8 +22,10 @@ namespace quorate::ranges {
 
 class RangeLoad {
  public:
-  /// `per_second`: the load that the previous leader measured.
-  RangeLoad(Instant now, std::uint32_t per_second) : since_(now), per_second_(per_second) {}
+  /// `per_second` and `sustained`: the loads that the previous leader measured.
+  RangeLoad(Instant now, std::uint32_t per_second, std::uint32_t sustained = 0) : since_(now), per_second_(per_second) {
+    recent_.fill(sustained);
+  }
 
   /// Counts a request. Returns true if it is the first one in the current measurement period.
   [[nodiscard]] bool count(Instant now, ByteView key);
@@ -31,9 +34,14 @@ class RangeLoad {
   void end_period(Instant now, std::uint32_t hot);
 
   [[nodiscard]] Instant period_began() const { return since_; }
-  [[nodiscard]] bool is_idle() const { return requests_ == 0 && per_second_ == 0; }
+  [[nodiscard]] bool is_idle() const { return requests_ == 0 && per_second_ == 0 && sustained() == 0; }
   /// Requests per second in the last period.
   [[nodiscard]] std::uint32_t per_second() const { return per_second_; }
+  /// The median of the last eleven periods.
+  [[nodiscard]] std::uint32_t sustained() const;
+  /// The start of the key that had most requests when take_split_key() last found no key. Empty if there is none, or if
+  /// the range is no longer hot.
+  [[nodiscard]] const std::string& hot_key() const { return hot_key_; }
   /// Once the range has been hot for several periods, returns a key with at least a quarter of the requests on each
   /// side. There is no such key for a single hot key or for sequential keys. Starts a new sample.
   [[nodiscard]] std::optional<std::string> take_split_key(const Descriptor& range);
@@ -44,6 +52,8 @@ class RangeLoad {
   std::uint32_t per_second_ = 0;
   std::uint32_t sample_every_ = 0;  ///< sample the key of every nth request; 0 while the range is not hot
   std::uint32_t hot_periods_ = 0;
+  std::array<std::uint32_t, 11> recent_{};  ///< `per_second_` of the last periods, the latest first
+  std::string hot_key_;
   std::vector<std::string> sample_;  ///< the sampled keys, in request order
 };
 

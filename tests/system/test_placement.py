@@ -1,0 +1,104 @@
+"""Placement on real nodes: a slow disk blocks no moves, replicas move by load, and the commands say what is blocked."""
+
+import collections
+import json
+import time
+
+from processes import wait_for
+from ranges import Load, RangeCluster, RangeNode
+from test_range_command import findings, quorate
+
+FOR_EVERY_PROTOCOL = False
+PATIENCE_S = 120
+
+
+class NodeInZone(RangeNode):
+    def arguments(self):
+        return [*super().arguments(), f"--range-zone={'cab'[self.number % 3]}"]
+
+
+def with_fault_file(node):
+    node.environment["QUORATE_DEV_FAULT_FILE"] = str(node.data_dir.with_suffix(".faults"))
+    return node
+
+
+def slow_down_disk(node):
+    node.data_dir.with_suffix(".faults").write_text("disk\n")
+    wait_for(lambda: "the disk is slow" in node.log(), PATIENCE_S, f"{node.name} knows that its disk is slow")
+
+
+def replica_counts(cluster):
+    time.sleep(0.5)
+    return {name: one["replicas"] for name, one in cluster.shares().items()}
+
+
+def steady_loads(cluster, seconds):
+    """The requests that each node's ranges get in that time. Empty if a range splits or moves meanwhile."""
+    before, loads = [one["voters"] for one in cluster.ranges()], collections.Counter()
+    for _ in range(seconds):
+        time.sleep(1)
+        ranges = cluster.ranges()
+        if [one["voters"] for one in ranges] != before or any(one["learners"] for one in ranges):
+            return {}
+        for one in ranges:
+            loads.update(dict.fromkeys(one["voters"], one["load"]))
+    return +loads
+
+
+def test_a_slow_disk_does_not_stop_a_scale_out(tmp_path):
+    with RangeCluster(tmp_path, 3) as cluster:
+        slow = with_fault_file(cluster.nodes[0])
+        cluster.start().split_evenly(20)
+        with Load(cluster, clients=2, pause="20ms") as load:
+            slow_down_disk(slow)
+            for _ in range(3):
+                cluster.add_node().start()
+            wait_for(lambda: list(replica_counts(cluster).values()) == [10] * 6, PATIENCE_S, "six nodes have equal shares")
+            load.finish()
+        assert not [put for put in load.puts() if put.error]
+
+
+def test_a_slow_node_gets_no_replicas_and_the_commands_say_so(tmp_path):
+    with RangeCluster(tmp_path, 4) as cluster:
+        slow = with_fault_file(cluster.nodes[3])
+        cluster.start().split_evenly(8)
+        wait_for(lambda: replica_counts(cluster)["n4"] == 6, PATIENCE_S, "n4 has its share")
+        with Load(cluster, clients=2, pause="20ms"):
+            slow_down_disk(slow)
+            elsewhere = next(one for one in cluster.ranges() if "n4" not in one["voters"])
+            cluster.split_at([bytes.fromhex(elsewhere["start_hex"]) + bytes([number]) for number in range(1, 9)])
+            finding = wait_for(lambda: findings(cluster).get("placement_blocked_disk_slow"), PATIENCE_S, "a finding")
+            assert finding["headline"].startswith("placement cannot balance the replica counts: the disk is slow on ")
+            assert "n4" in finding["headline"]
+            assert cluster.ask("show", elsewhere["id"])["blocker"] == {"goal": "even_counts", "cause": "disk_slow", "node": "n4"}
+            wait_for(lambda: "the disk is slow on n4" in cluster.range("show", elsewhere["id"]), PATIENCE_S, "the text of the blocker")
+            assert replica_counts(cluster)["n4"] == 6
+
+
+def test_a_hot_interval_spreads_over_all_nodes_and_settles(tmp_path):
+    """The load is about 150 puts a second, so that a busy machine sustains it."""
+    with RangeCluster(tmp_path, 9, ["--range-split-load=25"], node_type=NodeInZone) as cluster:
+        cluster.start().split_evenly(30)
+        wait_for(lambda: set(replica_counts(cluster).values()) == {10}, PATIENCE_S, "even counts")
+
+        def is_spread(loads):
+            return len(loads) == 9 and max(loads.values()) < 0.6 * sum(loads.values()) / 3
+
+        with Load(cluster, clients=64, keys=256, pause="400ms") as load:
+            wait_for(lambda: is_spread(steady_loads(cluster, 10)), 2 * PATIENCE_S, "the load is spread, and stays so")
+            load.finish()
+        assert not [put for put in load.puts() if put.error]
+        assert all(len({cluster.node(name).number % 3 for name in one["voters"]}) == 3 for one in cluster.ranges())
+
+
+def test_top_shows_the_key_that_cannot_be_spread(tmp_path):
+    with RangeCluster(tmp_path, 1, ["--range-split-load=20"]) as cluster:
+        endpoints = f"--endpoints={cluster.start().endpoints}"
+        with Load(cluster, clients=4, first=int.from_bytes(b"counter7", "big"), keys=1, pause="10ms"):
+            (hot,) = wait_for(lambda: json.loads(quorate("top", "--json", endpoints).stdout).get("hot_keys"), 60, "a hot key")
+            assert (hot["key"], hot["range"]) == ("counter7", 1)
+            assert "\ncounter7 " in quorate("top", endpoints).stdout.partition("HOT KEY")[2]
+            assert "most requests go to one key" in cluster.range("show", 1)
+            wait_for(lambda: "placement_blocked_single_key" in findings(cluster), 60, "a finding")
+            assert "placement" not in quorate("status", endpoints).stdout
+        wait_for(lambda: not cluster.ask("show", 1)["blocker"], 60, "the key is no longer hot")
