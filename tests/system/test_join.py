@@ -4,6 +4,7 @@ import json
 import os
 import shutil
 import subprocess
+import time
 
 from certificates import Authority
 from processes import BINARY, Cluster, wait_for
@@ -69,6 +70,19 @@ def test_joining_can_be_repeated_but_not_with_the_id_of_a_lost_disk(tmp_path):
         wait_for(lambda: "quorate member remove n2" in node.log(), 30, "it says what to do")
         assert run(BINARY, "member", f"--endpoints={first.endpoint}", "remove", "n2").returncode == 0
         wait_for(node.ready, 30, "it has joined as a new member")
+
+
+def test_joining_outlasts_a_cluster_that_does_not_respond_for_a_minute(tmp_path):
+    with Cluster(tmp_path, size=1) as cluster:
+        first = cluster.start().nodes[0]
+        node = add_joiner(cluster, first.endpoint)
+        assert member(cluster, "add", node.name, node.peer_url).returncode == 0  # as if its own request had timed out
+        first.pause()
+        node.start()
+        time.sleep(65)
+        first.resume()
+        assert node.alive, node.log()
+        wait_for(node.ready, 60, "it has joined")
 
 
 def test_votes_and_replicas_go_to_nodes_that_join(tmp_path):

@@ -19,9 +19,14 @@
 namespace quorate::server {
 namespace {
 
-constexpr auto kTimeToJoin = std::chrono::minutes(1);
-constexpr auto kPauseBetweenJoins = std::chrono::milliseconds(500);
-constexpr int kDescribeTimeoutMs = 2000;
+// The pause and the timeout double with each attempt. So a dead endpoint costs little time, and a busy cluster gets
+// more time and fewer requests.
+constexpr auto kFirstPause = std::chrono::milliseconds(500);
+constexpr int kFirstDescribeTimeoutMs = 2000;
+constexpr int kMaxDoublings = 3;
+constexpr auto kRepeatReasonAfter = std::chrono::minutes(1);
+/// Each attempt asks only this many peer ports. Otherwise many nodes that join at once would overload the cluster.
+constexpr std::size_t kMaxQueriedPeers = 5;
 constexpr int kAdditionTimeoutMs = 10'000;
 
 /// A quorate.v1.MemberDescription.
@@ -88,7 +93,8 @@ class SelfJoin {
         endpoints_(own_.join) {}
 
   /// Makes one attempt to join. The caller should retry after ErrorCode::io and ErrorCode::busy.
-  [[nodiscard]] Result<ClusterIdentity> attempt() {
+  [[nodiscard]] Result<ClusterIdentity> attempt(int describe_timeout_ms) {
+    describe_timeout_ms_ = describe_timeout_ms;
     Result<ClusterIdentity> identity = fetch_identity();
     if (identity && identity->self.is_none()) {
       QUORATE_TRY(change("/quorate.v1.Membership/AddLearner", with_own_urls({}, 1)));
@@ -143,7 +149,7 @@ class SelfJoin {
   [[nodiscard]] Result<ClusterIdentity> fetch_identity() {
     std::vector<DescribedMember> members;
     QUORATE_TRY(
-        call("/quorate.v1.Membership/Describe", "", kDescribeTimeoutMs, [&members](const std::string& response) {
+        call("/quorate.v1.Membership/Describe", "", describe_timeout_ms_, [&members](const std::string& response) {
           members = read_described_members(response);
           return !members.empty();
         }));
@@ -162,6 +168,11 @@ class SelfJoin {
           endpoints_.push_back(url);
         }
       }
+    }
+    if (addresses.size() > kMaxQueriedPeers) {
+      first_peer_ = (first_peer_ + kMaxQueriedPeers) % addresses.size();
+      std::ranges::rotate(addresses, addresses.begin() + static_cast<std::ptrdiff_t>(first_peer_));
+      addresses.resize(kMaxQueriedPeers);
     }
     return query_peers(addresses, members);
   }
@@ -207,24 +218,28 @@ class SelfJoin {
   const NodeId earlier_;
   const client::Security security_;
   std::vector<std::string> endpoints_;
+  int describe_timeout_ms_ = 0;
+  std::size_t first_peer_ = 0;  ///< the first of the peers that were queried last
 };
 
 }  // namespace
 
 Result<ClusterIdentity> self_join(const ServerOptions& server, NodeId earlier, EventLog& log) {
   SelfJoin joining(server, earlier);
-  const auto deadline = std::chrono::steady_clock::now() + kTimeToJoin;
-  for (std::string reported;; std::this_thread::sleep_for(kPauseBetweenJoins)) {
-    Result<ClusterIdentity> identity = joining.attempt();
+  std::string reported;
+  auto reported_at = std::chrono::steady_clock::now();
+  for (int doublings = 0;; doublings = std::min(doublings + 1, kMaxDoublings)) {
+    Result<ClusterIdentity> identity = joining.attempt(kFirstDescribeTimeoutMs << doublings);
     if (identity || identity.error().code == ErrorCode::invalid) {
       return identity;
     }
-    if (std::chrono::steady_clock::now() >= deadline) {
-      return fail(ErrorCode::busy, "--join did not succeed within a minute: " + identity.error().text);
-    }
-    if (std::exchange(reported, identity.error().text) != identity.error().text) {
+    const auto now = std::chrono::steady_clock::now();
+    if (identity.error().text != reported || now >= reported_at + kRepeatReasonAfter) {
+      reported = identity.error().text;
+      reported_at = now;
       log.warn("cannot join yet", {{"why", reported}});
     }
+    std::this_thread::sleep_for(kFirstPause * (1 << doublings));
   }
 }
 

@@ -8,6 +8,9 @@
 // Invariants:
 //   1. The member is identified by its peer URLs, so a restarted node finds the member added by its earlier attempt.
 //   2. The node adopts an id only after the cluster has committed it, and never the id of a member that lost its data.
+//   3. The node never gives up because of a timeout. Its addition may have succeeded, and would then leave a member
+//   that
+//      never starts.
 
 #include "server/config/options.h"
 #include "server/logging/event_log.h"
@@ -15,8 +18,8 @@
 
 namespace quorate::server {
 
-/// Joins the cluster and returns this node's identity. Blocking; retries for up to a minute. `earlier` is the member id
-/// from an earlier attempt that left an empty log, or none.
+/// Joins the cluster and returns this node's identity. Blocking; fails only if a retry cannot help. `earlier` is the
+/// member id from an earlier attempt that left an empty log, or none.
 [[nodiscard]] Result<ClusterIdentity> self_join(const ServerOptions& server, NodeId earlier, EventLog& log);
 
 }  // namespace quorate::server
