@@ -102,3 +102,18 @@ def test_top_shows_the_key_that_cannot_be_spread(tmp_path):
             wait_for(lambda: "placement_blocked_single_key" in findings(cluster), 60, "a finding")
             assert "placement" not in quorate("status", endpoints).stdout
         wait_for(lambda: not cluster.ask("show", 1)["blocker"], 60, "the key is no longer hot")
+
+
+def test_a_zone_that_is_down_is_one_problem(tmp_path):
+    with RangeCluster(tmp_path, 6, node_type=NodeInZone) as cluster:
+        cluster.start()
+        wait_for(lambda: len(cluster.shares()) == 6, 60, "all nodes have registered")
+        for name in ("n3", "n6"):
+            cluster.node(name).kill()
+        endpoints = f"--endpoints={cluster.nodes[0].endpoint}"
+        found = wait_for(lambda: "zone_unreachable" in (found := findings(cluster)) and found, 60, "a finding about the zone")
+        assert found["zone_unreachable"]["headline"] == "zone c is unreachable, with all its 2 members"
+        assert "member_silent" not in found
+        wait_for(lambda: "\nc     0 of 2 " in quorate("status", endpoints).stdout, 60, "the row of the zone")
+        selected = cluster.nodes[0].get("/metrics?nonzero=process_open_fds,etcd_network_peer_received_failures_total")[1]
+        assert [line.split()[0] for line in selected.splitlines()] == ["#", "process_open_fds"]

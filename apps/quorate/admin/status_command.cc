@@ -31,8 +31,9 @@ int status_command(std::span<const std::string> arguments) {
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;
   }
-  const std::vector<NodeResponse> responses = ClusterClient(endpoints, security, timeout * 1000).query_all();
-  const ClusterStatus status = summarize_cluster(responses);
+  ClusterClient cluster(endpoints, security, timeout * 1000);
+  const std::vector<NodeResponse> responses = cluster.query_all();
+  const ClusterStatus status = summarize_cluster(responses, fetch_zones(cluster, responses));
   if (format == "json") {
     std::puts(status_as_json(status).c_str());
   } else if (status.view == nullptr) {

@@ -125,10 +125,17 @@ std::vector<NodeResponse> ClusterClient::query_all(const v1::DescribeRequest& wa
   std::ranges::move(more, std::back_inserter(responses));
   if (std::chrono::steady_clock::now() - began > kMaxResponseAge) {
     // A frozen node delayed us, so query again: the early responses are stale, and may name that node as the leader.
+    std::vector<NodeResponse*> stale;
+    std::vector<std::string> endpoints;
     for (NodeResponse& response : responses) {
       if (response.view) {
-        response.view = describe(response.endpoint, security_, timeout_ms(), request);
+        stale.push_back(&response);
+        endpoints.push_back(response.endpoint);
       }
+    }
+    std::vector<NodeResponse> fresh = query_in_parallel(endpoints, security_, timeout_ms(), request);
+    for (std::size_t i = 0; i < stale.size(); ++i) {
+      *stale[i] = std::move(fresh[i]);
     }
   }
   if (const MembershipView* best = best_view(responses); best != nullptr && best->members.empty()) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <set>
 
 #include "base/release.h"
 #include "base/text.h"
@@ -74,15 +75,40 @@ std::string log_of(const MembershipView& view, const MemberStatus& status) {
   return member.unreachable() || member.name().empty() ? "-" : state_of(view, member);
 }
 
-/// Empty if no member has a memory limit.
+/// Empty if no member has a memory limit. Of a large cluster, names only the member with the least room.
 std::string describe_memory(const health::ClusterSummary& summary) {
   std::vector<std::string> members;
+  std::vector<std::uint64_t> rooms;
   for (const health::NodeReport& node : summary.reports()) {
     if (const health::ResourceUsage* const memory = node.find_resource(health::Resource::memory)) {
       members.push_back(node.name + " " + size_text(memory->used) + " of " + size_text(memory->limit));
+      rooms.push_back(memory->limit - std::min(memory->limit, memory->used));
     }
   }
+  if (members.size() > kMaxListedMembers) {
+    const auto fullest = static_cast<std::size_t>(std::ranges::min_element(rooms) - rooms.begin());
+    members = {members[fullest] + "; the others have at least as much room"};
+  }
   return members.empty() ? "" : "memory for keys and znodes: " + join(members, ", ") + "\n";
+}
+
+/// The members that get a row. A large cluster has none for healthy learners, and for the members of a zone that is
+/// down.
+std::vector<MemberStatus> listed_members(const ClusterStatus& status) {
+  std::vector<MemberStatus> listed = status.members;
+  if (listed.size() > kMaxListedMembers) {
+    std::set<NodeId> in_lost_zone;
+    for (const auto& [name, zone] : status.zones) {
+      if (zone.count_up(*status.summary) == 0) {
+        in_lost_zone.insert(zone.members.begin(), zone.members.end());
+      }
+    }
+    std::erase_if(listed, [&](const MemberStatus& one) {
+      const std::uint64_t id = one.member->id();
+      return !status.view->votes(id) && (one.state == "learner" || in_lost_zone.contains(NodeId(id)));
+    });
+  }
+  return listed;
 }
 
 }  // namespace
@@ -99,8 +125,9 @@ std::string size_text(std::uint64_t bytes) {
   return text;
 }
 
-ClusterStatus summarize_cluster(const std::vector<NodeResponse>& responses) {
+ClusterStatus summarize_cluster(const std::vector<NodeResponse>& responses, Zones zones) {
   ClusterStatus status;
+  status.zones = std::move(zones);
   status.view = best_view(responses);
   if (status.view == nullptr) {
     for (const NodeResponse& response : responses) {
@@ -113,6 +140,7 @@ ClusterStatus summarize_cluster(const std::vector<NodeResponse>& responses) {
   }
   const MembershipView& view = *status.view;
   ClusterHealth health = evaluate_health(responses);
+  merge_by_zone(status.zones, health.summary, health.findings);
   for (const v1::MemberDescription& member : view.members) {
     const NodeResponse* response = response_of(responses, member.id());
     status.members.push_back({&member, response, state_of_member(view, health.summary, member, response)});
@@ -154,7 +182,8 @@ std::string describe_backups(const health::ClusterSummary& summary) {
 std::string describe_status(const ClusterStatus& status) {
   std::vector<std::vector<std::string>> rows = {
       {"NAME", "STATE", "REVISION", "LOG", "DATABASE", "DISK FREE", "VERSION", "ENDPOINT"}};
-  for (const MemberStatus& member : status.members) {
+  const std::vector<MemberStatus> listed = listed_members(status);
+  for (const MemberStatus& member : listed) {
     const std::string label = status.view->label(member.member->id());
     if (member.response == nullptr) {
       const auto& urls = member.member->client_urls();
@@ -168,7 +197,11 @@ std::string describe_status(const ClusterStatus& status) {
          node.disk_bytes() == 0 ? "-" : size_text(node.disk_free_bytes()) + " of " + size_text(node.disk_bytes()),
          node.version(), member.response->endpoint});
   }
-  std::string text = table_of(std::move(rows)) + "\n" + describe_services(*status.summary) + "\n";
+  std::string text = table_of(std::move(rows));
+  if (const std::size_t others = status.members.size() - listed.size(); others != 0) {
+    text += "learners not shown: " + std::to_string(others) + "; see `quorate member list`, or use --json\n";
+  }
+  text += "\n" + describe_zones(status.zones, *status.summary) + describe_services(*status.summary) + "\n";
   text += health::describe_cluster_version(*status.summary, status.view->node.cluster_version()) + "\n";
   text += describe_memory(*status.summary);
   text += describe_lost_quorums(*status.summary);
@@ -224,6 +257,7 @@ std::string status_as_json(const ClusterStatus& status) {
       .add("cluster_version_held_by", json::texts(holders))
       .text("leader", has_leader ? status.view->label(status.view->leader) : "")
       .add("members", json::list(members))
+      .add("zones", status.summary ? zones_as_json(status.zones, *status.summary) : "[]")
       .add("services", status.summary ? services_as_json(*status.summary) : "[]")
       .text("standby", status.standby)
       .add("problems", json::texts(status.problems))

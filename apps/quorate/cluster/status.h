@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cluster/health_evaluation.h"
+#include "cluster/zones.h"
 
 namespace quorate {
 
@@ -21,6 +22,7 @@ struct ClusterStatus {
   const MembershipView* view = nullptr;           ///< null if no node responded
   std::optional<health::ClusterSummary> summary;  ///< set if `view` is set
   std::vector<MemberStatus> members;
+  Zones zones;
   std::vector<std::string> problems;  ///< empty if the cluster is healthy
   std::string standby;                ///< the lag and the last comparison; empty unless the cluster is a standby
 };
@@ -29,7 +31,7 @@ struct ClusterStatus {
 [[nodiscard]] std::string size_text(std::uint64_t bytes);
 
 /// Combines the nodes' responses into one status. The result holds pointers into `responses`.
-[[nodiscard]] ClusterStatus summarize_cluster(const std::vector<NodeResponse>& responses);
+[[nodiscard]] ClusterStatus summarize_cluster(const std::vector<NodeResponse>& responses, Zones zones = {});
 
 /// A line with the age of each service's last restorable point; empty if no member knows of a backup.
 [[nodiscard]] std::string describe_backups(const health::ClusterSummary& summary);

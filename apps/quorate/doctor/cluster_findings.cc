@@ -58,7 +58,8 @@ class ClusterChecker {
         check_database(member, response->view->node);
         check_process(member);
         check_log(member);
-        check_network(member);
+        check_round_trips(member);
+        check_checksums(member);
         check_certificate(member);
       }
     }
@@ -75,7 +76,8 @@ class ClusterChecker {
   void check_database(const v1::MemberDescription& member, const v1::NodeDescription& node);
   void check_process(const v1::MemberDescription& member);
   void check_log(const v1::MemberDescription& member);
-  void check_network(const v1::MemberDescription& member);
+  void check_round_trips(const v1::MemberDescription& member);
+  void check_checksums(const v1::MemberDescription& member);
   void check_certificate(const v1::MemberDescription& member);
 
   /// Adds `finding` if `text` returns different values for different members. An empty string means the value is
@@ -302,7 +304,10 @@ void ClusterChecker::check_log(const v1::MemberDescription& member) {
   }
 }
 
-void ClusterChecker::check_network(const v1::MemberDescription& member) {
+void ClusterChecker::check_round_trips(const v1::MemberDescription& member) {
+  if (member.id() != view_.leader) {
+    return;
+  }
   const double timeout = metric(member, "quorate_election_timeout_seconds").value_or(0);
   for (const v1::MemberDescription& peer : view_.members) {
     const std::string id = hex(peer.id());
@@ -313,7 +318,7 @@ void ClusterChecker::check_network(const v1::MemberDescription& member) {
     const bool is_typical = count_up_to(probe(member).metrics, trips, "To=\"" + id + "\"", average / 2) < count / 2;
     const bool is_average_reliable = count >= kFewestRoundTrips && is_typical;
     const bool is_timeout_short = timeout > 0 && average * kMinTripsPerElection > timeout;
-    if (member.id() == view_.leader && is_average_reliable && is_timeout_short) {
+    if (is_average_reliable && is_timeout_short) {
       findings_.push_back({.urgency = Urgency::soon,
                            .kind = "election_timeout_short",
                            .headline = "the round-trip time from " + view_.label(member.id()) + " to " +
@@ -324,7 +329,16 @@ void ClusterChecker::check_network(const v1::MemberDescription& member) {
                                      " and --election-timeout=" + number_text(average * 1000 * kTripsPerElection + 10) +
                                      " or more"});
     }
-    const double damaged = metric(member, "etcd_network_peer_received_failures_total{From=\"" + id + "\"}").value_or(0);
+  }
+}
+
+void ClusterChecker::check_checksums(const v1::MemberDescription& member) {
+  const std::string failures = "etcd_network_peer_received_failures_total";
+  if (!probe(member).metrics.contains("\n" + failures)) {
+    return;
+  }
+  for (const v1::MemberDescription& peer : view_.members) {
+    const double damaged = metric(member, failures + "{From=\"" + hex(peer.id()) + "\"}").value_or(0);
     if (damaged > 0) {
       findings_.push_back({.urgency = Urgency::later,
                            .kind = "messages_damaged",
@@ -351,6 +365,14 @@ void ClusterChecker::check_certificate(const v1::MemberDescription& member) {
 }
 
 }  // namespace
+
+std::string metrics_target(bool is_leader) {
+  return std::string(
+             "/metrics?nonzero=process_open_fds,process_max_fds,quorate_election_timeout_seconds,"
+             "quorate_heartbeat_interval_seconds,quorate_log_damaged_places,quorate_groups_in_repair,"
+             "etcd_network_peer_received_failures_total") +
+         (is_leader ? ",etcd_network_peer_round_trip_time_seconds" : "");
+}
 
 std::vector<Finding> examine_cluster(const ClusterObservations& observed) {
   const MembershipView* view = best_view(observed.responses);

@@ -1,13 +1,16 @@
 #include "doctor/command.h"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <optional>
+#include <ranges>
 #include <utility>
 #include <vector>
 
 #include <CLI/CLI.hpp>
 
+#include "cluster/zones.h"
 #include "codec/json.h"
 #include "dev/cluster.h"
 #include "dev/status_output.h"
@@ -72,6 +75,10 @@ void print_diagnosis(const Diagnosis& diagnosis, bool is_json) {
   for (const auto& [member, timeout_ms] : diagnosis.election_timeouts_ms) {
     timeouts.number(member, timeout_ms);
     timeouts_text += (timeouts_text.empty() ? "" : ", ") + member + " " + std::to_string(timeout_ms) + " ms";
+  }
+  if (diagnosis.election_timeouts_ms.size() > kMaxListedMembers) {
+    const auto [min, max] = std::ranges::minmax(std::views::values(diagnosis.election_timeouts_ms));
+    timeouts_text = std::to_string(min) + " to " + std::to_string(max) + " ms";
   }
   if (is_json) {
     std::puts(json::Object()

@@ -19,11 +19,11 @@ namespace {
 
 constexpr int kPeerTimeoutMs = 1000;
 
-MemberProbe probe_member(const std::string& endpoint, const v1::MemberDescription& member,
+MemberProbe probe_member(const std::string& endpoint, const v1::MemberDescription& member, bool is_leader,
                          const client::Security& security, int timeout_ms) {
   MemberProbe probe;
   if (const Result<client::Endpoint> clients = client::Endpoint::parse(endpoint, security)) {
-    if (const std::optional<HttpResult> response = http_get(*clients, "/metrics", timeout_ms);
+    if (const std::optional<HttpResult> response = http_get(*clients, metrics_target(is_leader), timeout_ms);
         response && response->status == 200) {
       probe.metrics = response->body;
     }
@@ -111,9 +111,8 @@ Diagnosis examine_responses(const ClusterClient& cluster, std::vector<NodeRespon
   std::vector<std::pair<std::uint64_t, std::future<MemberProbe>>> probes;
   for (const v1::MemberDescription& member : view->members) {
     if (const NodeResponse* response = response_of(observed.responses, member.id())) {
-      probes.emplace_back(member.id(), std::async(std::launch::async, [&cluster, &member, response, timeout_ms] {
-                            return probe_member(response->endpoint, member, cluster.security(), timeout_ms);
-                          }));
+      probes.emplace_back(member.id(), std::async(std::launch::async, probe_member, response->endpoint, member,
+                                                  member.id() == view->leader, cluster.security(), timeout_ms));
     }
   }
   for (auto& [member, probe] : probes) {
@@ -122,6 +121,9 @@ Diagnosis examine_responses(const ClusterClient& cluster, std::vector<NodeRespon
   diagnosis.findings = examine_cluster(observed);
   examine_replaced_etcd(cluster, observed.responses, diagnosis.findings);
   const ClusterHealth health = evaluate_health(observed.responses);
+  const Zones zones = fetch_zones(cluster, observed.responses);
+  merge_by_zone(zones, health.summary, diagnosis.findings);
+  diagnosis.summary += describe_zones(zones, health.summary);
   if (const Version version = view->node.cluster_version();
       health::find_version_hold(health.summary, version).limit != 0) {
     diagnosis.summary += health::describe_cluster_version(health.summary, version) + "\n";

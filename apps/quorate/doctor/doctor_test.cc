@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "cluster/health_evaluation.h"
+#include "cluster/status.h"
 #include "doctor/cluster_findings.h"
 #include "doctor/directory_findings.h"
 
@@ -22,6 +23,50 @@ std::string kinds_of(const std::vector<Finding>& findings) {
         << finding.kind << ": " << finding.headline;
   }
   return kinds;
+}
+
+/// The responses of a cluster in the zones a, b and c, of which c is down. n1 to n5 vote, and n1 leads.
+std::vector<NodeResponse> responses_without_a_zone(std::uint64_t size, Zones& zones) {
+  MembershipView view{.leader = 1, .voters = {1, 2, 3, 4, 5}};
+  for (std::uint64_t id = 1; id <= size; ++id) {
+    v1::MemberDescription& member = view.members.emplace_back();
+    member.set_id(id);
+    member.set_name("n" + std::to_string(id));
+    member.add_client_urls("http://n" + std::to_string(id));
+    member.set_unreachable(id % 3 == 0);
+    zones[std::string(1, "cab"[id % 3])].members.emplace(id);
+  }
+  std::vector<NodeResponse> responses;
+  for (std::uint64_t id = 1; id <= size; ++id) {
+    view.node.set_id(id);
+    view.told_by_leader = id == 1;
+    responses.push_back({"n" + std::to_string(id), view});
+    if (id % 3 == 0) {
+      responses.back().view = fail(ErrorCode::io, "gone");
+    }
+  }
+  return responses;
+}
+
+TEST(LargeCluster, status_has_one_problem_and_one_row_for_a_zone_that_is_down) {
+  Zones zones;
+  const std::vector<NodeResponse> responses = responses_without_a_zone(129, zones);
+  const ClusterStatus status = summarize_cluster(responses, zones);
+  EXPECT_EQ(status.problems, std::vector<std::string>{"zone c is unreachable, with all its 43 members"});
+  const std::string text = describe_status(status);
+  EXPECT_TRUE(text.contains("\nc     0 of 43 ") && text.contains("learners not shown: 124")) << text;
+  EXPECT_LT(text.size(), 1200U) << text;
+}
+
+TEST(LargeCluster, only_several_unreachable_members_of_a_zone_are_merged) {
+  Zones zones;
+  const std::vector<NodeResponse> responses = responses_without_a_zone(9, zones);
+  zones = {{"x", {.members = {NodeId(1), NodeId(3), NodeId(6)}}}, {"y", {.members = {NodeId(2), NodeId(9)}}}};
+  ClusterHealth health = evaluate_health(responses);
+  merge_by_zone(zones, health.summary, health.findings);
+  ASSERT_EQ(kinds_of(health.findings), "zone_unreachable, member_silent");
+  EXPECT_EQ(health.findings[0].headline, "2 of 3 members in zone x are unreachable");
+  EXPECT_TRUE(health.findings[0].impact.starts_with("4 of 5 members reachable")) << health.findings[0].impact;
 }
 
 /// Three healthy members; n1 is the leader. Like the previous version, they respond without a health report.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "net/rpc/gzip.h"
 
 namespace quorate::etcd::http {
@@ -35,6 +36,24 @@ std::string_view text_of(service::Outcome outcome) {
     default: break;  // the remaining outcomes have no text of their own
   }
   return "the read failed";
+}
+
+/// With `nonzero=NAME,NAME`, keeps only the series whose names begin with one of these, and whose values are not 0.
+std::string select_metrics(std::string text, const quorate::http::Target& target) {
+  const auto wanted = std::ranges::find(target.query, "nonzero", [](const auto& field) { return field.first; });
+  if (wanted == target.query.end()) {
+    return text;
+  }
+  constexpr std::size_t kMaxNames = 16;  // bounds the work
+  auto names = split_items(wanted->second);
+  names.resize(std::min(names.size(), kMaxNames));
+  std::string selected = "# Selected series\n";
+  for (const std::string_view line : split_items(text, '\n')) {
+    if (!line.ends_with(" 0") && std::ranges::any_of(names, [line](auto name) { return line.starts_with(name); })) {
+      selected.append(line).push_back('\n');
+    }
+  }
+  return selected;
 }
 
 }  // namespace
@@ -99,8 +118,8 @@ void HttpEndpoints::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::Ht
                                 std::to_string(service_.cluster_version()) + "\"}"});
   } else if (path == "/metrics") {
     ++counts_.metrics_reads;
-    responder->respond(rpc::gzip_if_accepted(
-        request, {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics_()}));
+    responder->respond(rpc::gzip_if_accepted(request, {.content_type = "text/plain; version=0.0.4; charset=utf-8",
+                                                       .body = select_metrics(metrics_(), target)}));
   } else if (path == "/can-stop") {
     stop_check_(std::move(responder));
   } else if (path == "/health") {

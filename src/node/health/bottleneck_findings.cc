@@ -28,11 +28,14 @@ Finding bottleneck_finding(const NodeReport& node, const PeerReport& peer, doubl
 void evaluate_bottlenecks(const ClusterSummary& summary, std::vector<Finding>& findings) {
   for (const NodeReport& node : summary.reports()) {
     for (const PeerReport& peer : node.peers) {
+      if (!peer.is_linked || peer.saturated_percent < kBottleneckPercent) {
+        continue;
+      }
       const NodeReport* const receiver = summary.report_of(peer.node);
       const double mbit = static_cast<double>(peer.saturated_bytes_per_second) * 8 / 1e6;
       const bool is_cpu_bound =
           node.has_busy_loop || (receiver != nullptr && receiver->has_busy_loop) || mbit > kMaxBottleneckMbit;
-      if (peer.is_linked && peer.saturated_percent >= kBottleneckPercent && !is_cpu_bound) {
+      if (!is_cpu_bound) {
         findings.push_back(bottleneck_finding(node, peer, mbit));
       }
     }

@@ -21,6 +21,12 @@ auto knowledge(const NodeReport& node, const ServiceReport& service) {
   return std::tuple(service.is_hosted, has_leader, service.term, service.leader == node.self, service.commit, links);
 }
 
+/// Like NodeReport::find_peer(), for a report of a summary, whose peers are sorted.
+const PeerReport* find_sorted_peer(const NodeReport& node, NodeId member) {
+  const auto found = std::ranges::lower_bound(node.peers, member, {}, &PeerReport::node);
+  return found != node.peers.end() && found->node == member ? &*found : nullptr;
+}
+
 const RefusalCause* refusal_on(const PeerReport& peer) {
   return peer.is_linked ? nullptr : find_refusal_cause(peer.link_error.refusal);
 }
@@ -74,6 +80,9 @@ std::string ServiceSummary::count_text() const {
 
 ClusterSummary::ClusterSummary(std::vector<NodeReport> reports) : reports_(std::move(reports)) {
   QUORATE_ASSERT(!reports_.empty(), "a summary has a report");
+  for (NodeReport& node : reports_) {
+    std::ranges::sort(node.peers, {}, &PeerReport::node);
+  }
   std::ranges::stable_sort(reports_, std::ranges::greater(),
                            [](const NodeReport& node) { return knowledge(node, node.services.front()); });
   find_refusals();
@@ -171,7 +180,7 @@ const NodeReport* ClusterSummary::report_of(NodeId member) const {
 
 const PeerReport* ClusterSummary::peer_of(NodeId member) const {
   for (const NodeReport& node : reports_) {
-    if (const PeerReport* peer = node.find_peer(member)) {
+    if (const PeerReport* peer = find_sorted_peer(node, member)) {
       return peer;
     }
   }
@@ -194,7 +203,7 @@ bool ClusterSummary::is_quarantined(NodeId member) const {
 bool ClusterSummary::is_up(NodeId member) const {
   return !is_quarantined(member) && !refusals_.contains(member) &&
          std::ranges::any_of(reports_, [&](const NodeReport& node) {
-           const PeerReport* peer = node.find_peer(member);
+           const PeerReport* peer = find_sorted_peer(node, member);
            if (node.self == member) {
              return true;
            }
@@ -260,8 +269,12 @@ std::string ClusterSummary::scope() const {
   for (const NodeReport& node : reports_) {
     (node.names_all_services || services.size() == 1 ? whole : partial).push_back(node.self);
   }
-  return list_of_names(services) + " on " + names_of(whole) +
-         (partial.empty() ? "" : ", and " + services.front() + " on " + names_of(partial));
+  const auto text_of = [this](const std::vector<NodeId>& members) {
+    constexpr std::size_t kMaxNames = 9;
+    return members.size() > kMaxNames ? std::to_string(members.size()) + " members" : names_of(members);
+  };
+  return list_of_names(services) + " on " + text_of(whole) +
+         (partial.empty() ? "" : ", and " + services.front() + " on " + text_of(partial));
 }
 
 std::vector<std::string> ClusterSummary::gaps() const {

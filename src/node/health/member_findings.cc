@@ -76,10 +76,17 @@ Finding explain_absence(const ClusterSummary& summary, NodeId member) {
 /// Finds pairs of members that are both up but not connected. It is enough that one of the two reports the missing
 /// link.
 std::set<std::pair<NodeId, NodeId>> find_cut_links(const ClusterSummary& summary) {
+  std::map<NodeId, bool> known;  // a search for each link would take cubic time
+  const auto is_up = [&](NodeId member) {
+    if (!known.contains(member)) {
+      known[member] = summary.is_up(member);
+    }
+    return known[member];
+  };
   std::set<std::pair<NodeId, NodeId>> pairs;
   for (const NodeReport& node : summary.reports()) {
     for (const PeerReport& peer : node.peers) {
-      if (!peer.is_linked && summary.is_up(node.self) && summary.is_up(peer.node)) {
+      if (!peer.is_linked && is_up(node.self) && is_up(peer.node)) {
         pairs.insert(std::minmax(node.self, peer.node));
       }
     }
@@ -173,15 +180,22 @@ void evaluate_clocks(const ClusterSummary& summary, std::vector<Finding>& findin
   }
 }
 
+/// The highest number of recent restarts that any peer has seen, by member.
+std::map<NodeId, std::uint64_t> count_restarts(const ClusterSummary& summary) {
+  std::map<NodeId, std::uint64_t> restarts;
+  for (const NodeReport& node : summary.reports()) {
+    for (const PeerReport& peer : node.peers) {
+      restarts[peer.node] = std::max(restarts[peer.node], peer.restarts);
+    }
+  }
+  return restarts;
+}
+
 /// Reports a member that restarts often. The finding has no `resolved_message`, which restricts it to `quorate doctor`:
 /// it must not hold up a rolling restart.
-void evaluate_restarts(const ClusterSummary& summary, NodeId member, std::vector<Finding>& findings) {
+void evaluate_restarts(const ClusterSummary& summary, NodeId member, std::uint64_t restarts,
+                       std::vector<Finding>& findings) {
   constexpr std::uint64_t kManyRestarts = 5;  // above the three restarts that a certificate rotation needs
-  std::uint64_t restarts = 0;
-  for (const NodeReport& node : summary.reports()) {
-    const PeerReport* peer = node.find_peer(member);
-    restarts = std::max(restarts, peer == nullptr ? 0 : peer->restarts);
-  }
   if (restarts >= kManyRestarts) {
     findings.push_back(
         {.kind = "member_restarts",
@@ -268,11 +282,12 @@ void evaluate_node(const NodeReport& node, std::vector<Finding>& findings) {
 }  // namespace
 
 void evaluate_members(const ClusterSummary& summary, std::vector<Finding>& findings) {
+  std::map<NodeId, std::uint64_t> restarts = count_restarts(summary);
   for (const NodeId member : summary.members()) {
     if (!summary.is_up(member)) {
       findings.push_back(explain_absence(summary, member));
     }
-    evaluate_restarts(summary, member, findings);
+    evaluate_restarts(summary, member, restarts[member], findings);
   }
   evaluate_links(summary, findings);
   evaluate_detours(summary, findings);

@@ -1,0 +1,98 @@
+#include "cluster/zones.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/key_space_calls.h"
+#include "codec/json.h"
+#include "ranges/admin/messages.h"
+#include "service/operator_call.h"
+
+namespace quorate {
+namespace {
+
+bool is_cluster_voter(const health::ClusterSummary& summary, NodeId member) {
+  return summary.services().front().report->membership.is_voter(member);
+}
+
+std::size_t count_voters_in(const Zone& zone, const health::ClusterSummary& summary) {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(zone.members, [&](NodeId member) { return is_cluster_voter(summary, member); }));
+}
+
+}  // namespace
+
+std::size_t Zone::count_up(const health::ClusterSummary& summary) const {
+  return static_cast<std::size_t>(std::ranges::count_if(members, [&](NodeId member) { return summary.is_up(member); }));
+}
+
+Zones fetch_zones(const ClusterClient& cluster, const std::vector<NodeResponse>& members) {
+  Zones zones;
+  for (const std::string& response : call_key_spaces(cluster, members, service::kInspectMethod, ranges::kNodesCall)) {
+    const ranges::NodeList list = ranges::decode_node_list(response).value_or(ranges::NodeList());
+    for (const ranges::NodeTotals& one : list.nodes) {
+      Zone& zone = zones[one.node.zone];
+      zone.members.insert(one.node.id);
+      zone.replicas += one.replicas;
+      zone.leaders += one.leaders;
+    }
+  }
+  zones.erase("");
+  return zones;
+}
+
+void merge_by_zone(const Zones& zones, const health::ClusterSummary& summary, std::vector<Finding>& findings) {
+  for (const auto& [name, zone] : zones) {
+    const auto is_silent_here = [&members = zone.members](const Finding& one) {
+      return one.kind == "member_silent" && members.contains(one.member);
+    };
+    std::vector<NodeId> silent;
+    Finding merged{.kind = "zone_unreachable"};
+    for (const Finding& finding : findings) {
+      if (is_silent_here(finding)) {
+        silent.push_back(finding.member);
+        // Only the finding about a voter describes the quorum.
+        merged.impact =
+            merged.impact.empty() || is_cluster_voter(summary, finding.member) ? finding.impact : merged.impact;
+      }
+    }
+    if (silent.size() < 2) {
+      continue;
+    }
+    const std::string all = std::to_string(zone.members.size());
+    merged.headline =
+        silent.size() == zone.members.size()
+            ? "zone " + name + " is unreachable, with all its " + all + " members"
+            : std::to_string(silent.size()) + " of " + all + " members in zone " + name + " are unreachable";
+    merged.advice = "check the power and the network of that zone, and start " + summary.names_of(silent);
+    *std::ranges::find_if(findings, is_silent_here) = std::move(merged);
+    std::erase_if(findings, is_silent_here);
+  }
+}
+
+std::string describe_zones(const Zones& zones, const health::ClusterSummary& summary) {
+  std::vector<std::vector<std::string>> rows = {{"ZONE", "MEMBERS UP", "VOTERS", "REPLICAS", "LEADERS"}};
+  for (const auto& [name, zone] : zones) {
+    rows.push_back({name, std::to_string(zone.count_up(summary)) + " of " + std::to_string(zone.members.size()),
+                    std::to_string(count_voters_in(zone, summary)), std::to_string(zone.replicas),
+                    std::to_string(zone.leaders)});
+  }
+  return zones.empty() ? "" : table_of(std::move(rows)) + "\n";
+}
+
+std::string zones_as_json(const Zones& zones, const health::ClusterSummary& summary) {
+  std::vector<std::string> all;
+  for (const auto& [name, zone] : zones) {
+    all.push_back(json::Object()
+                      .text("name", name)
+                      .number("members", zone.members.size())
+                      .number("members_up", zone.count_up(summary))
+                      .number("voters", count_voters_in(zone, summary))
+                      .number("replicas", zone.replicas)
+                      .number("leaders", zone.leaders)
+                      .done());
+  }
+  return json::list(all);
+}
+
+}  // namespace quorate
