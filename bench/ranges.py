@@ -6,6 +6,7 @@ All nodes and the client share one machine, so the rows compare CPU, not rates. 
 """
 
 import argparse
+import contextlib
 import os
 import pathlib
 import statistics
@@ -20,6 +21,7 @@ sys.path.insert(0, str(ROOT / "tests" / "harness"))  # first, because its module
 
 import idle_groups  # noqa: E402
 from beside_etcd import EtcdNode  # noqa: E402
+from cgroups import cpu_limit  # noqa: E402
 from juicefs import Volume  # noqa: E402
 from processes import Cluster, wait_for  # noqa: E402
 from ranges import GoClient, Load, RangeCluster, RangeNode, RawAndTxnNode, TxnNode, figures_of, go_program, range_finder  # noqa: E402
@@ -139,6 +141,51 @@ def row_hosts(directory, options):
             figures = counted(cluster, lambda: put(cluster, clients=CLIENTS * count, total=int(100_000 * options.scale)))
         loop[count] = figures["loop_us"]
         show(f"{count} on a host: the busiest loop", loop[count], f"{loop[count] / loop[1]:.2f} of one; a whole host: {figures['cpu_us'] / 3:.1f}")
+
+
+def wait_until_placed(cluster, options):
+    """Returns once no range has split or moved for --seconds, or after --patience. Returns the seconds until the last change."""
+    began = changed = time.monotonic()
+    places = None
+    while time.monotonic() < min(changed + options.seconds, began + options.patience):
+        time.sleep(1)
+        if places != (places := [(one["voters"], one["learners"]) for one in cluster.ranges()]):
+            changed = time.monotonic()
+    return changed - began
+
+
+def scale_out(directory, options, name, ranges, flags, **load_flags):
+    """One load runs throughout, while the cluster grows from 3 to 6 and 9 nodes."""
+    periods = {}
+    with contextlib.ExitStack() as limits, RangeCluster(directory, 3, ["--client-threads=0", *flags]) as cluster:
+        for node in cluster.nodes:
+            node.prefix = limits.enter_context(cpu_limit(options.node_cores))
+        cluster.start().split_evenly(ranges)
+        with Load(cluster, clients=options.clients, **load_flags) as load:
+            for size in (3, 6, 9):
+                while len(cluster.nodes) < size:
+                    node = cluster.add_node()
+                    node.prefix = limits.enter_context(cpu_limit(options.node_cores))
+                    node.start()
+                wait_for(lambda: len(cluster.shares()) == size, 600, "the new nodes have registered")
+                placing = wait_until_placed(cluster, options)
+                began, before = time.time(), [node.cpu_seconds() for node in cluster.nodes]
+                time.sleep(options.seconds)
+                used = [(node.cpu_seconds() - earlier) / (time.time() - began) for node, earlier in zip(cluster.nodes, before)]
+                periods[size] = began, time.time(), placing, [cores / options.node_cores for cores in used]
+            load.finish()
+    puts, rates = load.puts(), {}
+    for size, (began, ended, placing, used) in periods.items():
+        rates[size] = sum(began <= one.ended < ended and not one.error for one in puts) / (ended - began)
+        show(f"{name}: {size} nodes", rates[size], f"placed in {placing:.0f} s; the nodes use {min(used):.0%} to {max(used):.0%} of their limits")
+    show(f"{name}: 9 nodes / 3 nodes", rates[9] / rates[3], "goal: at least 2.4")
+    show(f"{name}: failed puts", sum(bool(one.error) for one in puts), "goal: 0")
+
+
+def row_scale_out(directory, options):
+    """puts a second while three nodes grow to six and nine, each with its own CPU limit"""
+    scale_out(directory / "uniform", options, "uniform keys", 54, FIXED_RANGES)
+    scale_out(directory / "hot", options, "hot interval", 54, [f"--range-split-load={options.split_load}"], keys=256)
 
 
 def row_scale(_directory, options):
@@ -302,32 +349,38 @@ def row_mdtest(directory, options):
         show(f"--threads {threads}: Quorate / etcd", statistics.median(one[0] / one[2] for one in rounds), "goal: at least 2")
 
 
-ROWS = {row.__name__.removeprefix("row_"): row for row in (row_idle, row_dragonboat, row_put, row_nodes, row_hosts, row_scale, row_split, row_move,
-                                                           row_large, row_transaction, row_reads, row_versions, row_mdtest)}
+ROWS = {row.__name__.removeprefix("row_").replace("_", "-"): row
+        for row in (row_idle, row_dragonboat, row_put, row_nodes, row_hosts, row_scale_out, row_scale, row_split, row_move, row_large,
+                    row_transaction, row_reads, row_versions, row_mdtest)}
+ONLY_WHEN_NAMED = ("scale-out", "mdtest")
 
 
 def parse():
     parser = argparse.ArgumentParser(prog="./dev bench ranges", description=__doc__.splitlines()[0])
-    parser.add_argument("--row", action="append", choices=ROWS, help="only these rows; mdtest runs only when named")
+    parser.add_argument("--row", action="append", choices=ROWS, help="only these rows; scale-out and mdtest run only when named")
     parser.add_argument("--ranges", type=int, default=10_000, help="of the row idle")
     parser.add_argument("--size", action="append", metavar="NODESxRANGES", help="of the row scale; may be repeated")
     parser.add_argument("--peer-groups", type=int, default=1000, help="of the row dragonboat")
     parser.add_argument("--load-ranges", type=int, default=1000, help="of the rows put, nodes and hosts")
     parser.add_argument("--gigabytes", type=float, default=5, help="of the row large")
-    parser.add_argument("--seconds", type=int, default=8, help="for which idle nodes are watched")
+    parser.add_argument("--seconds", type=int, default=8, help="for which idle nodes are watched, and each size of scale-out is measured")
+    parser.add_argument("--node-cores", type=float, default=0.1, help="of the row scale-out: the CPU limit of each node")
+    parser.add_argument("--clients", type=int, default=CLIENTS, help="of the row scale-out")
+    parser.add_argument("--split-load", type=int, default=300, help="of the row scale-out: --range-split-load for the hot interval")
+    parser.add_argument("--patience", type=int, default=300, help="of the row scale-out: the longest wait for placement, in seconds")
     parser.add_argument("--rounds", type=int, default=3, help="of the rows put, transaction, versions and mdtest")
     parser.add_argument("--scale", type=float, default=1, help="of the number of puts")
     parser.add_argument("--json", help="write the figures to this file")
     parser.add_argument("--quick", action="store_true", help="small sizes, which only show that the rows run")
     if parser.parse_args().quick:
-        parser.set_defaults(ranges=300, peer_groups=50, load_ranges=50, gigabytes=0.2, seconds=2, rounds=1, scale=0.05)
+        parser.set_defaults(ranges=300, peer_groups=50, load_ranges=50, gigabytes=0.2, seconds=2, rounds=1, scale=0.05, patience=2)
     return parser.parse_args()
 
 
 def main():
     options, results = parse(), {}
     print_heading("ranges", "dragonboat v4, etcd 3.7.3")
-    for name in options.row or [name for name in ROWS if name != "mdtest"]:
+    for name in options.row or [name for name in ROWS if name not in ONLY_WHEN_NAMED]:
         print(f"{name}: {ROWS[name].__doc__}", flush=True)
         with tempfile.TemporaryDirectory(prefix="quorate-bench-", dir=os.environ.get("QUORATE_BENCH_DIR")) as directory:
             ROWS[name](pathlib.Path(directory) / name, options)

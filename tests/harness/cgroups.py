@@ -1,4 +1,4 @@
-"""Real memory limits, as a container has them. Each cgroup is below the caller's own, so outer limits still apply.
+"""Real memory and CPU limits, as a container has them. Each cgroup is below the caller's own, so outer limits still apply.
 
 Version 1 needs root. Version 2 needs a delegated cgroup without other processes: `systemd-run --user --scope -p Delegate=yes COMMAND`.
 """
@@ -99,6 +99,23 @@ class MemoryCgroup:
                 os.kill(pid, signal.SIGKILL)
             self.path.rmdir()
         return not self.path.exists()
+
+
+@contextlib.contextmanager
+def cpu_limit(cores):
+    """Yields the words before a command that limit it to this share of a core, for Node.prefix. The command must end first."""
+    period_us = 20_000  # the default of 100 ms would stop a node for as long as a heartbeat interval
+    quota_us = int(cores * period_us)
+    version_1 = [path for controllers, path in own_cgroups().items() if "cpu" in controllers.split(",")]
+    path = (version_1[0] if version_1 else own_cgroups()[""]) / new_cgroup_name()
+    path.mkdir()
+    try:
+        limits = {"cpu.cfs_period_us": period_us, "cpu.cfs_quota_us": quota_us} if version_1 else {"cpu.max": f"{quota_us} {period_us}"}
+        for file, value in limits.items():
+            (path / file).write_text(str(value))
+        yield ["sh", "-c", 'echo $$ >"$0" && exec "$@"', str(path / "cgroup.procs")]
+    finally:
+        path.rmdir()
 
 
 @contextlib.contextmanager
