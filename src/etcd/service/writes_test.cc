@@ -6,7 +6,6 @@
 #include "etcd/service/cluster_for_test.h"
 #include "etcd/service/cost/request_estimate.h"
 #include "etcd/store/store_world_for_test.h"
-#include "group/state_machine/command.h"
 #include "service/serving/served_group.h"
 
 namespace quorate::etcd {
@@ -582,9 +581,8 @@ TEST(WriteRouter, KeepsTheBytesOfALargeForwardedWriteThatHasTimedOut) {
   const Submitted& put = cluster.put(2, "a", std::string(100'000, 'x'));
   cluster.pass(KvConfig().request_timeout + 1s);
   ASSERT_EQ(put.responses, 1);
-  const auto command = group::decode_command(cluster.log.back().command.view());
-  ASSERT_TRUE(command.has_value());
-  EXPECT_GT(cluster[2].service->events().pending_request(command->header.request).size(), 100'000U);
+  const group::RequestOrigin origin{NodeId(2), Incarnation(cluster[2].incarnation), put.ticket};
+  EXPECT_GT(cluster[2].service->events().pending_request(origin).size(), 100'000U);
 }
 
 TEST(WriteRouter, TheWriteOfALeavingMemberIsNotAppendedAndIsRefusedAfterItsRemoval) {
