@@ -133,7 +133,8 @@ class SelfJoin {
         return fail(ErrorCode::invalid, "--join requires the root role, as in ETCDCTL_USER=root:PASSWORD; " +
                                             response.error().without_advice());
       }
-      failures += (failures.empty() ? "" : "; ") + (response ? *endpoint + " is not ready" : response.error().text);
+      failures +=
+          (failures.empty() ? "" : "; ") + (response ? *endpoint + " is not ready" : response.error().without_advice());
     }
     return fail(ErrorCode::io, failures);
   }

@@ -8,9 +8,8 @@
 // Invariants:
 //   1. The member is identified by its peer URLs, so a restarted node finds the member added by its earlier attempt.
 //   2. The node adopts an id only after the cluster has committed it, and never the id of a member that lost its data.
-//   3. The node never gives up because of a timeout. Its addition may have succeeded, and would then leave a member
-//   that
-//      never starts.
+//   3. The node never gives up because of a timeout. Its addition may have succeeded, and that member would then never
+//      start.
 
 #include "server/config/options.h"
 #include "server/logging/event_log.h"
