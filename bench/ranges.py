@@ -174,7 +174,8 @@ def scale_out(directory, options, name, ranges, flags, **load_flags):
                 used = [(node.cpu_seconds() - earlier) / (time.time() - began) for node, earlier in zip(cluster.nodes, before)]
                 periods[size] = began, time.time(), placing, [cores / options.node_cores for cores in used]
             load.finish()
-    puts, rates = load.puts(), {}
+        puts = load.puts()
+    rates = {}
     for size, (began, ended, placing, used) in periods.items():
         rates[size] = sum(began <= one.ended < ended and not one.error for one in puts) / (ended - began)
         show(f"{name}: {size} nodes", rates[size], f"placed in {placing:.0f} s; the nodes use {min(used):.0%} to {max(used):.0%} of their limits")
