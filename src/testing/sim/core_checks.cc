@@ -1,5 +1,6 @@
 #include "testing/sim/core_checks.h"
 
+#include <utility>
 #include <variant>
 
 #include "group/range_groups.h"
@@ -160,8 +161,9 @@ void CoreChecks::poll(std::uint64_t) {
   check_impostors();
   const bool has_log = cluster_.settings().factory.keeps_log();
   std::vector<std::pair<ReplicaId, group::Replica*>> leaders;
-  for (const Server* member : cluster_.servers(
+  for (Server* member : cluster_.servers(
            [](const Server& one) { return one.is_member() && !one.has_stopped && one.has_checked_cores; })) {
+    note_directory(*member);
     for (const GroupId group : permanent_groups(*member)) {
       const consensus::CoreStatus status = member->host().status(group);
       const LogIndex applied = has_log ? member->host().replica(group).applied() : LogIndex();
@@ -174,6 +176,16 @@ void CoreChecks::poll(std::uint64_t) {
   for (const auto& leader : leaders) {
     const std::vector<consensus::MemberProgress> progress = leader.second->progress();
     check(leader.first.group, [&](Invariant& invariant) { return invariant.on_progress(leader.first, progress); });
+  }
+}
+
+/// An empty server of a zoo.cfg that reaches nobody founds the cluster again, under its former id.
+void CoreChecks::note_directory(Server& member) {
+  const std::uint64_t id = member.directory().data_dir_id;
+  if (std::exchange(data_dir_ids_.try_emplace(member.id(), id).first->second, id) != id) {
+    for (const auto& invariant : of_permanent_groups_) {
+      invariant->on_disk_replaced(member.id().value());
+    }
   }
 }
 

@@ -45,12 +45,14 @@ class CoreChecks final : public CoreObserver {
   void on_role(const ReplicaId& replica, const consensus::RoleChanged& change);
   void poll(std::uint64_t);
   void check_impostors();
+  void note_directory(Server& member);
 
   Cluster& cluster_;
   LogTracker logs_;
   MembershipTracker memberships_{{}};
   Invariants of_permanent_groups_;
   Invariants of_ranges_;
+  std::map<NodeId, std::uint64_t> data_dir_ids_;
   bool has_ended_ = false;
   std::vector<CoreObserver*> observers_;
 };

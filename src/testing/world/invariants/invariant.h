@@ -57,6 +57,8 @@ class Invariant {
   /// Every write of the replica up to `write_seq` is durable.
   virtual void on_durable(const ReplicaId& /*replica*/, WriteSeq /*write_seq*/) {}
   virtual void on_ended(const EndedReplicas& /*ended*/) {}
+  /// The node has started on an empty disk under its former id. Its peers must refuse it (I-24).
+  virtual void on_disk_replaced(std::uint64_t /*node*/) {}
 };
 
 }  // namespace quorate::sim

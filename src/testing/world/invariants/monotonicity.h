@@ -49,6 +49,9 @@ class Monotonicity : public Invariant {
       }
     }
   }
+  void on_disk_replaced(std::uint64_t node) override {
+    std::erase_if(seen_, [node](const auto& replica) { return replica.first.first == node; });
+  }
 
  private:
   struct Seen {
