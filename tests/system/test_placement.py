@@ -24,7 +24,10 @@ def with_fault_file(node):
 
 def slow_down_disk(node):
     node.data_dir.with_suffix(".faults").write_text("disk\n")
-    wait_for(lambda: "the disk is slow" in node.log(), PATIENCE_S, f"{node.name} knows that its disk is slow")
+    # The finding about a slow disk comes earlier. Placement acts only on the lasting condition, which gossip spreads.
+    slow = 'quorate_trace_total{trace_point="group.disk_slow"}'
+    wait_for(lambda: node.metric(slow), PATIENCE_S, f"{node.name} reports that its disk is slow")
+    time.sleep(2)
 
 
 def replica_counts(cluster):
