@@ -54,6 +54,12 @@ def log_in(node):
     return link
 
 
+def open_session(node):
+    """None while the member sends ZooKeeper's clients away. That can last longer than for etcd's."""
+    with contextlib.suppress(ConnectionError):
+        return Link(node.tree_port)
+
+
 def create(link, path, value=b"", flags=0):
     return link.ask(1, text(path) + data(value) + acl(OPEN_ACL) + struct.pack(">i", flags), "")[2] == 0
 
@@ -158,7 +164,7 @@ def run(cluster, seconds):
     for node in cluster.wait_healthy().nodes:
         keys, znodes = expected(repeater.acknowledged, "put"), expected(renewer.acknowledged, "znode")
         keys -= {pair.key.decode().split("/")[2] for pair in Client(node.endpoint).range(b"/modest/", range_end=b"/modest0").kvs}
-        link = Link(node.tree_port)
+        link = wait_for(lambda: open_session(node), 60, "the member takes ZooKeeper's clients")
         link.ask(9, text("/"), "")
         znodes -= {name.decode() for name in link.ask(8, text("/modest") + b"\0", "n")[3][0]}
         assert not keys and not znodes, f"lost or expired at {node.name}: keys {keys}, znodes {znodes}"
