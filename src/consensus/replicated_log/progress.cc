@@ -25,6 +25,7 @@ void Progress::on_sent(LogIndex last) {
   QUORATE_ASSERT(mode_ != Mode::snapshot, "nothing is appended while a snapshot is being sent", node_, last);
   if (mode_ == Mode::probe) {
     paused_ = true;
+    probe_has_entries_ |= last >= next_;
     return;
   }
   if (last >= next_) {
@@ -58,7 +59,8 @@ bool Progress::on_accepted(LogIndex match) {
 }
 
 bool Progress::on_buffered(LogIndex last) {
-  const bool is_probe_unanswered = mode_ == Mode::probe && last.next() < next_;
+  // A heartbeat overtakes the probe. So its response shows that the probe has arrived only if it names a probed entry.
+  const bool is_probe_unanswered = mode_ == Mode::probe && last < (probe_has_entries_ ? next_ : next_.previous());
   if (mode_ == Mode::snapshot || is_probe_unanswered || last <= std::max(match_, buffered_)) {
     return false;
   }
@@ -94,6 +96,7 @@ void Progress::probe_from(LogIndex next) {
   buffered_ = LogIndex();
   in_flight_.clear();
   paused_ = false;
+  probe_has_entries_ = false;
 }
 
 void Progress::await_snapshot() {
@@ -105,6 +108,7 @@ void Progress::await_snapshot() {
 }
 
 void Progress::on_send_dropped(LogIndex first) {
+  probe_has_entries_ &= first != next_;
   if (mode_ != Mode::replicate || first <= match_ || first >= next_) {
     return;  // nothing to undo: no appends are pipelined, or `first` is not in flight
   }
@@ -149,10 +153,11 @@ void Progress::hash_into(Hasher& hasher) const {
   for (const Range& range : in_flight_) {
     hasher.add(range.last);
   }
-  hasher.add(static_cast<std::uint64_t>(paused_) | static_cast<std::uint64_t>(counts) << 3 |
-             static_cast<std::uint64_t>(has_loss) << 4 | static_cast<std::uint64_t>(is_spare) << 5 |
-             static_cast<std::uint64_t>(has_deferred) << 6 | static_cast<std::uint64_t>(has_readers) << 7 |
-             quiesced_at.value() << 8);
+  hasher.add(static_cast<std::uint64_t>(paused_) |
+             static_cast<std::uint64_t>(mode_ == Mode::probe && probe_has_entries_) << 1 |
+             static_cast<std::uint64_t>(counts) << 3 | static_cast<std::uint64_t>(has_loss) << 4 |
+             static_cast<std::uint64_t>(is_spare) << 5 | static_cast<std::uint64_t>(has_deferred) << 6 |
+             static_cast<std::uint64_t>(has_readers) << 7 | quiesced_at.value() << 8);
   hasher.add(stall_.hash());
   hasher.add(acknowledged_round);
   hasher.add(commit_sent);

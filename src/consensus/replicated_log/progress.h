@@ -125,6 +125,8 @@ class Progress {
   };
   Fifo<Range> in_flight_;  ///< the index range of each unacknowledged append in replicate mode, ascending
   bool paused_ = false;    ///< true after a probe or a dropped send, until the follower responds
+  /// In probe mode: the entries from `next_` on are in flight.
+  bool probe_has_entries_ = false;
   StallDetector stall_;
 };
 

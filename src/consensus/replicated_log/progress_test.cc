@@ -29,6 +29,29 @@ TEST(progress, probes_one_append_at_a_time) {
   EXPECT_FALSE(progress.may_send(kWindow)) << "the response to an earlier append";
 }
 
+TEST(progress, a_heartbeat_that_overtakes_a_probe_does_not_repeat_its_entries) {
+  Progress progress(NodeId(2), LogIndex(4));
+  progress.on_sent(LogIndex(6));
+  progress.on_send_dropped(LogIndex(6));
+  progress.on_sent(LogIndex(3));
+  EXPECT_FALSE(progress.on_buffered(LogIndex(3)));
+  EXPECT_FALSE(progress.may_send(kWindow));
+  EXPECT_TRUE(progress.on_buffered(LogIndex(5)));
+  EXPECT_EQ(progress.next(), LogIndex(6));
+}
+
+TEST(progress, a_heartbeat_ends_a_probe_that_has_no_entries_in_flight) {
+  Progress empty(NodeId(2), LogIndex(4));
+  empty.on_sent(LogIndex(3));
+  Progress dropped(NodeId(2), LogIndex(4));
+  dropped.on_sent(LogIndex(6));
+  dropped.on_send_dropped(LogIndex(4));
+  for (Progress* const progress : {&empty, &dropped}) {
+    EXPECT_TRUE(progress->on_buffered(LogIndex(3)));
+    EXPECT_TRUE(progress->may_send(kWindow));
+  }
+}
+
 TEST(progress, is_blocked_after_three_reconnections_without_progress) {
   Progress progress = replicating();
   progress.on_sent(LogIndex(5));
