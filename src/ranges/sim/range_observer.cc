@@ -107,6 +107,14 @@ bool RangeObserver::has_spare_replicas() const {
   if (options().placement.replicas < 3 || std::ranges::any_of(cluster_.members(), knows_small_new_range)) {
     return false;
   }
+  // A drain may still reduce the ranges to two voters.
+  const auto has_few_nodes = [](const Server* server) {
+    return std::ranges::any_of(key_spaces_of(*server), [](const KeySpace* key_space) {
+      const std::vector<NodeView> nodes = key_space->nodes();
+      return std::ranges::count(nodes, false, &NodeView::is_draining) < 3 &&
+             std::ranges::any_of(nodes, &NodeView::is_draining);
+    });
+  };
   // The logs count too: a descriptor has only the applied members, and during a joint change both sets in one list.
   const auto has_few_voters = [](const Server* server) {
     return std::ranges::any_of(state_machines_of(*server), [server](const RangeStateMachine* state_machine) {
@@ -115,7 +123,8 @@ bool RangeObserver::has_spare_replicas() const {
     });
   };
   return std::ranges::all_of(present(), [](const RangeState* range) { return range->descriptor.voters.size() >= 3; }) &&
-         std::ranges::none_of(cluster_.members(), has_few_voters);
+         std::ranges::none_of(cluster_.members(), has_few_voters) &&
+         std::ranges::none_of(cluster_.members(), has_few_nodes);
 }
 
 std::string RangeObserver::describe(const Server& server) const {

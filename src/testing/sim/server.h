@@ -106,6 +106,8 @@ class Server : public node::NodeEvents, public TraceSink {
   bool is_forced = false;            ///< a daemon starts as with --force-new-cluster
   bool is_copy = false;              ///< runs on a copy of another server's disk. Clients and faults ignore it
   std::string last_error;            ///< of a copy: the last error with which it stopped or failed to start
+  /// A fault has damaged its disk, and it was not yet repaired when it was last seen. It may have finished since.
+  bool is_in_repair = false;
 
  protected:
   /// The node of the current process; null if there is none.

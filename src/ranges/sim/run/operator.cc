@@ -38,6 +38,14 @@ std::string command_text(const AdminCommand& command) {
   return "move " + text_of(step.range) + " to " + text_of(step.voters);
 }
 
+/// A list that is shortened drains nodes itself, and cannot succeed if the remaining ones are drained too. And a drain
+/// can leave a range with two voters, which have no quorum if one of them is damaged.
+bool is_safe(const AdminCommand& command, const Server& receiver, const Cluster& cluster) {
+  const auto* const drain = std::get_if<DrainCommand>(&command);
+  return drain == nullptr || (!receiver.node().options().auto_join &&
+                              !(drain->is_draining && std::ranges::any_of(cluster.servers(), &Server::is_in_repair)));
+}
+
 /// Picks two adjacent ranges on this server to merge, preferring the smallest source range. The result's `voters` are
 /// the target's voters.
 std::optional<Step> merge_on(const Server& server) {
@@ -115,9 +123,8 @@ void Operator::issue_command(std::uint64_t) {
                     Callback<>::to<&Operator::issue_command>(this));
   if (const Server* const server = cluster_.any_server(random_)) {
     for (KeySpace* key_space : key_spaces_of(*server)) {
-      // A list that is shortened drains nodes itself, and cannot succeed if the remaining ones are drained too.
       if (std::optional<AdminCommand> command = draw_command(*key_space);
-          command && !(server->node().options().auto_join && std::holds_alternative<DrainCommand>(*command))) {
+          command && is_safe(*command, *server, cluster_)) {
         send(*server, std::move(*command), key_space->options().kind);
       }
       if (random_.chance(1, 20)) {

@@ -85,15 +85,15 @@ void DiskFaults::on_started(Server& server) {
 
 void DiskFaults::update_repair_state() {
   for (auto& [host, disk] : disks_) {
-    if (Server& server = cluster_.server(host); disk.is_in_repair && !disk.has_damaged_log && is_intact(server)) {
-      disk.is_in_repair = false;
+    if (Server& server = cluster_.server(host); server.is_in_repair && !disk.has_damaged_log && is_intact(server)) {
+      server.is_in_repair = false;
       server.directory().records_quarantined = false;
     }
   }
 }
 
 bool DiskFaults::all_repaired() const {
-  return std::ranges::none_of(disks_, [](const auto& disk) { return disk.second.is_in_repair; });
+  return std::ranges::none_of(disks_, [this](const auto& disk) { return cluster_.server(disk.first).is_in_repair; });
 }
 
 /// Even if all servers run on healthy, repaired disks, this is false while:
@@ -117,10 +117,10 @@ bool DiskFaults::may_damage(const Server& server) const {
   return all_healthy() && std::ranges::none_of(cluster_.servers(), needs_it);
 }
 
-void DiskFaults::note_damage(const Server& server, bool is_in_log) {
+void DiskFaults::note_damage(Server& server, bool is_in_log) {
   DiskState& disk = disks_[server.number()];
   disk.has_damaged_log = is_in_log;
-  disk.was_damaged = disk.is_in_repair = true;
+  disk.was_damaged = server.is_in_repair = true;
 }
 
 bool DiskFaults::damage_log(Server& server, Disk::Corruption how, std::uint64_t place) {

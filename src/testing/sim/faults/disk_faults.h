@@ -64,12 +64,10 @@ class DiskFaults {
     std::uint32_t failed_incarnation = 0;
     bool has_damaged_log = false;
     bool was_damaged = false;  ///< true if the disk was ever damaged in this run
-    /// True if the server was still repairing damage when it was last seen. One that is down may have finished since.
-    bool is_in_repair = false;
   };
 
   [[nodiscard]] DiskState state_of(const Server& server) const;
-  void note_damage(const Server& server, bool is_in_log);
+  void note_damage(Server& server, bool is_in_log);
 
   Cluster& cluster_;
   std::map<std::uint32_t, DiskState> disks_;  ///< by host
