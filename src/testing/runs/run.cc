@@ -70,6 +70,9 @@ class Run {
       const RunSettings second = slow_network_settings(settings_, random.split("settings"));
       Run(second, cluster_.result()).carry_out_on_slow_network(random);
     }
+    if (!cluster_.has_failed()) {
+      std::ranges::for_each(workloads_, &Workload::run_own_cluster);
+    }
   }
 
  private:

@@ -34,6 +34,8 @@ class Workload : public ClusterObserver {
   virtual void finish() = 0;
   /// Called after finish(), in runs with a lasting fault. See TryAccess.
   [[nodiscard]] virtual AccessResult try_access(Server& member, Access access, bool is_connected) = 0;
+  /// Blocking. The last phase, for checks that need a cluster of their own. It cannot change the earlier phases.
+  virtual void run_own_cluster() {}
 
   /// Takes the place of start() and finish() with RunSettings::has_slow_network. See StartWrite. A product that lacks
   /// it must exclude Fault::slow_network.

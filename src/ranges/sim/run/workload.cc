@@ -9,6 +9,7 @@
 
 #include "ranges/sim/clients.h"
 #include "ranges/sim/event_text.h"
+#include "ranges/sim/run/balancing.h"
 #include "ranges/sim/run/convergence.h"
 #include "ranges/sim/run/operator.h"
 #include "ranges/sim/transactions/clients.h"
@@ -212,6 +213,13 @@ class RangeWorkload final : public sim::Workload {
       return sim::AccessResult::no_space;
     }
     return reply && reply->code == ReplyCode::done ? sim::AccessResult::served : sim::AccessResult::failed;
+  }
+
+  void run_own_cluster() override {
+    sim::Random random = sim::Random(settings_.seed).split("balancing");
+    if (settings_.products.size() == 1 && settings_.has(kRanges) && random.chance(1, 8)) {
+      run_balancing(settings_, random, cluster_.result());
+    }
   }
 
   GroupId start_write(Server& member, const std::string& value, sim::WriteDone done) override {
