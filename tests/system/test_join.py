@@ -72,6 +72,17 @@ def test_joining_can_be_repeated_but_not_with_the_id_of_a_lost_disk(tmp_path):
         wait_for(node.ready, 30, "it has joined as a new member")
 
 
+def test_a_wrong_address_to_join_is_explained(tmp_path):
+    with Cluster(tmp_path, size=1) as cluster:
+        first = cluster.start().nodes[0]
+        malformed = add_joiner(cluster, "127.0.0.1").start()
+        wait_for(lambda: not malformed.alive, 30, "it has given up")
+        assert "--join: endpoint `127.0.0.1`: must be host:port" in malformed.log()
+        waiting = add_joiner(cluster, f"127.0.0.1:{first.peer_port}").start()
+        wait_for(lambda: "--join needs the client address of a running member" in waiting.log(), 30, "it says why it waits")
+        assert waiting.alive and f"127.0.0.1:{first.peer_port}" in waiting.log().partition("cannot join yet")[2]
+
+
 def test_joining_outlasts_a_cluster_that_does_not_respond_for_a_minute(tmp_path):
     with Cluster(tmp_path, size=1) as cluster:
         first = cluster.start().nodes[0]

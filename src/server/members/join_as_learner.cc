@@ -149,11 +149,16 @@ class SelfJoin {
   /// node that cannot reach those ports does not leave an unusable member in the cluster.
   [[nodiscard]] Result<ClusterIdentity> fetch_identity() {
     std::vector<DescribedMember> members;
-    QUORATE_TRY(
+    const Status described =
         call("/quorate.v1.Membership/Describe", "", describe_timeout_ms_, [&members](const std::string& response) {
           members = read_described_members(response);
           return !members.empty();
-        }));
+        });
+    if (!described && described.error().code == ErrorCode::io) {
+      return fail(ErrorCode::io, described.error().text,
+                  "--join needs the client address of a running member, not its peer port");
+    }
+    QUORATE_TRY(described);
     // Never fall back from https to http, because the calls may carry a password.
     const std::string_view scheme = security_.insecure_transport ? "http" : "https";
     std::vector<std::string> addresses;
@@ -226,9 +231,15 @@ class SelfJoin {
 }  // namespace
 
 Result<ClusterIdentity> self_join(const ServerOptions& server, NodeId earlier, EventLog& log) {
+  for (const std::string& endpoint : server.member.join) {
+    if (const Result<client::Endpoint> parsed = client::Endpoint::parse(endpoint); !parsed) {
+      return std::unexpected(parsed.error().with_context("--join"));
+    }
+  }
   SelfJoin joining(server, earlier);
   std::string reported;
-  auto reported_at = std::chrono::steady_clock::now();
+  const auto began = std::chrono::steady_clock::now();
+  auto reported_at = began;
   for (int doublings = 0;; doublings = std::min(doublings + 1, kMaxDoublings)) {
     Result<ClusterIdentity> identity = joining.attempt(kFirstDescribeTimeoutMs << doublings);
     if (identity || identity.error().code == ErrorCode::invalid) {
@@ -238,7 +249,8 @@ Result<ClusterIdentity> self_join(const ServerOptions& server, NodeId earlier, E
     if (identity.error().text != reported || now >= reported_at + kRepeatReasonAfter) {
       reported = identity.error().text;
       reported_at = now;
-      log.warn("cannot join yet", {{"why", reported}});
+      log.warn("cannot join yet",
+               {{"why", reported}, {"waited", std::to_string((now - began) / std::chrono::seconds(1)) + "s"}});
     }
     std::this_thread::sleep_for(kFirstPause * (1 << doublings));
   }
