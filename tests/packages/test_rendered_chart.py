@@ -44,6 +44,7 @@ def test_the_chart_takes_as_many_members_as_the_server():
     assert next(one for one in resources if one["kind"] == "StatefulSet")["spec"]["replicas"] == 128
     assert f"--surplus=http://{NAME}-128." in str(resources), "the Job that waits for removals needs this flag"
     assert "replicas" in helm("template", CHART, values={"replicas": 129}).stderr
+    assert "minDomains" in str(render({"replicas": 128, "minNodes": 64}))
 
 
 def test_several_pods_on_a_node_can_be_required_to_spread():
