@@ -10,6 +10,7 @@
 #include "codec/proto_fields.h"
 #include "codec/reader.h"
 #include "net/rpc/gzip.h"
+#include "node/health/brief_report.h"
 #include "node/health/evaluation.h"
 #include "node/member_group.h"
 #include "server/client_port.h"
@@ -112,7 +113,9 @@ class MembersPort final : public ServiceFrontend, private rpc::Handler, private 
 
   void on_message(rpc::Call& call, Buffer message) override {
     if (call.method().id == kDescribeMethod) {
-      succeed(call, describe_cluster(context_.node, cluster_version()));
+      std::uint64_t known_digest = 0;
+      std::ignore = codec::read_fields<3>(message.view(), known_digest);  // a malformed request gets a full response
+      succeed(call, describe_cluster(context_.node, cluster_version(), {}, known_digest));
     } else if (auto change = read_member_change(static_cast<ChangeKind>(call.method().id), message.view())) {
       Waiting& waiting = waiting_[++last_number_];
       waiting.call = &call;
@@ -184,8 +187,10 @@ std::unique_ptr<ServiceFrontend> make_members_port(const ServiceContext& context
   return std::make_unique<MembersPort>(context);
 }
 
-std::string describe_cluster(const node::Node& node, Version cluster_version, codec::FieldWriter own_fields) {
-  const health::NodeReport report = node.health().report();
+std::string describe_cluster(const node::Node& node, Version cluster_version, codec::FieldWriter own_fields,
+                             std::uint64_t known_digest) {
+  health::NodeReport report = node.health().report();
+  const bool is_brief = health::omit_common_part(report, known_digest);  // the lists below are then empty too
   const health::ServiceReport& first = report.services.front();
   const service::PublishedMembers published = node.member_sync().published();
   codec::FieldWriter response;
@@ -219,7 +224,11 @@ std::string describe_cluster(const node::Node& node, Version cluster_version, co
   own_fields.number(4, first.term.value()).number(8, report.disk.free_bytes).number(9, report.disk.total_bytes);
   own_fields.number(12, cluster_version).bytes(23, health::encode_report(report));
   const quorum::PhaseSizes sizes = node.identity().quorum_sizes;
-  return response.number(7, sizes.phase_1).number(8, sizes.phase_2).bytes(9, own_fields.take()).take();
+  return response.number(7, sizes.phase_1)
+      .number(8, sizes.phase_2)
+      .bytes(9, own_fields.take())
+      .flag(10, is_brief)
+      .take();
 }
 
 }  // namespace quorate::server

@@ -16,8 +16,8 @@ namespace quorate::server {
 [[nodiscard]] std::unique_ptr<ServiceFrontend> make_members_port(const ServiceContext& context);
 
 /// Returns an encoded quorate.v1.DescribeResponse (proto/quorate/membership.proto), without the node's history.
-/// `own_fields`: additional fields for its node description.
+/// `own_fields`: additional fields for its node description. `known_digest`: that of the request.
 [[nodiscard]] std::string describe_cluster(const node::Node& node, Version cluster_version,
-                                           codec::FieldWriter own_fields = {});
+                                           codec::FieldWriter own_fields = {}, std::uint64_t known_digest = 0);
 
 }  // namespace quorate::server

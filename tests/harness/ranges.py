@@ -5,6 +5,7 @@ import collections
 import functools
 import json
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -46,6 +47,11 @@ class RangeNode(Node):
         if self.joins:
             return [*(word for word in words if not word.startswith("--initial-cluster")), f"--join={self.joins}"]
         return words
+
+
+class NodeInZone(RangeNode):
+    def arguments(self):
+        return [*super().arguments(), f"--range-zone={'cab'[self.number % 3]}"]
 
 
 class TxnNode(RangeNode):
@@ -135,6 +141,14 @@ class RangeCluster(Cluster):
     def shares(self):
         """`quorate range list-nodes`, by name."""
         return {node["name"]: node for node in wait_for(lambda: self.ask("list-nodes"), 60, "the list of nodes")}
+
+    def bytes_fetched_by(self, command, at=None):
+        """What `quorate COMMAND` receives on all its connections. It is given the nodes `at`, or else one node."""
+        trace = self.directory / "fetched.trace"
+        endpoints = ",".join(node.endpoint for node in at or self.running[:1])
+        subprocess.run(["strace", "-f", "--seccomp-bpf", "-e", "trace=recvfrom", "-s0", "-o", trace, self.binary, command, f"--endpoints={endpoints}"],
+                       capture_output=True)
+        return sum(map(int, re.findall(r"recvfrom.* = (\d+)$", trace.read_text(), re.M)))
 
     def split_at(self, keys, seconds=300, key_space=None):
         """`keys` are bytes. Nodes with both key spaces need `key_space`."""

@@ -5,16 +5,11 @@ import json
 import time
 
 from processes import wait_for
-from ranges import Load, RangeCluster, RangeNode
+from ranges import Load, NodeInZone, RangeCluster
 from test_range_command import findings, quorate
 
 FOR_EVERY_PROTOCOL = False
 PATIENCE_S = 120
-
-
-class NodeInZone(RangeNode):
-    def arguments(self):
-        return [*super().arguments(), f"--range-zone={'cab'[self.number % 3]}"]
 
 
 def with_fault_file(node):
@@ -120,3 +115,22 @@ def test_a_zone_that_is_down_is_one_problem(tmp_path):
         wait_for(lambda: "\nc     0 of 2 " in quorate("status", endpoints).stdout, 60, "the row of the zone")
         selected = cluster.nodes[0].get("/metrics?nonzero=process_open_fds,etcd_network_peer_received_failures_total")[1]
         assert [line.split()[0] for line in selected.splitlines()] == ["#", "process_open_fds"]
+
+
+def test_status_and_doctor_fetch_bytes_in_proportion_to_the_nodes(tmp_path):
+    """A member sends its full report while it disagrees with the others, so each bound is awaited."""
+    def is_within(bounds, **given):
+        return all(cluster.bytes_fetched_by(command, **given) < bound * len(cluster.nodes) for command, bound in bounds.items())
+
+    with RangeCluster(tmp_path, 4, node_type=NodeInZone) as cluster:
+        cluster.start().wait_linked()
+        per_node = {command: min(cluster.bytes_fetched_by(command) for _ in range(3)) / 4 for command in ("status", "doctor")}
+        assert min(per_node.values()) > 200
+        while len(cluster.nodes) < 12:
+            wait_for(cluster.add_node().start().ready, PATIENCE_S, "a new node is ready")
+        bounds = {command: 1.25 * size for command, size in per_node.items()}
+        wait_for(lambda: is_within(bounds), 30, f"no more bytes for each node than {bounds}")
+        for node in cluster.nodes[2::3]:
+            node.kill()
+        wait_for(lambda: "zone_unreachable" in findings(cluster), 60, "a finding about the zone")
+        wait_for(lambda: is_within(bounds), 30, f"the same with a zone down: {bounds}")

@@ -4,11 +4,13 @@
 #include <chrono>
 #include <future>
 #include <optional>
+#include <span>
 
 #include "base/text.h"
 #include "cluster/wrong_port.h"
 #include "env/address.h"
 #include "net/client/rpc_client.h"
+#include "node/health/brief_report.h"
 #include "service/operator_call.h"
 
 namespace quorate {
@@ -16,23 +18,32 @@ namespace {
 
 constexpr int kChangeTimeoutMs = 10'000;
 constexpr auto kMaxResponseAge = std::chrono::seconds(1);
+/// So many of the given endpoints are queried first. The others can then respond briefly.
+constexpr std::size_t kMaxFirstEndpoints = 5;
 
 Result<MembershipView> describe(const std::string& endpoint, const client::Security& security, int timeout_ms,
-                                const std::string& request) {
+                                const std::string& request, const MembershipView* reference) {
   const Result<std::string> response = client::call_node(endpoint, kDescribeMethod, request, timeout_ms, security);
   QUORATE_TRY(response);
-  std::optional<MembershipView> view = read_membership_view(*response);
+  std::optional<MembershipView> view = read_membership_view(*response, reference);
   if (!view) {
     return fail(ErrorCode::invalid, endpoint + " did not respond like a Quorate node");
   }
   return std::move(*view);
 }
 
-std::vector<NodeResponse> query_in_parallel(const std::vector<std::string>& endpoints, const client::Security& security,
-                                            int timeout_ms, const std::string& request) {
+/// The nodes omit what the best of the `earlier` responses has.
+std::vector<NodeResponse> query_in_parallel(std::span<const std::string> endpoints, const ClusterClient& cluster,
+                                            v1::DescribeRequest wanted, const std::vector<NodeResponse>& earlier) {
+  const MembershipView* const reference = best_view(earlier);
+  if (reference != nullptr && reference->health) {
+    wanted.set_known_digest(health::digest_of_common_part(*reference->health));
+  }
+  const std::string request = wanted.SerializeAsString();
   std::vector<std::future<Result<MembershipView>>> waiting;
   for (const std::string& endpoint : endpoints) {
-    waiting.push_back(std::async(std::launch::async, describe, endpoint, security, timeout_ms, request));
+    waiting.push_back(std::async(std::launch::async, describe, endpoint, cluster.security(), cluster.timeout_ms(),
+                                 request, reference));
   }
   std::vector<NodeResponse> responses;
   for (std::size_t i = 0; i < endpoints.size(); ++i) {
@@ -110,9 +121,13 @@ void ClusterClient::add_endpoint(const std::string& endpoint) {
 }
 
 std::vector<NodeResponse> ClusterClient::query_all(const v1::DescribeRequest& wanted) {
-  const std::string request = wanted.SerializeAsString();
   const auto began = std::chrono::steady_clock::now();
-  std::vector<NodeResponse> responses = query_in_parallel(endpoints_, security_, timeout_ms(), request);
+  std::vector<NodeResponse> responses;
+  const auto query = [&](std::span<const std::string> endpoints) {
+    std::ranges::move(query_in_parallel(endpoints, *this, wanted, responses), std::back_inserter(responses));
+  };
+  query(std::span(endpoints_).first(std::min(endpoints_.size(), kMaxFirstEndpoints)));
+  query(std::span(endpoints_).subspan(responses.size()));
   // Probe for a wrong port only if the queries failed quickly. After a timeout, the node may be frozen, and the probes
   // would time out too.
   if (best_view(responses) == nullptr &&
@@ -121,8 +136,7 @@ std::vector<NodeResponse> ClusterClient::query_all(const v1::DescribeRequest& wa
       response.view = std::unexpected(explain_wrong_port(response.endpoint, security_, response.view.error()));
     }
   }
-  std::vector<NodeResponse> more = query_in_parallel(remaining_endpoints(responses), security_, timeout_ms(), request);
-  std::ranges::move(more, std::back_inserter(responses));
+  query(remaining_endpoints(responses));
   if (std::chrono::steady_clock::now() - began > kMaxResponseAge) {
     // A frozen node delayed us, so query again: the early responses are stale, and may name that node as the leader.
     std::vector<NodeResponse*> stale;
@@ -133,7 +147,7 @@ std::vector<NodeResponse> ClusterClient::query_all(const v1::DescribeRequest& wa
         endpoints.push_back(response.endpoint);
       }
     }
-    std::vector<NodeResponse> fresh = query_in_parallel(endpoints, security_, timeout_ms(), request);
+    std::vector<NodeResponse> fresh = query_in_parallel(endpoints, *this, wanted, responses);
     for (std::size_t i = 0; i < stale.size(); ++i) {
       *stale[i] = std::move(fresh[i]);
     }

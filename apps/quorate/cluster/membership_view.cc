@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "codec/json.h"
+#include "node/health/brief_report.h"
 #include "node/health/cluster_summary.h"
 
 namespace quorate {
@@ -17,6 +18,19 @@ std::vector<Item> vector_of(const Repeated<Item>& items) {
 
 std::string joined(const google::protobuf::RepeatedPtrField<std::string>& urls) {
   return urls.empty() ? "-" : join(urls, ",");
+}
+
+std::optional<MembershipView> complete_brief_view(MembershipView view, const MembershipView* reference) {
+  if (!view.health || reference == nullptr || !reference->health) {
+    return std::nullopt;
+  }
+  view.voters = reference->voters;
+  view.outgoing_voters = reference->outgoing_voters;
+  view.members = reference->members;
+  *view.node.mutable_tree() = reference->node.tree();
+  const v1::MemberDescription* const source = reference->find(reference->node.id());
+  health::restore_common_part(*view.health, *reference->health, source == nullptr ? "" : joined(source->peer_urls()));
+  return view;
 }
 
 }  // namespace
@@ -100,7 +114,7 @@ std::string MembershipView::label(std::uint64_t id) const {
 
 bool MembershipView::votes(std::uint64_t id) const { return std::ranges::find(voters, id) != voters.end(); }
 
-std::optional<MembershipView> read_membership_view(const std::string& message) {
+std::optional<MembershipView> read_membership_view(const std::string& message, const MembershipView* reference) {
   v1::DescribeResponse response;
   if (!response.ParseFromString(message)) {
     return std::nullopt;
@@ -115,6 +129,9 @@ std::optional<MembershipView> read_membership_view(const std::string& message) {
                       .node = response.node()};
   if (!view.node.health().empty()) {
     view.health = health::decode_report(view.node.health());
+  }
+  if (response.is_brief()) {
+    return complete_brief_view(std::move(view), reference);
   }
   // Sort by name, with n2 before n10. Members that never started have no name, and come last.
   std::ranges::stable_sort(view.members, {}, [](const v1::MemberDescription& member) {

@@ -36,8 +36,10 @@ struct MembershipView {
   [[nodiscard]] std::string label(std::uint64_t id) const;
 };
 
-/// Parses a DescribeResponse. Returns nullopt if it is invalid.
-[[nodiscard]] std::optional<MembershipView> read_membership_view(const std::string& message);
+/// Parses a DescribeResponse. Returns nullopt if it is invalid. `reference`: the view whose digest the request had,
+/// which completes a brief response (node/health/brief_report.h).
+[[nodiscard]] std::optional<MembershipView> read_membership_view(const std::string& message,
+                                                                 const MembershipView* reference = nullptr);
 
 /// The member's role for display: "leader", "voter", "learner", etc.
 [[nodiscard]] std::string role_of(const MembershipView& view, const v1::MemberDescription& member);

@@ -50,6 +50,7 @@ struct NodeReport {
   std::vector<std::string> warnings;
   consensus::Membership tree;  ///< the members of the ZooKeeper group; empty if there is none
   std::string health;          ///< the node's health report, encoded by health::encode_report()
+  bool is_brief = false;       ///< `health` lacks the part that the client knows; see health::omit_common_part()
 };
 
 inline constexpr std::string_view kUsageName = "etcd";  ///< see service::UsageSource
@@ -64,8 +65,8 @@ struct ApiConfig {
   std::uint32_t max_learners = 1;     ///< enforced by MemberAdd
   bool learner_serves_reads = false;  ///< as a learner, serve linearizable reads and watches, which etcd does not
   std::size_t max_waiting_keep_alives = 4096;  ///< maximum number of pending lease renewals per stream
-  std::function<NodeReport()> report_node;     ///< builds the NodeReport; may be empty
-  service::OperatorCalls operator_calls;       ///< handlers for operator calls to this member's other services
+  std::function<NodeReport(std::uint64_t known_digest)> report_node;  ///< may be empty
+  service::OperatorCalls operator_calls;  ///< handlers for operator calls to this member's other services
   std::function<void(std::function<void(const Status&)> done)> defragment;  ///< may be empty
   const history::NodeHistory* history = nullptr;
   history::SentMessages* sent_messages = nullptr;  ///< records sent peer messages for inspection; may be null

@@ -21,6 +21,7 @@
 #include "etcd/service/standby_calls.h"
 #include "etcd/service/watch_interface.h"
 #include "etcd/store/state_machine/store_impl.h"
+#include "node/health/brief_report.h"
 #include "node/health/evaluation.h"
 #include "server/client_port.h"
 #include "server/members/can_stop.h"
@@ -164,7 +165,7 @@ Result<ApiConfig> EtcdService::api_config() {
   config.learner_serves_reads = options_.learner_serves_reads;
   config.client_memory = &context_.client_memory;
   config.admission = &context_.admission;
-  config.report_node = [this] { return report_node(); };
+  config.report_node = [this](std::uint64_t known_digest) { return report_node(known_digest); };
   config.operator_calls = context_.operator_calls();
   config.defragment = [this](auto done) { node_.host().defragment(std::move(done)); };
   config.history = &node_.history();
@@ -353,8 +354,9 @@ health::ServiceReport EtcdService::health() const {
   return report;
 }
 
-NodeReport EtcdService::report_node() const {
-  const health::NodeReport health = node_.health().report();
+NodeReport EtcdService::report_node(std::uint64_t known_digest) const {
+  health::NodeReport health = node_.health().report();
+  const bool is_brief = health::omit_common_part(health, known_digest);
   // Older command-line tools do not read the health report. They read the ZooKeeper group's members from a separate
   // field.
   const auto tree = std::ranges::find(health.services, "zookeeper", &health::ServiceReport::name);
@@ -364,7 +366,8 @@ NodeReport EtcdService::report_node() const {
           .disk_bytes = health.disk.total_bytes,
           .warnings = node_.health().warnings(),
           .tree = tree == health.services.end() ? consensus::Membership() : tree->membership,
-          .health = health::encode_report(health)};
+          .health = health::encode_report(health),
+          .is_brief = is_brief};
 }
 
 /// Returns the readiness checks of the node's other services. The first service, etcd, is left out because its own

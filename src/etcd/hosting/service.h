@@ -51,7 +51,7 @@ class EtcdService final : public server::HostedService {
 
   [[nodiscard]] Result<ApiConfig> api_config();
   [[nodiscard]] Status open_ports(rpc::HttpHandler& http);
-  [[nodiscard]] NodeReport report_node() const;
+  [[nodiscard]] NodeReport report_node(std::uint64_t known_digest) const;
   [[nodiscard]] std::vector<http::ServiceCheck> check_other_services() const;
   void on_failed_save(std::uint64_t, const Error& error);
   void on_compacted(std::uint64_t, const AutoCompaction::Report& report);

@@ -7,7 +7,6 @@
 namespace quorate::health {
 namespace {
 
-constexpr std::uint64_t kBottleneckPercent = 50;
 constexpr double kMaxBottleneckMbit = 1000;
 
 Finding bottleneck_finding(const NodeReport& node, const PeerReport& peer, double mbit) {

@@ -11,6 +11,8 @@
 
 namespace quorate::health {
 
+inline constexpr std::uint64_t kBottleneckPercent = 50;  ///< see PeerReport::saturated_percent
+
 void evaluate_bottlenecks(const ClusterSummary& summary, std::vector<Finding>& findings);
 
 }  // namespace quorate::health

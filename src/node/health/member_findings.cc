@@ -195,7 +195,6 @@ std::map<NodeId, std::uint64_t> count_restarts(const ClusterSummary& summary) {
 /// it must not hold up a rolling restart.
 void evaluate_restarts(const ClusterSummary& summary, NodeId member, std::uint64_t restarts,
                        std::vector<Finding>& findings) {
-  constexpr std::uint64_t kManyRestarts = 5;  // above the three restarts that a certificate rotation needs
   if (restarts >= kManyRestarts) {
     findings.push_back(
         {.kind = "member_restarts",

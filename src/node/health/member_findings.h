@@ -8,6 +8,8 @@
 
 namespace quorate::health {
 
+inline constexpr std::uint64_t kManyRestarts = 5;  ///< above the three restarts that a certificate rotation needs
+
 void evaluate_members(const ClusterSummary& summary, std::vector<Finding>& findings);
 
 }  // namespace quorate::health

@@ -8,10 +8,13 @@
 
 namespace quorate::health {
 
-/// Members 1 to 3, named n1 to n3, run the services "keys" and "tree". n1 leads both.
-inline std::vector<NodeReport> healthy_reports() {
+/// Members 1, 2 and so on, named n1, n2 and so on, run the services "keys" and "tree". All vote, and n1 leads both.
+inline std::vector<NodeReport> healthy_reports(std::uint64_t members = 3) {
   std::vector<NodeReport> reports;
-  const std::vector<NodeId> all = {NodeId(1), NodeId(2), NodeId(3)};
+  std::vector<NodeId> all;
+  while (all.size() < members) {
+    all.emplace_back(all.size() + 1);
+  }
   const auto name_of = [](NodeId node) { return "n" + std::to_string(node.value()); };
   for (const NodeId self : all) {
     NodeReport& report = reports.emplace_back();

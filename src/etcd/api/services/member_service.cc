@@ -144,14 +144,15 @@ void describe_tree(const consensus::Membership& tree, quorate::v1::NodeDescripti
 /// Describes a member that cannot check the client's permissions yet. It shows only what /version and /readyz show to
 /// unauthenticated clients.
 void describe_unready_node(const ApiConfig& config, quorate::v1::NodeDescription& out) {
-  const NodeReport report = config.report_node ? config.report_node() : NodeReport();
+  const NodeReport report = config.report_node ? config.report_node(0) : NodeReport();
   out.set_id(config.self.value());
   out.set_version(report.version);
   out.set_not_ready(report.not_ready.empty() ? "it is catching up" : report.not_ready);
 }
 
 void describe_node(const ApiConfig& config, KvService& service, const quorate::v1::DescribeRequest& request,
-                   quorate::v1::NodeDescription& out) {
+                   quorate::v1::DescribeResponse& response) {
+  quorate::v1::NodeDescription& out = *response.mutable_node();
   const store::Store& store = service.store();
   out.set_id(config.self.value());
   out.set_term(service.status().term.value());
@@ -183,7 +184,8 @@ void describe_node(const ApiConfig& config, KvService& service, const quorate::v
     listed.set_name(pb::AlarmType_Name(static_cast<pb::AlarmType>(alarm.type)));
   }
   if (config.report_node) {
-    const NodeReport report = config.report_node();
+    const NodeReport report = config.report_node(request.known_digest());
+    response.set_is_brief(report.is_brief);
     out.set_version(report.version);
     out.set_not_ready(report.not_ready);
     out.set_disk_free_bytes(report.disk_free_bytes);
@@ -328,12 +330,17 @@ void handle::describe(Request& request) {
     request.reply_without_header(encode(response));
     return;
   }
-  const std::vector<consensus::MemberProgress> progress = group.service->progress();
+  describe_node(config, *group.service, message, response);
   response.set_leader(status.leader.value());
   response.set_commit(status.commit.value());
   response.set_told_by_leader(status.role == consensus::Role::leader);
   response.set_phase_1_quorum(group.service->quorum_sizes().phase_1);
   response.set_phase_2_quorum(group.service->quorum_sizes().phase_2);
+  if (response.is_brief()) {
+    request.reply_without_header(encode(response));
+    return;
+  }
+  const std::vector<consensus::MemberProgress> progress = group.service->progress();
   for (const NodeId node : status.membership.voters) {
     response.add_voters(node.value());
   }
@@ -358,7 +365,6 @@ void handle::describe(Request& request) {
     out.set_match(match_index);
     out.set_unreachable(!group.service->is_linked(NodeId(member.id())));
   }
-  describe_node(config, *group.service, message, *response.mutable_node());
   request.reply_without_header(encode(response));
 }
 
