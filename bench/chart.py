@@ -1,4 +1,4 @@
-"""Draws benchmark results as SVG panels of bars or timelines. Each panel has its own scale. That of bars is linear, and starts at zero."""
+"""Draws benchmark results as SVG panels of bars, timelines or curves. Each panel has its own scale. That of bars is linear, and starts at zero."""
 
 import collections
 import functools
@@ -104,6 +104,24 @@ def draw_timeline(marks, panel, x, y):
         yield text(left + PLOT_WIDTH + 17, top + 10 + 16 * index, name, "note")
 
 
+def draw_curves(panel, x, y):
+    sizes, values = zip(*(point for points in panel.series.values() for point in points))
+    (size_ticks, width_of), (ticks, height_of) = axis(max(sizes), is_logarithmic=False), axis(max(values), is_logarithmic=False)
+    left, top, bottom = x + AXIS_WIDTH, y + 6, y + 6 + PLOT_HEIGHT
+    for tick in ticks:
+        yield f'<path class="grid" d="M{left} {bottom - PLOT_HEIGHT * height_of(tick):.0f}h{PLOT_WIDTH}"/>'
+        yield text(left - 6, bottom - PLOT_HEIGHT * height_of(tick) + 4, f"{tick:,g}", "note end")
+    for tick in size_ticks:
+        yield text(left + PLOT_WIDTH * width_of(tick), bottom + 18, f"{tick:,g}", "note middle")
+    yield text(left + PLOT_WIDTH + 26, bottom + 18, panel.unit, "note")
+    for index, (name, points) in enumerate(panel.series.items()):
+        places = [(round(left + PLOT_WIDTH * width_of(size)), round(bottom - PLOT_HEIGHT * height_of(value))) for size, value in points]
+        line = "M" + " ".join(f"{across},{down}" for across, down in places) + f"M{left + PLOT_WIDTH + 8} {top + 6 + 16 * index}h9"
+        yield f'<path d="{line}" fill="none" stroke="{COLORS[index]}" stroke-width="1.5"/>'
+        yield from (f'<circle cx="{across}" cy="{down}" r="3" fill="{COLORS[index]}"/>' for across, down in places)
+        yield text(left + PLOT_WIDTH + 20, top + 10 + 16 * index, name, "note")
+
+
 def draw(panels, caption, draw_body, body_height):
     panel_height = HEADING_HEIGHT + body_height + MARGIN
     width, height = 2 * MARGIN + COLUMNS * PANEL_WIDTH, 2 * MARGIN + math.ceil(len(panels) / COLUMNS) * panel_height + 8
@@ -132,3 +150,8 @@ def bars(panels, caption):
 def timelines(panels, caption, marks):
     """A chart with a curve for each series, whose values are pairs of time and value. Milliseconds get a logarithmic axis."""
     return draw(panels, caption, functools.partial(draw_timeline, marks), PLOT_HEIGHT + 28)
+
+
+def curves(panels, caption):
+    """A chart with a curve for each series, whose values are pairs of size and value. The unit is that of the size. Both axes are linear."""
+    return draw(panels, caption, draw_curves, PLOT_HEIGHT + 28)

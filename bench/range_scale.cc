@@ -1,7 +1,8 @@
 // Measures how the costs of ranges grow with the cluster: real nodes on the simulated cluster, with the server's
-// timeouts and without faults. Times are virtual, except for CPU times.
+// timeouts and without random faults. Times are virtual, except for CPU times.
 //
-//     range_scale NODES RANGES
+//     range_scale NODES RANGES          ends with the loss of one node
+//     range_scale NODES RANGES zone     has three zones, and ends with the loss of one
 //
 // Prints one "name value" line for each figure; `./dev bench ranges --row scale` makes a table of them.
 
@@ -10,6 +11,7 @@
 #include <cstdlib>
 #include <ctime>
 #include <iostream>
+#include <set>
 
 #include <sys/resource.h>
 
@@ -23,11 +25,17 @@ using namespace std::chrono_literals;
 
 constexpr Duration kDeadAfter = 10s;
 constexpr Duration kIdleTime = 14s;
+constexpr Duration kCalmTime = 5s;  ///< without a step, until balancing counts as ended
 constexpr std::size_t kFirstRangesPerNode = 10;
+constexpr std::uint64_t kZones = 3;
+constexpr std::size_t kMaxKeys = 1000;  ///< written before a zone is lost, and read afterwards
 
 double seconds_of(Duration span) { return std::chrono::duration<double>(span).count(); }
 double cpu_seconds() { return static_cast<double>(std::clock()) / CLOCKS_PER_SEC; }
 void report(std::string_view name, double value) { std::cout << name << ' ' << value << std::endl; }
+
+std::uint64_t zone_of(NodeId node) { return node.value() % kZones; }
+std::string key_at(std::size_t part) { return std::to_string(1'000'000'000 + part); }
 
 /// A server with gossip, detours and the adaptive timeout, as `quorate serve` has them. Appends are not deferred.
 class DefaultDaemon final : public sim::Daemon {
@@ -60,10 +68,11 @@ sim::NodeSettings settings_of(std::uint32_t nodes) {
 
 class ScaleRun {
  public:
-  explicit ScaleRun(std::uint32_t nodes) : cluster_(settings_of(nodes), sim::Random(1), result_) {
-    cluster_.services.emplace_back([](Server& server, node::Node& node) {
-      const KeySpaceOptions options{
+  ScaleRun(std::uint32_t nodes, bool has_zones) : cluster_(settings_of(nodes), sim::Random(1), result_) {
+    cluster_.services.emplace_back([has_zones](Server& server, node::Node& node) {
+      KeySpaceOptions options{
           .cores = node.options().cores, .address = server.name() + ":1", .dead_after = kDeadAfter, .cold_after = 100h};
+      options.zone = has_zones ? "zone" + std::to_string(zone_of(server.id())) : "";
       return std::make_unique<KeySpaceService>(node, options, TransactionOptions());
     });
     while (cluster_.host_count() < nodes) {
@@ -128,6 +137,42 @@ class ScaleRun {
     report("leader_repair_mb", (after.leader_bytes - before.leader_bytes) / 1e6);
   }
 
+  /// Switches off the zone with the leader of the range table, so every range loses a replica. Fails unless all ranges
+  /// get three replicas in the two other zones, balancing ends, and no key is lost.
+  void measure_lost_zone() {
+    const std::size_t ranges = observer().range_table().ranges.size();
+    access_keys(ranges, [](const Buffer& key) { return Put{{{key, key}}}; });
+    const std::uint64_t zone = zone_of(cluster_.leader_of(range_table_group(KeySpaceKind::raw))->id());
+    const auto is_lost = [zone](NodeId node) { return zone_of(node) == zone; };
+    const Instant lost_at = cluster_.now();
+    for (Server* server : cluster_.servers([&](const Server& one) { return is_lost(one.id()); })) {
+      for (const Server* other : cluster_.servers()) {  // so that no peer sees its connection close
+        cluster_.network().block(server->number(), other->number());
+        cluster_.network().block(other->number(), server->number());
+      }
+      cluster_.lose(*server);
+    }
+    const auto survivors = static_cast<double>(cluster_.members().size());
+    const double cpu_before = cpu_seconds();
+    const Traffic before = traffic();
+    report("lost_nodes", cluster_.host_count() - survivors);
+    await("new leaders", [&] { return leaders() == ranges; });
+    report("failover_s", seconds_of(cluster_.now() - lost_at));
+    await("the repair", [&] {
+      return std::ranges::all_of(observer().range_table().ranges, [&](const auto& entry) {
+        const Descriptor& range = entry.second.descriptor;
+        return range.is_steady() && range.voters.size() == 3 && std::ranges::none_of(range.voters, is_lost);
+      });
+    });
+    report("repair_s", seconds_of(cluster_.now() - lost_at - kDeadAfter));
+    report("repair_mb", (traffic().bytes - before.bytes) / 1e6 / survivors);
+    report("repair_cpu_s", (cpu_seconds() - cpu_before) / survivors);
+    await_balance(ranges);
+    report("balanced_s", seconds_of(cluster_.now() - lost_at - kDeadAfter - kCalmTime));
+    check_placement();
+    access_keys(ranges, [](const Buffer& key) { return Get{{key}}; });
+  }
+
  private:
   /// Totals since the start. A send is one write to a peer, and carries all messages of a loop iteration.
   struct Traffic {
@@ -136,11 +181,11 @@ class ScaleRun {
     double leader_bytes = 0;  ///< sent by the leader of the range table
   };
 
-  KeySpace& observer() const { return key_space_of(cluster_.server(1)); }
+  KeySpace& observer() const { return key_space_of(*cluster_.members().front()); }
   void split(KeySpace& key_space, std::size_t first, std::size_t end, std::size_t stride) {
     SplitCommand command;
     for (std::size_t part = first; part < end; part += stride) {
-      command.keys.push_back(std::to_string(1'000'000'000 + part));
+      command.keys.push_back(key_at(part));
     }
     key_space.run_admin_command(std::move(command), Instant::max(),
                                 Callback<const Status&>::to<&ScaleRun::on_split>(this));
@@ -149,10 +194,38 @@ class ScaleRun {
     cluster_.check(done ? "" : "a split fails: " + done.error().text);
   }
 
+  /// Sends one request each to evenly spaced ranges. All must succeed, and a read must find its key.
+  void access_keys(std::size_t ranges, const std::function<Operation(const Buffer&)>& operation_on) {
+    for (std::size_t part = 0; part < ranges; part += 1 + ranges / kMaxKeys) {
+      const Descriptor& range = *observer().locate(key_at(part))->descriptor;
+      Request request{range.id, range.version, operation_on(Buffer::copy_of(key_at(part)))};
+      const std::size_t pairs = request.is_read() ? 1 : 0;
+      ++open_requests_;
+      observer().route(std::move(request), Instant::max(), ReplyCallback::to<&ScaleRun::on_reply>(this, pairs));
+    }
+    await("the responses", [&] { return open_requests_ == 0; });
+  }
+  void on_reply(std::uint64_t pairs, const Reply& reply) {
+    --open_requests_;
+    cluster_.check(reply.code == ReplyCode::done && reply.pairs.size() == pairs ? "" : "a key is missing");
+  }
+
+  void check_placement() {
+    for (const auto& [start, entry] : observer().range_table().ranges) {
+      std::set<std::uint64_t> zones;
+      std::ranges::transform(entry.descriptor.voters, std::inserter(zones, zones.end()), zone_of);
+      cluster_.check(zones.size() == kZones - 1 ? "" : "a range does not use both zones");
+    }
+    const auto replicas_of = [](const Server* member) { return key_space_of(*member).counts().replicas; };
+    const auto [fewest, most] = std::ranges::minmax(cluster_.members(), {}, replicas_of);
+    report("fewest_replicas", static_cast<double>(replicas_of(fewest)));
+    report("most_replicas", static_cast<double>(replicas_of(most)));
+  }
+
   void await(const std::string& what, const std::function<bool()>& done) {
-    for (const Instant limit = cluster_.now() + 1h; !done(); cluster_.run_for(100ms)) {
+    for (const Instant limit = cluster_.now() + 1h; cluster_.has_failed() || !done(); cluster_.run_for(100ms)) {
       if (cluster_.has_failed() || cluster_.now() > limit) {
-        std::cerr << "waited in vain for " << what << ": " << result_.violation << '\n';
+        std::cerr << "failed while waiting for " << what << ": " << result_.violation << '\n';
         std::exit(1);
       }
     }
@@ -163,7 +236,7 @@ class ScaleRun {
     Instant busy_at = cluster_.now();
     await("balance", [&] {
       busy_at = observer().steps().empty() ? busy_at : cluster_.now();
-      return cluster_.now() > busy_at + 5s;
+      return cluster_.now() > busy_at + kCalmTime;
     });
   }
 
@@ -196,20 +269,29 @@ class ScaleRun {
 
   sim::RunResult result_;
   Cluster cluster_;
+  std::size_t open_requests_ = 0;
 };
 
 }  // namespace
 }  // namespace quorate::ranges::simulated
 
 int main(int count, char** words) {
-  const int nodes = count == 3 ? std::atoi(words[1]) : 0;
-  const int ranges = count == 3 ? std::atoi(words[2]) : 0;
-  if (nodes < 4 || ranges < 1) {
-    std::cerr << "usage: range_scale NODES RANGES, with at least 4 nodes\n";
+  namespace simulated = quorate::ranges::simulated;
+  const bool loses_zone = count == 4 && std::string_view(words[3]) == "zone";
+  const int nodes = count == 3 || loses_zone ? std::atoi(words[1]) : 0;
+  const int ranges = nodes == 0 ? 0 : std::atoi(words[2]);
+  if (nodes < (loses_zone ? 6 : 4) || nodes > 128 || ranges < 1) {
+    std::cerr << "usage: range_scale NODES RANGES [zone], with 4 to 128 nodes; zones need 6\n";
     return 2;
   }
-  quorate::ranges::simulated::ScaleRun run(static_cast<std::uint32_t>(nodes));
+  simulated::ScaleRun run(static_cast<std::uint32_t>(nodes), loses_zone);
   run.create(static_cast<std::size_t>(ranges));
+  simulated::report("setup_cpu_s", simulated::cpu_seconds());
   run.measure_idle();
-  run.measure_repair();
+  if (loses_zone) {
+    run.measure_lost_zone();
+  } else {
+    run.measure_repair();
+  }
+  simulated::report("run_cpu_s", simulated::cpu_seconds());
 }
