@@ -144,10 +144,10 @@ def row_hosts(directory, options):
 
 
 def wait_until_placed(cluster, options):
-    """Returns once no range has split or moved for --seconds, or after --patience. Returns the seconds until the last change."""
+    """Returns once no range has split or moved for --seconds, or after --placement-timeout. Returns the seconds until the last change."""
     began = changed = time.monotonic()
     places = None
-    while time.monotonic() < min(changed + options.seconds, began + options.patience):
+    while time.monotonic() < min(changed + options.seconds, began + options.placement_timeout):
         time.sleep(1)
         if places != (places := [(one["voters"], one["learners"]) for one in cluster.ranges()]):
             changed = time.monotonic()
@@ -178,7 +178,8 @@ def scale_out(directory, options, name, ranges, flags, **load_flags):
     rates = {}
     for size, (began, ended, placing, used) in periods.items():
         rates[size] = sum(began <= one.ended < ended and not one.error for one in puts) / (ended - began)
-        show(f"{name}: {size} nodes", rates[size], f"placed in {placing:.0f} s; the nodes use {min(used):.0%} to {max(used):.0%} of their limits")
+        placed = f"placed in {placing:.0f} s" if placing + options.seconds < options.placement_timeout else f"still changing after {placing:.0f} s"
+        show(f"{name}: {size} nodes", rates[size], f"{placed}; the nodes use {min(used):.0%} to {max(used):.0%} of their limits")
     show(f"{name}: 9 nodes / 3 nodes", rates[9] / rates[3], "goal: at least 2.4")
     show(f"{name}: failed puts", sum(bool(one.error) for one in puts), "goal: 0")
 
@@ -368,13 +369,13 @@ def parse():
     parser.add_argument("--node-cores", type=float, default=0.1, help="of the row scale-out: the CPU limit of each node")
     parser.add_argument("--clients", type=int, default=CLIENTS, help="of the row scale-out")
     parser.add_argument("--split-load", type=int, default=300, help="of the row scale-out: --range-split-load for the hot interval")
-    parser.add_argument("--patience", type=int, default=300, help="of the row scale-out: the longest wait for placement, in seconds")
+    parser.add_argument("--placement-timeout", type=int, default=300, help="of the row scale-out: the longest wait for placement, in seconds")
     parser.add_argument("--rounds", type=int, default=3, help="of the rows put, transaction, versions and mdtest")
     parser.add_argument("--scale", type=float, default=1, help="of the number of puts")
     parser.add_argument("--json", help="write the figures to this file")
     parser.add_argument("--quick", action="store_true", help="small sizes, which only show that the rows run")
     if parser.parse_args().quick:
-        parser.set_defaults(ranges=300, peer_groups=50, load_ranges=50, gigabytes=0.2, seconds=2, rounds=1, scale=0.05, patience=2)
+        parser.set_defaults(ranges=300, peer_groups=50, load_ranges=50, gigabytes=0.2, seconds=2, rounds=1, scale=0.05, placement_timeout=2)
     return parser.parse_args()
 
 
