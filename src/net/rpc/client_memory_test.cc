@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "net/rpc/progress_meter.h"
+#include "net/rpc/memory/progress_meter.h"
 #include "testing/fakes/loop.h"
 
 namespace quorate::rpc {

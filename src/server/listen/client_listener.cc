@@ -6,7 +6,7 @@
 
 #include "env/address.h"
 #include "net/rpc/connection/sniffing_connection.h"
-#include "net/rpc/progress_meter.h"
+#include "net/rpc/memory/progress_meter.h"
 #include "server/listen/port_admission.h"
 
 namespace quorate::server {

@@ -7,6 +7,7 @@
 #include "testing/runs/copied_disks.h"
 #include "testing/runs/member_operator.h"
 #include "testing/runs/server_list_operator.h"
+#include "testing/runs/slow_clients.h"
 #include "testing/runs/stateful_set_operator.h"
 #include "testing/runs/time_skips.h"
 #include "testing/sim/core_checks.h"
@@ -65,6 +66,11 @@ class Run {
       run_time_skips(cluster_, workloads_, random_.split("time skips"));
     }
     cluster_.record_event_totals();
+    if (Random own = Random(settings_.seed).split("slow clients"); own.chance(1, 4) && !cluster_.has_failed()) {
+      if (const std::string violation = run_slow_clients(own); !violation.empty()) {
+        cluster_.fail_always(violation);
+      }
+    }
     if (const std::optional<std::uint64_t> choice = faults_.slow_network_choice(); choice && !cluster_.has_failed()) {
       Random random(*choice);
       const RunSettings second = slow_network_settings(settings_, random.split("settings"));
