@@ -72,7 +72,7 @@ void GatewayCall::read_from(rpc::WebSocket& socket) {
 
 bool GatewayCall::take_body_from_socket() {
   std::optional<std::string> message = socket_->take_message();
-  request_.body = message ? std::move(*message) : std::string();
+  (message ? std::move(*message) : std::string()).swap(request_.body);  // an assignment could keep the old buffer
   rest_ = request_.body;
   return message.has_value();
 }
@@ -80,7 +80,7 @@ bool GatewayCall::take_body_from_socket() {
 void GatewayCall::end_request() {
   is_half_closed_ = true;
   rest_ = {};
-  request_.body = {};
+  std::string().swap(request_.body);  // the connection counts the body, or its translation, but not both
 }
 
 std::optional<Buffer> GatewayCall::next_message(std::string& error) {

@@ -9,6 +9,7 @@
 #include "etcd/rpc.pb.h"
 #include "etcd/service/fake_service_for_test.h"
 #include "net/rpc/service_for_test.h"
+#include "testing/fakes/heap_in_use_for_test.h"
 
 namespace quorate::etcd::gateway {
 namespace {
@@ -85,6 +86,18 @@ class GatewayTest : public ::testing::Test {
   testing::FakeTime time;
   Gateway gateway{calls, pages, time, time};
 };
+
+TEST_F(GatewayTest, ACallInProgressDoesNotKeepItsJson) {
+  if (!fakes::kMeasuresHeap) {
+    GTEST_SKIP();
+  }
+  const std::string body = R"({"key":"Zm9v"})" + std::string(1'000'000, ' ');
+  send_request("/v3/kv/range", "{}");  // builds protobuf's tables
+  const std::int64_t before = fakes::heap_in_use_bytes();
+  const auto page = send_request("/v3/kv/range", body);
+  EXPECT_EQ(calls.begun, 2);
+  EXPECT_LT(fakes::heap_in_use_bytes() - before, 500'000);
+}
 
 TEST_F(GatewayTest, TranslatesAUnaryCall) {
   const auto page = send_request("/v3/kv/range?pretty", R"({"key":"Zm9v"} and more)");

@@ -290,8 +290,9 @@ std::size_t Http1Session::unsent_bytes() {
 MemoryUse Http1Session::memory_use() const {
   const std::size_t request_bytes = std::max(parser_.held_bytes() + passed_bytes_, reserved_bytes_);
   const std::size_t socket_bytes = socket_ != nullptr ? socket_->held_bytes() : 0;
+  const std::size_t taken_bytes = socket_ != nullptr ? socket_->taken_bytes() : 0;
   const bool waits_for_client = responder_ == nullptr && !awaits_reservation_;
-  return {.kept = request_bytes - reserved_bytes_ + waiting_.size() + socket_bytes,
+  return {.kept = request_bytes - reserved_bytes_ + waiting_.size() + socket_bytes + taken_bytes,
           .reserved = reserved_bytes_,
           .responses = out_.size(),
           .incomplete = waits_for_client ? request_bytes : socket_bytes};

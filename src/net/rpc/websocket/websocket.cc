@@ -114,6 +114,7 @@ void WebSocket::read_frames() {
 std::optional<std::string> WebSocket::take_message() {
   read_frames();
   has_given_message_ = has_given_message_ || message_.has_value();
+  taken_bytes_ = message_ ? message_->size() : 0;
   return std::exchange(message_, std::nullopt);
 }
 

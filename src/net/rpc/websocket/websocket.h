@@ -71,6 +71,8 @@ class WebSocket final : public HttpResponder, private HttpProducer {
   [[nodiscard]] std::size_t held_bytes() const {
     return input_.size() + reader_.held_bytes() + (message_ ? message_->size() : 0);
   }
+  /// The size of the message that the handler has. It may keep that until it asks for the next one.
+  [[nodiscard]] std::size_t taken_bytes() const { return taken_bytes_; }
 
  private:
   enum class Closure : std::uint16_t {
@@ -100,6 +102,7 @@ class WebSocket final : public HttpResponder, private HttpProducer {
   std::string input_;
   std::size_t input_read_ = 0;  ///< bytes at the front of input_ that the reader has consumed
   std::optional<std::string> message_;
+  std::size_t taken_bytes_ = 0;
   std::optional<Instant> incomplete_since_;
   bool has_given_message_ = false;
   bool drops_messages_ = false;

@@ -81,6 +81,17 @@ TEST_F(WebSocketTest, AMessageMayComeWithTheHandshake) {
   socket->respond({.body = "nobody reads this"});
 }
 
+TEST_F(WebSocketTest, AMessageCountsUntilTheHandlerAsksForTheNext) {
+  takes = false;
+  connect(handshake + masked(Opcode::text, std::string(kLimit, 'x')));
+  send(masked(Opcode::ping, ""));  // drops the parsed input
+  ASSERT_TRUE(socket->take_message().has_value());
+  EXPECT_GE(connection->memory_use().kept, kLimit);
+  EXPECT_LT(connection->memory_use().incomplete, kLimit);
+  ASSERT_FALSE(socket->take_message().has_value());
+  EXPECT_LT(connection->memory_use().kept, kLimit);
+}
+
 TEST_F(WebSocketTest, OtherVersionsAreRefused) {
   EXPECT_TRUE(connect(std::string(handshake).replace(handshake.find(": 13"), 4, ": 8")).starts_with("HTTP/1.1 400"));
 }
