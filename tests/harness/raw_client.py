@@ -82,19 +82,23 @@ class _Client:
     def _bound(self, key):
         return key
 
-    def _try(self, method, key, fields):
+    def locate(self, key):
+        """The address of the leader of the key's range, the context of a request to it, and the end of the range."""
         pd = self.cluster.addresses_of(self.key_space)[0]
+        found = self._call(pd, "/pdpb.PD/GetRegion", [(2, self._bound(key))])
+        region, leader = decode(found[2][0]), found[3][0]
+        store = decode(self._call(pd, "/pdpb.PD/GetStore", [(2, decode(leader)[2][0])])[2][0])
+        return store[2][0].decode(), encode([(1, region[1][0]), (2, region[4][0]), (3, leader)]), b"".join(region[3])
+
+    def _try(self, method, key, fields):
         try:
-            found = self._call(pd, "/pdpb.PD/GetRegion", [(2, self._bound(key))])
-            region, leader = decode(found[2][0]), found[3][0]
-            store = decode(self._call(pd, "/pdpb.PD/GetStore", [(2, decode(leader)[2][0])])[2][0])
-            context = encode([(1, region[1][0]), (2, region[4][0]), (3, leader)])
-            answer = self._call(store[2][0].decode(), f"/tikvpb.Tikv/{method}", [(1, context), *fields])
+            address, context, end = self.locate(key)
+            answer = self._call(address, f"/tikvpb.Tikv/{method}", [(1, context), *fields])
         except (grpc.RpcError, IndexError):  # a node is down, or does not know the range yet
             return None
         if self.raises_if_full and answer[1] and decode(answer[1][0])[15]:
             raise DiskFull(method)
-        return None if answer[1] else (answer, b"".join(region[3]))
+        return None if answer[1] else (answer, end)
 
     def _ask(self, method, key, *fields):
         """The answer, and the end of the key's range."""

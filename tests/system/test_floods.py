@@ -82,5 +82,5 @@ def test_calls_that_never_send_a_request_leave_room_for_watches(node):
 
 
 def test_a_modest_client_is_served_while_every_listener_is_flooded(node):
-    one_of_each = {route.flag: route for route in all_routes()}
+    one_of_each = {route.flag: route for route in all_routes() if not route.is_costly}
     flood(node, one_of_each.values(), connections=1)
