@@ -137,4 +137,14 @@ RequestEstimate estimate_list(ByteView /*request*/, const store::Store& /*store*
   return {.cost = service::kCostOfRead, .is_scan = true};
 }
 
+RequestEstimate estimate_role_get(ByteView request, const store::Store& store) {
+  ByteView name;
+  (void)codec::read_fields<1>(request, name);
+  auth::Request role;
+  role.name = name;
+  Buffer body;
+  (void)store.auth().read(auth::Operation::role_get, role, body);
+  return {.cost = service::kCostOfRead + service::cost_of({.read_bytes = body.size()}), .response_bytes = body.size()};
+}
+
 }  // namespace quorate::etcd

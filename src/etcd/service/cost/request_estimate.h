@@ -15,7 +15,7 @@ struct RequestEstimate {
   ByteView key{};  ///< the first key in the request
                    /// The work of a transaction, in the units of Cost::work.
   std::uint64_t work = 0;
-  /// Set only for a write. A write's response is built when it is applied, which cannot wait for memory.
+  /// Set only if the response cannot wait for memory when it is built, like that of a write.
   std::uint64_t response_bytes = 0;
 };
 
@@ -29,5 +29,7 @@ struct RequestEstimate {
 [[nodiscard]] std::uint64_t estimate_txn_work(ByteView request, const store::Store& store);
 /// For requests that list leases or their keys.
 [[nodiscard]] RequestEstimate estimate_list(ByteView request, const store::Store& store);
+/// A role can have any number of permissions.
+[[nodiscard]] RequestEstimate estimate_role_get(ByteView request, const store::Store& store);
 
 }  // namespace quorate::etcd
