@@ -11,6 +11,7 @@
 #include "etcd/gateway/gateway_call.h"
 #include "etcd/gateway/http_status.h"
 #include "etcd/gateway/routes.h"
+#include "net/rpc/client_memory.h"
 #include "net/rpc/grpc_message.h"
 #include "net/rpc/websocket/websocket.h"
 
@@ -78,6 +79,11 @@ void Gateway::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResp
   const bool is_websocket = rpc::is_websocket_upgrade(request);
   if (request.method != "POST" && !is_websocket) {
     responder->respond(error_page(rpc::Code::unimplemented, "Method Not Allowed"));
+    return;
+  }
+  // AuthService has the same limit, but it does not see the padding of the JSON.
+  if (route->method == "/etcdserverpb.Auth/Authenticate" && request.body.size() > rpc::kSmallMessageBytes) {
+    responder->respond(error_page(rpc::Code::invalid_argument, "quorate: a login may have at most 4 KiB"));
     return;
   }
   Instant deadline = Instant::max();

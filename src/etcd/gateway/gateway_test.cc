@@ -46,6 +46,7 @@ class Calls : public rpc::Handler {
       {"/etcdserverpb.KV/Range", {"/etcdserverpb.KV/Range", false, false, 1}},
       {"/etcdserverpb.Lease/LeaseKeepAlive", {"/etcdserverpb.Lease/LeaseKeepAlive", true, true, 2}},
       {"/etcdserverpb.Maintenance/Snapshot", {"/etcdserverpb.Maintenance/Snapshot", false, true, 3}},
+      {"/etcdserverpb.Auth/Authenticate", {"/etcdserverpb.Auth/Authenticate", false, false, 4}},
   };
   rpc::Call* last = nullptr;
   std::vector<std::string> messages;
@@ -97,6 +98,13 @@ TEST_F(GatewayTest, ACallInProgressDoesNotKeepItsJson) {
   const auto page = send_request("/v3/kv/range", body);
   EXPECT_EQ(calls.begun, 2);
   EXPECT_LT(fakes::heap_in_use_bytes() - before, 500'000);
+}
+
+TEST_F(GatewayTest, APaddedLoginIsRefused) {
+  send_request("/v3/auth/authenticate", "{}" + std::string(4095, ' '));
+  EXPECT_EQ(calls.begun, 0);
+  send_request("/v3/auth/authenticate", "{}" + std::string(4094, ' '));
+  EXPECT_EQ(calls.begun, 1);
 }
 
 TEST_F(GatewayTest, TranslatesAUnaryCall) {

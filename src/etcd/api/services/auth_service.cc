@@ -132,6 +132,11 @@ std::optional<AuthRequest> read_auth_request(Operation operation, ByteView messa
 }  // namespace
 
 void AuthService::serve(Operation operation, Request& request, TokenScope scope) {
+  // A larger request may have a reservation. It would keep that from others while it waits for its hash.
+  if (operation == Operation::authenticate && request.message.size() > rpc::kSmallMessageBytes) {
+    request.finish({rpc::Code::invalid_argument, "quorate: a login may have at most 4 KiB"});
+    return;
+  }
   std::optional<AuthRequest> decoded = read_auth_request(operation, request.message.view());
   if (operation != Operation::authenticate && operation != Operation::user_add &&
       operation != Operation::user_change_password) {

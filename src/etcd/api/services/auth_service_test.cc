@@ -358,6 +358,16 @@ TEST_F(AuthApiTest, refuses_a_wrong_password_and_an_unknown_user_alike) {
   }
 }
 
+TEST_F(AuthApiTest, a_large_login_does_not_wait_for_a_hash) {
+  pb::AuthenticateRequest request;
+  request.set_name("u");
+  request.set_password(std::string(rpc::kSmallMessageBytes, 'p'));
+  const std::int32_t stream = unary(kLogin, request);
+  respond_to_last({});
+  EXPECT_EQ(outcome(stream), "quorate: a login may have at most 4 KiB");
+  EXPECT_TRUE(passwords.checks.empty());
+}
+
 TEST_F(AuthApiTest, only_the_hash_of_a_new_password_is_replicated) {
   pb::AuthUserAddRequest request;
   request.set_name("x");
