@@ -5,6 +5,7 @@ ARCHITECTURE.md is under 300 lines, and every path in backquotes in it exists. I
 of changes names at most three files a row, and the text to search for is in one of them. In all documents, a path in
 backquotes that begins with a folder of this repository exists, and so does the target of every relative link. The anchor
 of a link to a document is one of its headings. The documents and anchors that source files cite under docs/ exist too.
+The index of the design decisions links to each of them.
 """
 
 import itertools
@@ -16,6 +17,7 @@ import sys
 MAX_LINES = {"ARCHITECTURE.md": 299}
 CHANGES = "| to change | open | search for |"  # the head of ARCHITECTURE.md's table of changes
 MAX_FILES = 3  # that a row of it may name
+DECISIONS = "docs/internals/decisions/README.md"
 CODE = re.compile(r"`([^`\n]+)`")
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 PATH = re.compile(r"[\w.{},*-]+(/[\w.{},*-]+)*/?")
@@ -62,6 +64,8 @@ class Documents:
                 self.violations.append(f"{name}: {lines} lines, at most {MAX_LINES[name]}")
             if name == "ARCHITECTURE.md":
                 self.check_changes(text)
+            if name == DECISIONS:
+                self.check_index(name, text)
             text = FENCE.sub(lambda match: "\n" * match.group(0).count("\n"), text)
             for number, line in enumerate(text.splitlines(), 1):
                 for code in CODE.findall(line):
@@ -86,6 +90,13 @@ class Documents:
                 self.violations.append(f"ARCHITECTURE.md: \"{change}\" names {len(names)} files, at most {MAX_FILES}")
             elif not any(wanted in (self.root / file).read_text() for file in names if (self.root / file).is_file()):
                 self.violations.append(f"ARCHITECTURE.md: \"{change}\": `{wanted}` is in none of its files")
+
+    def check_index(self, name, text):
+        """The index links to each document of its folder."""
+        index = pathlib.PurePath(name)
+        for page in map(pathlib.PurePath, self.names):
+            if page.parent == index.parent and page != index and page.name not in LINK.findall(text):
+                self.violations.append(f"{name}: {page.name} is not listed")
 
     def check_path(self, where, code, strict):
         if not PATH.fullmatch(code) or "/" not in code or code.startswith("build/"):

@@ -57,6 +57,10 @@ class CheckDocuments(unittest.TestCase):
     def test_limits_the_length_of_the_architecture(self):
         self.assertIn("300 lines", violations({"ARCHITECTURE.md": "x\n" * 300})[0])
 
+    def test_names_a_decision_that_the_index_lacks(self):
+        index = check_documents.DECISIONS
+        pages = {index.replace("README", name): "" for name in ("a", "b")}
+        self.assertEqual(violations({index: "[A](a.md)\n", **pages}), [f"{index}: b.md is not listed"])
 
     def test_holds_the_table_of_changes_to_the_files(self):
         head = "| to change | open | search for |\n|---|---|---|\n"
