@@ -1,11 +1,13 @@
 """`quorate bench put` on nodes that it starts itself and on given ones, and its errors."""
 
 import re
+import signal
 import subprocess
 
 import pytest
 
-from processes import BINARY
+from etcd_client import Client
+from processes import BINARY, wait_for
 
 pytestmark = pytest.mark.fixed_timeout
 
@@ -42,6 +44,28 @@ def test_measures_given_endpoints(cluster):
     first, second = done.stdout.splitlines()
     assert first == f"50 sequential puts of 10 bytes to the leader {cluster.leader().endpoint}"
     assert re.fullmatch(r"mean \d+ us, p50 \d+, p99 \d+, max \d+: \d+ puts/s", second)
+
+
+@pytest.mark.parametrize("is_interrupted", [False, True])
+def test_deletes_its_keys_and_no_others(cluster, is_interrupted):
+    def keys():
+        return [one.key for one in client.range(b"\0", range_end=b"\0").kvs]
+
+    client = Client(cluster.nodes[0].endpoint)
+    others = [b"/quorate-bench/of-another-run/key", b"key"]
+    for key in others:
+        client.put(key, b"value")
+    command = [BINARY, "bench", "put", "--total", "100000000" if is_interrupted else "10", "--endpoints", cluster.endpoints]
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as run:
+        try:
+            if is_interrupted:
+                wait_for(lambda: len(keys()) > len(others), 30, "the first put")
+                run.send_signal(signal.SIGINT)
+            _, said = run.communicate(timeout=60)
+        finally:
+            run.kill()
+    assert keys() == others
+    assert run.returncode == is_interrupted and "keys under /quorate-bench/" in said and "deleted the keys" in said, said
 
 
 def test_says_what_is_missing(cluster):

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -16,10 +17,10 @@
 #include "base/text.h"
 #include "bench/put_report.h"
 #include "cluster/http_client.h"
-#include "codec/varint.h"
+#include "cluster/node_connection.h"
 #include "consensus/protocols/protocols.h"
 #include "dev/cluster.h"
-#include "net/client/rpc_client.h"
+#include "etcd/rpc.pb.h"
 #include "server/command_line/command_line.h"
 
 namespace quorate {
@@ -28,6 +29,7 @@ namespace {
 constexpr int kTimeoutMs = 5000;
 constexpr int kReadyPolls = 3000;
 constexpr auto kPause = std::chrono::milliseconds(10);
+constexpr std::string_view kBenchPrefix = "/quorate-bench/";
 
 struct BenchOptions {
   std::vector<std::string> endpoints;
@@ -110,33 +112,61 @@ Result<std::vector<StageStats>> read_stages(const std::vector<client::Endpoint>&
   return all;
 }
 
-/// etcdserverpb.PutRequest{key, value}.
-std::string put_request(std::string_view key, std::string_view value) {
-  std::string message(1, 0x0A);
-  codec::append_varint(message, key.size());
-  message.append(key);
-  message.push_back(0x12);
-  codec::append_varint(message, value.size());
-  return message.append(value);
+sigset_t interrupting_signals() {
+  sigset_t signals;
+  ::sigemptyset(&signals);
+  for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
+    ::sigaddset(&signals, signal);
+  }
+  return signals;
 }
 
-/// Sends `count` puts with random keys, one at a time, and returns the latency of each.
-Result<std::vector<Duration>> put_all(client::RpcClient& client, std::uint64_t count, std::size_t value_bytes,
-                                      std::mt19937_64& random) {
-  const std::string value(value_bytes, 'v');
+/// Sends `count` puts with random keys under `prefix`, one at a time, and returns the latency of each.
+Result<std::vector<Duration>> put_all(NodeConnection& leader, const std::string& prefix, std::uint64_t count,
+                                      std::size_t value_bytes, std::mt19937_64& random) {
+  etcdserverpb::PutRequest request;
+  request.set_value(std::string(value_bytes, 'v'));
+  const sigset_t signals = interrupting_signals();
   std::vector<Duration> took;
   for (std::uint64_t i = 0; i < count; ++i) {
-    const std::uint64_t number = random();
-    const std::string_view key(reinterpret_cast<const char*>(&number), sizeof(number));
+    if (const timespec no_wait{}; ::sigtimedwait(&signals, nullptr, &no_wait) > 0) {
+      return fail(ErrorCode::io, "interrupted");
+    }
+    request.set_key(prefix + hex(random()));
+    const std::string message = request.SerializeAsString();
     const auto began = std::chrono::steady_clock::now();
-    const Status done =
-        client.call("/etcdserverpb.KV/Put", put_request(key, value), [](std::string_view) { return Status(); });
-    QUORATE_TRY(done);
+    QUORATE_TRY(leader.call("/etcdserverpb.KV/Put", message));
     took.push_back(std::chrono::steady_clock::now() - began);
   }
   return took;
 }
 
+/// `prefix` must end with a slash.
+Status delete_bench_keys(NodeConnection& node, const std::string& prefix) {
+  etcdserverpb::DeleteRangeRequest request;
+  request.set_key(prefix);
+  request.set_range_end(prefix.substr(0, prefix.size() - 1) + char{'/' + 1});
+  QUORATE_TRY(node.call("/etcdserverpb.KV/DeleteRange", request.SerializeAsString()));
+  return {};
+}
+
+/// Returns the report.
+Result<std::string> time_puts(const BenchOptions& options, const std::vector<client::Endpoint>& endpoints,
+                              std::size_t leader, NodeConnection& connection, const std::string& prefix) {
+  std::mt19937_64 random(1);
+  QUORATE_TRY(put_all(connection, prefix, options.warm_up, options.value_bytes, random));
+  const Result<std::vector<StageStats>> before = read_stages(endpoints);
+  const Result<std::vector<Duration>> took = put_all(connection, prefix, options.total, options.value_bytes, random);
+  QUORATE_TRY(before);
+  QUORATE_TRY(took);
+  const Result<std::vector<StageStats>> after = read_stages(endpoints);
+  QUORATE_TRY(after);
+  return std::to_string(options.total) + " sequential puts of " + std::to_string(options.value_bytes) +
+         " bytes to the leader " + endpoints[leader].text() + "\n" + latency_line(*took) +
+         (options.stages ? stage_table(*before, *after, leader, *took) : "");
+}
+
+/// Writes only under a prefix of this run, and deletes it again, also after a failure or a signal.
 Status measure(const BenchOptions& options, const std::vector<client::Endpoint>& endpoints) {
   const Result<std::vector<StageStats>> roles = read_stages(endpoints);
   QUORATE_TRY(roles);
@@ -145,23 +175,30 @@ Status measure(const BenchOptions& options, const std::vector<client::Endpoint>&
     return fail(ErrorCode::io, "none of the endpoints is the leader: list all members in --endpoints");
   }
   const auto leader = static_cast<std::size_t>(leads - roles->begin());
-  Result<client::Socket> socket = client::connect_to(endpoints[leader], kTimeoutMs);
-  QUORATE_TRY(socket);
-  client::RpcClient client(std::move(*socket), endpoints[leader]);
-  std::mt19937_64 random(1);
-  QUORATE_TRY(put_all(client, options.warm_up, options.value_bytes, random));
-  const Result<std::vector<StageStats>> before = read_stages(endpoints);
-  const Result<std::vector<Duration>> took = put_all(client, options.total, options.value_bytes, random);
-  const Result<std::vector<StageStats>> after = read_stages(endpoints);
-  QUORATE_TRY(before);
-  QUORATE_TRY(took);
-  QUORATE_TRY(after);
-  std::printf("%llu sequential puts of %zu bytes to the leader %s\n", static_cast<unsigned long long>(options.total),
-              options.value_bytes, endpoints[leader].text().c_str());
-  std::fputs(latency_line(*took).c_str(), stdout);
-  if (options.stages) {
-    std::fputs(stage_table(*before, *after, leader, *took).c_str(), stdout);
+  NodeConnection connection(endpoints[leader], {.connect_timeout_ms = kTimeoutMs});
+  const std::string prefix = std::string(kBenchPrefix) + hex(std::random_device()()) + "/";
+  QUORATE_TRY(delete_bench_keys(connection, prefix));  // write nothing that we could not delete
+  // put_all() takes signals between two puts. A handler would abandon a put, which could then follow the deletion.
+  const sigset_t signals = interrupting_signals();
+  ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  std::cerr << "writing " << options.warm_up + options.total << " keys under " << prefix << '\n';
+  const Result<std::string> report = time_puts(options, endpoints, leader, connection, prefix);
+  Status deleted = delete_bench_keys(connection, prefix);
+  for (auto other = endpoints.begin(); !deleted && other != endpoints.end(); ++other) {
+    NodeConnection fallback(*other, {.connect_timeout_ms = kTimeoutMs});
+    deleted = delete_bench_keys(fallback, prefix);
   }
+  if (deleted) {
+    std::cerr << "deleted the keys; the next compaction frees their space\n";
+  }
+  std::fputs(report.value_or("").c_str(), stdout);
+  if (!deleted) {
+    return fail(ErrorCode::io,
+                (report ? "" : report.error().without_advice() + "; ") +
+                    "cannot delete the keys: " + deleted.error().without_advice(),
+                "run: etcdctl del --prefix " + prefix);
+  }
+  QUORATE_TRY(report);
   return {};
 }
 
@@ -200,7 +237,8 @@ int bench_command(std::span<const std::string> args) {
   BenchOptions options;
   CLI::App app("measure single-client request latency, broken down by stage", "quorate bench");
   app.require_subcommand(1);
-  CLI::App& put = *app.add_subcommand("put", "send sequential puts with random 8-byte keys from one client");
+  CLI::App& put = *app.add_subcommand("put", "send sequential puts from one client, with random keys under " +
+                                                 std::string(kBenchPrefix) + ", and delete them again");
   put.add_flag("--stages", options.stages, "print the latency of each stage of a put");
   put.add_option("--endpoints", options.endpoints, "client endpoints of all members (default: start three nodes)")
       ->delimiter(',');
