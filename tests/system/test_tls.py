@@ -123,6 +123,23 @@ def test_plaintext_against_tls_is_explained(node):
     assert f"{endpoint} requires TLS: give --cacert" in run([BINARY, "status", f"--endpoints={endpoint}"]).stderr
 
 
+@pytest.mark.parametrize("command", ["status", "doctor"])
+def test_a_rejected_client_certificate_is_explained(node, command):
+    def said(name):
+        shown = ["--cert", paths(name), "--key", paths(f"{name}-key")] if name else []
+        return run([BINARY, command, f"--endpoints=https://{node.endpoint}", "--cacert", paths("ca"), *shown]).stderr
+
+    paths = node.authority.path
+    Authority(node.authority.directory, "stranger").issue("strange-client", "root")
+    node.authority.issue("old", "root")
+    request = run(["openssl", "req", "-new", "-key", paths("old-key"), "-subj", "/CN=root"]).stdout
+    paths("old").write_text(run(["openssl", "x509", "-req", "-CA", paths("ca"), "-CAkey", paths("ca-key"), "-days", "-1"], request).stdout)
+    begins = f"quorate {command}: {node.endpoint}"
+    assert said(None) == f"{begins} requires a client certificate: give --cert and --key\n"
+    assert said("old") == f"{begins} rejects the client certificate '{paths('old')}', which has expired: renew it\n"
+    assert "--trusted-ca-file" in said("strange-client")
+
+
 def test_a_missing_file_is_explained(node, tmp_path):
     absent = tmp_path / "absent"
     status = [BINARY, "status", f"--endpoints=https://{node.endpoint}"]

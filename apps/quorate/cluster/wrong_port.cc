@@ -5,6 +5,9 @@
 #include <optional>
 #include <string_view>
 
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+
 #include "cluster/http_client.h"
 #include "net/client/tcp_connect.h"
 #include "net/peer/framing/frame.h"
@@ -52,6 +55,29 @@ bool is_tikv_port(const client::Endpoint& endpoint) {
   return response && response->status == 200;
 }
 
+/// Why the port rejects this client's certificate; empty if it does not. In TLS 1.3 the server's alert arrives after
+/// the handshake, so a call sees only a closed connection.
+std::string probe_certificate(const client::Endpoint& endpoint) {
+  const Result<client::Socket> socket = client::connect_to(endpoint, kProbeTimeoutMs);
+  std::array<char, 1> byte{};
+  ERR_clear_error();
+  const bool has_failed = socket && socket->receive(byte) == 0;
+  const int reason = has_failed ? ERR_GET_REASON(ERR_peek_last_error()) : 0;
+  ERR_clear_error();
+  const std::string certificate = "the client certificate '" + endpoint.security->cert_file + "'";
+  switch (reason) {
+    case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED: return "requires a client certificate: give --cert and --key";
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED: return "rejects " + certificate + ", which has expired: renew it";
+    case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
+      return "rejects " + certificate + ": use one from a certificate authority in the member's --trusted-ca-file";
+    case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_REVOKED:
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
+    case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE: return "rejects " + certificate + ": the member's log says why";
+    default: return "";
+  }
+}
+
 }  // namespace
 
 Error explain_wrong_port(const std::string& endpoint, const client::Security& security, Error error) {
@@ -73,6 +99,10 @@ Error explain_wrong_port(const std::string& endpoint, const client::Security& se
     error = wrong_port("a peer port");
   } else if (closes_plaintext && is_zookeeper_port(*target)) {
     error = wrong_port("a port for ZooKeeper clients");
+  } else if (target->security != nullptr && error.code == ErrorCode::no_response) {
+    if (const std::string rejection = probe_certificate(*target); !rejection.empty()) {
+      error = {ErrorCode::refused, endpoint + " " + rejection};
+    }
   }
   return error;
 }

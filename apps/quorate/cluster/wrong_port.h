@@ -1,5 +1,6 @@
 #pragma once
-// Detects what is listening on an endpoint that is not a member's client port, to improve the error message.
+// Detects why an endpoint does not respond as a member's client port, to improve the error message: it is another kind
+// of port, or it rejects the client certificate.
 //
 // Blocking. The probes use new connections, and change nothing.
 
