@@ -469,6 +469,19 @@ def test_the_replicas_of_each_range_are_spread_over_the_hosts(directory):
     assert "No majority" not in dev(directory, "break", "link", "n4").stdout
 
 
+def test_a_cluster_with_only_etcds_api_grows_by_learners(directory, running):
+    assert "created with all APIs" in dev(running[0], "up", "--etcd-only").stderr
+    assert dev(directory, "up", "--etcd-only").returncode == 0
+    assert rows(dev(directory, "up", "--nodes", "4").stdout)["n4"][1] == "learner"
+    nodes = json.loads(dev(directory, "status", "-w", "json").stdout)
+    assert {node[port] for node in nodes for port in ("zookeeper_port", "tikv_raw_port", "tikv_txn_port")} == {0}
+
+
+def test_the_nodes_of_basic_paxos_are_acceptors(directory):
+    assert {role for _, role, _ in rows(dev(directory, "up", "--consensus", "paxos").stdout).values()} == {"acceptor"}
+    assert "cannot grow" in dev(directory, "up", "--nodes", "4").stderr
+
+
 def test_a_larger_cluster_serves_ranges_and_grows(directory):
     def ranges(*words):
         endpoint = status(directory)["n1"][2]

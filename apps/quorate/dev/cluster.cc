@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "cluster/http_client.h"
+#include "consensus/protocols/protocols.h"
 #include "dev/process.h"
 #include "env/posix/address.h"
 #include "env/posix/data_directory.h"
@@ -189,6 +190,15 @@ int chosen_port_of(const std::vector<NodePlan>& nodes) {
   return nodes[1].client_port == nodes[0].client_port + kPortsOfNode ? nodes[0].client_port : 0;
 }
 
+bool keeps_log(const Cluster& cluster) {
+  const auto stored = posix::DataDirectory::look(cluster.folder().data_directory(cluster.nodes().front()));
+  if (!stored || !stored->has_value()) {
+    return true;
+  }
+  const consensus::Protocol* protocol = protocols::find((*stored)->who.protocol);
+  return protocol == nullptr || protocol->keeps_log();
+}
+
 Result<Cluster> Cluster::open(const std::string& directory, const ClusterPlan& plan, std::vector<std::string>& notes) {
   const std::size_t size = plan.size;
   Result<ClusterDirectory> folder = ClusterDirectory::make_and_lock(directory);
@@ -213,7 +223,7 @@ Result<Cluster> Cluster::open(const std::string& directory, const ClusterPlan& p
                 "delete it with `quorate dev reset`, or choose another --data-dir");
   }
   if (cluster.is_new_ && hosts != 0 && !plan.with_all_apis) {
-    return fail(ErrorCode::invalid, "--hosts labels the nodes for ranges, and this --consensus has no ranges");
+    return fail(ErrorCode::invalid, "--hosts labels the nodes for ranges, and this cluster has no ranges");
   }
   if (cluster.is_new_ && hosts > std::max(size, kMinNodes)) {
     return fail(ErrorCode::invalid, "--hosts " + std::to_string(hosts) + " needs at least as many --nodes");
@@ -221,10 +231,14 @@ Result<Cluster> Cluster::open(const std::string& directory, const ClusterPlan& p
   if (!cluster.is_new_) {
     QUORATE_TRY(check_flags_match_data(cluster, plan.flags));
   }
+  if (!cluster.is_new_ && !plan.with_all_apis && nodes.front().tikv_port != 0) {
+    return fail(ErrorCode::invalid, "--etcd-only: the cluster was created with all APIs",
+                "delete it with `quorate dev reset`, or choose another --data-dir");
+  }
   if (!cluster.is_new_ && (size == 0 || size == nodes.size())) {
     return cluster;
   }
-  if (!cluster.is_new_ && (size < nodes.size() || nodes.front().tikv_port == 0)) {
+  if (!cluster.is_new_ && (size < nodes.size() || !keeps_log(cluster))) {
     return fail(ErrorCode::invalid,
                 "--nodes " + std::to_string(size) + ": the cluster has " + std::to_string(nodes.size()) +
                     " nodes, and cannot " + (size < nodes.size() ? "shrink" : "grow"),
@@ -232,7 +246,7 @@ Result<Cluster> Cluster::open(const std::string& directory, const ClusterPlan& p
   }
   while (nodes.size() < std::max(size, kMinNodes)) {
     const int index = static_cast<int>(nodes.size());
-    const bool with_all_apis = plan.with_all_apis || !cluster.is_new_;
+    const bool with_all_apis = cluster.is_new_ ? plan.with_all_apis : nodes.front().tikv_port != 0;
     Result<NodePlan> made = first_port == 0 ? plan_usual_ports(index, with_all_apis, notes)
                                             : plan_chosen_ports(index, with_all_apis, first_port);
     QUORATE_TRY(made);

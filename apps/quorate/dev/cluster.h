@@ -89,4 +89,7 @@ class Cluster {
 /// The default of --data-dir.
 inline constexpr const char* kDefaultDirectory = ".quorate-dev";
 
+/// True if the cluster's protocol has a log. Without one, the cluster serves the write-once register, not the etcd API.
+[[nodiscard]] bool keeps_log(const Cluster& cluster);
+
 }  // namespace quorate::dev

@@ -236,7 +236,7 @@ int reset(Cluster& cluster, bool yes) {
 void announce_changes(const Cluster& cluster, std::map<std::string, std::string>& last, const std::string& program) {
   for (const NodePlan& node : cluster.nodes()) {
     const NodeState state = cluster.state(node);
-    const std::string role = role_of(state);
+    const std::string role = role_of(cluster, state);
     std::string& known = last[node.name];
     if (!known.empty() && known != role) {
       if (role == "leader") {
@@ -288,7 +288,7 @@ int bring_up(const DevOptions& options) {
   std::vector<std::string> notes;
   Result<Cluster> cluster = Cluster::open(options.directory,
                                           {.flags = options.node_flags,
-                                           .with_all_apis = has_log(options),
+                                           .with_all_apis = has_log(options) && !options.etcd_only,
                                            .size = options.nodes,
                                            .first_port = options.port,
                                            .hosts = options.hosts},

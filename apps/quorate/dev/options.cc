@@ -43,6 +43,9 @@ void add_start_flags(CLI::App& command, DevOptions& options, std::vector<NodeFla
                   "ZooKeeper clients, and N+3 and N+4 for TiKV clients; the playground uses N+5; n2 starts at N+10 "
                   "(default: the standard ports, or free ones)")
       ->check(CLI::Range(1024, 65'536 - static_cast<int>(kMaxNodes) * kPortsOfNode));
+  command.add_flag("--etcd-only", options.etcd_only,
+                   "a new cluster serves only the etcd API, with one consensus group; added nodes stay learners until "
+                   "you promote them");
   add_consensus_flag(command, flags[0].value, "consensus protocol for a new cluster; cannot be changed later");
   command.add_option(flags[1].name, flags[1].value,
                      "election quorum size for a new Paxos cluster (default: a majority)");
@@ -114,6 +117,9 @@ std::optional<DevOptions> parse_dev_options(std::span<const std::string> args, i
   }
   if (options.hosts != 0 && !options.command.empty() && options.command != "up") {
     problem = "--hosts applies only to a new cluster: quorate dev up --hosts " + std::to_string(options.hosts);
+  }
+  if (options.etcd_only && !options.command.empty() && options.command != "up") {
+    problem = "--etcd-only applies only to a new cluster: quorate dev up --etcd-only";
   }
   if (problem.empty() && options.directory.empty()) {
     problem = "--data-dir must not be empty";

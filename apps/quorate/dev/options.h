@@ -23,6 +23,7 @@ struct DevOptions {
   std::string fault;                    ///< for `break`: "leader", "link" or "disk"
   std::string format;                   ///< for `status`
   bool follow = false;                  ///< for `logs`
+  bool etcd_only = false;
   bool yes = false;
 };
 

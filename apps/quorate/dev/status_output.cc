@@ -5,9 +5,7 @@
 #include <ranges>
 
 #include "codec/json.h"
-#include "consensus/protocols/protocols.h"
 #include "dev/process.h"
-#include "env/posix/data_directory.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/executable_path.h"
 
@@ -20,21 +18,15 @@ void print_exports(const std::string& endpoints) { std::printf("export ETCDCTL_E
 
 }  // namespace
 
-bool keeps_log(const Cluster& cluster) {
-  const auto stored = posix::DataDirectory::look(cluster.folder().data_directory(cluster.nodes().front()));
-  if (!stored || !stored->has_value()) {
-    return true;
-  }
-  const consensus::Protocol* protocol = protocols::find((*stored)->who.protocol);
-  return protocol == nullptr || protocol->keeps_log();
-}
-
-std::string role_of(const NodeState& state) {
+std::string role_of(const Cluster& cluster, const NodeState& state) {
   if (state.pid == 0) {
     return "down";
   }
   if (!state.is_reachable) {
     return state.listens ? "frozen" : "starting";
+  }
+  if (!keeps_log(cluster)) {
+    return "acceptor";
   }
   if (state.is_leader) {
     return "leader";
@@ -50,7 +42,7 @@ void print_table(const Cluster& cluster) {
   for (const NodePlan& node : cluster.nodes()) {
     const NodeState state = cluster.state(node);
     std::printf("%-5s %-8s %-9s %-24s %-24s %s\n", node.name.c_str(),
-                state.pid == 0 ? "-" : std::to_string(state.pid).c_str(), role_of(state).c_str(),
+                state.pid == 0 ? "-" : std::to_string(state.pid).c_str(), role_of(cluster, state).c_str(),
                 node.client_url().c_str(), node.peer_url().c_str(), cluster.folder().data_directory(node).c_str());
   }
   for (const NodePlan& node : cluster.nodes()) {
@@ -67,7 +59,7 @@ void print_as_json(const Cluster& cluster) {
     return json::Object()
         .text("name", node.name)
         .number("pid", state.pid)
-        .text("role", role_of(state))
+        .text("role", role_of(cluster, state))
         .text("client_url", node.client_url())
         .text("peer_url", node.peer_url())
         .number("zookeeper_port", node.zookeeper_port)
@@ -122,8 +114,8 @@ void print_what_next(const Cluster& cluster, const std::string& program) {
           "t.put(b'a', b'1'); t.put(b'z', b'2'); t.commit(); print('committed')\"\n",
           first.txn_address().c_str());
     }
-    std::printf("  %s range split --key-space raw --count 100 && sleep 2 && %s range list-nodes\n", quorate.c_str(),
-                quorate.c_str());
+    std::printf("  %s range split --key-space raw --count 100\n", quorate.c_str());
+    std::printf("  %s range list-nodes    # repeat until the leaders are spread\n", quorate.c_str());
   }
   std::printf("  %s break leader    # or link, or disk\n", program.c_str());
   std::printf("  %s heal\n", program.c_str());

@@ -7,11 +7,8 @@
 
 namespace quorate::dev {
 
-/// True if the cluster's protocol has a log. Without one, the cluster serves the write-once register, not the etcd API.
-[[nodiscard]] bool keeps_log(const Cluster& cluster);
-
-/// "leader", "follower", "learner", "no-leader", "starting", "frozen" or "down".
-[[nodiscard]] std::string role_of(const NodeState& state);
+/// "leader", "follower", "learner", "no-leader", "acceptor" (in Basic Paxos), "starting", "frozen" or "down".
+[[nodiscard]] std::string role_of(const Cluster& cluster, const NodeState& state);
 
 /// Prints one line per node (pid, role, URLs, data directory), then the active faults.
 void print_table(const Cluster& cluster);
