@@ -2,7 +2,7 @@
 
     ./dev bench protocols [--puts N] [--rounds N]
 
-For each protocol of `quorate protocol list`, on real processes with real disks on this machine:
+For each protocol that keeps a log, on real processes with real disks on this machine:
 
 - sequential puts through the leader of three nodes: latency; bytes between nodes, log frames and syncs of each;
 - the first write after `kill -9` of the leader;

@@ -39,15 +39,17 @@ namespace quorate {
 namespace {
 
 int protocol_command(std::span<const std::string> args) {
-  bool all = false;
   CLI::App app("show the consensus protocols of this build", "quorate protocol");
   app.require_subcommand(1)
-      ->add_subcommand("list", "list the protocols that can serve the etcd API; the first is the default")
-      ->add_flag("--all", all, "also list the protocol used by the write-once register");
+      ->add_subcommand("list",
+                       "list the values of --consensus; the first is the default, and paxos (Basic Paxos) serves only "
+                       "the write-once register")
+      ->add_flag("--all")  // hidden: 0.6 needed it to list paxos
+      ->group("");
   if (const std::optional<int> ended = parse_command_line(app, args)) {
     return *ended;
   }
-  for (const consensus::Protocol* protocol : all ? protocols::all() : protocols::ordered()) {
+  for (const consensus::Protocol* protocol : protocols::all()) {
     print_line(protocol->name());
   }
   return 0;

@@ -3,7 +3,7 @@
 #include <cstdio>
 #include <optional>
 #include <string_view>
-#include <vector>
+#include <utility>
 
 #include <CLI/CLI.hpp>
 
@@ -16,6 +16,7 @@ namespace quorate {
 namespace {
 
 constexpr std::string_view kRegisterCommand = "quorate paxos";
+constexpr std::size_t kMaxRegisterKeyBytes = 4096;
 
 struct RegisterOptions {
   std::string endpoints = default_endpoint();
@@ -23,13 +24,35 @@ struct RegisterOptions {
   std::string value;
 };
 
-write_once::RegisterClient client_for(const RegisterOptions& options) {
-  const std::vector<std::string_view> endpoints = split_items(options.endpoints);
-  return write_once::RegisterClient({endpoints.begin(), endpoints.end()});
+/// True if a node may have started Paxos for the request that failed with `error`.
+bool may_have_started(const Error& error) {
+  return error.code == ErrorCode::refused || error.code == ErrorCode::no_response;
+}
+
+/// Sends the request to one endpoint after the other, until one succeeds. The error of a node that is down does not
+/// hide that of a node that got the request.
+template <class Request>
+auto ask_any_node(const RegisterOptions& options, Request request) {
+  decltype(request(write_once::RegisterClient({}))) result = fail(ErrorCode::invalid, "no endpoint given");
+  for (const std::string_view endpoint : split_items(options.endpoints)) {
+    auto next = request(write_once::RegisterClient({std::string(endpoint)}));
+    if (next) {
+      return next;
+    }
+    if (!may_have_started(result.error())) {
+      result = std::move(next);
+    }
+  }
+  return result;
 }
 
 int propose(const RegisterOptions& options) {
-  const Result<write_once::Decision> decision = client_for(options).propose(options.key, options.value);
+  const Result<write_once::Decision> decision =
+      ask_any_node(options, [&](write_once::RegisterClient node) { return node.propose(options.key, options.value); });
+  if (!decision && may_have_started(decision.error())) {
+    return print_error(kRegisterCommand,
+                       "the outcome is unknown: " + decision.error().text + ". Repeat the command to settle it");
+  }
   if (!decision) {
     return print_error(kRegisterCommand, decision.error().text);
   }
@@ -42,7 +65,8 @@ int propose(const RegisterOptions& options) {
 }
 
 int learn(const RegisterOptions& options) {
-  const Result<std::optional<std::string>> value = client_for(options).learn(options.key);
+  const Result<std::optional<std::string>> value =
+      ask_any_node(options, [&](write_once::RegisterClient node) { return node.learn(options.key); });
   if (!value) {
     return print_error(kRegisterCommand, value.error().text);
   }
@@ -65,7 +89,9 @@ int paxos_command(std::span<const std::string> arguments) {
   CLI::App* const learning =
       app.add_subcommand("learn", "print the decided value of KEY; exits with 1 if there is none");
   for (CLI::App* const verb : {proposing, learning}) {
-    verb->add_option("KEY", options.key, "the key, 1 to 4,096 bytes")->required();
+    verb->add_option("KEY", options.key, "the key, 1 to 4,096 bytes")->required()->check([](const std::string& key) {
+      return key.empty() || key.size() > kMaxRegisterKeyBytes ? "must have 1 to 4,096 bytes" : "";
+    });
     add_endpoints_flag(*verb, options.endpoints);
   }
   proposing->add_option("VALUE", options.value, "the value, at most 1.5 MiB")->required();

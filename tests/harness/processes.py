@@ -20,9 +20,10 @@ FIXED_TIMEOUT = "--election-timeout=1000"  # without it the time-out adapts
 SLOW_DISK_SECONDS = 180  # a wait that outlasts the warning about a slow disk, which one slow sync raises for a minute
 
 
-def protocols(binary=BINARY, flags=()):
-    """The consensus protocols that the binary's clusters can run; the first is the default."""
-    return subprocess.run([binary, "protocol", "list", *flags], check=True, capture_output=True, text=True).stdout.split()
+def protocols(binary=BINARY):
+    """The binary's consensus protocols that keep a log, as etcd's API requires; the first is the default."""
+    listed = subprocess.run([binary, "protocol", "list"], check=True, capture_output=True, text=True).stdout.split()
+    return [name for name in listed if name != "paxos"]
 
 
 def consensus():

@@ -24,7 +24,7 @@ MISTAKES = [
     ("--endpoints a:1", 2, "`--endpoints` requires a command, such as `serve`", "`status`"),
     ("-v", 2, "unknown flag `-v`; did you mean --version?"),
     ("zoo.cfg", 2, "to run a member with this file: quorate serve --zookeeper-config=zoo.cfg"),
-    ("protocol list --al", 2, "unknown flag `--al`; did you mean --all?"),
+    ("status --timeot 1", 2, "unknown flag `--timeot`; did you mean --timeout?"),
     ("up", 2, "for a local cluster, use: quorate dev up"),
     ("completion csh", 2, "SHELL csh: must be bash or zsh or fish"),
     ("man generate file", 1, "cannot write 'file/quorate.1': Not a directory"),

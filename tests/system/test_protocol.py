@@ -1,10 +1,11 @@
 """A cluster keeps its first protocol, and all its members run the same one."""
 
+import json
 import re
 import subprocess
 
 from etcd_client import Client
-from processes import Cluster, consensus, protocols, wait_for
+from processes import BINARY, Cluster, consensus, protocols, wait_for
 
 
 def checksum(text):
@@ -33,6 +34,12 @@ def test_a_directory_remembers_its_protocol(tmp_path):
         assert f'"consensus":"{consensus()}"' in node.log()[node.log_start:]
         assert Client(node.endpoint).range(b"key").kvs[0].value == b"value"
         node.stop()
+
+
+def test_status_names_the_protocol(cluster):
+    status = [BINARY, "status", f"--endpoints={cluster.endpoints}"]
+    assert re.search(f"^etcd +{consensus()} ", subprocess.run(status, capture_output=True, text=True).stdout, re.M)
+    assert json.loads(subprocess.run([*status, "--json"], capture_output=True).stdout)["protocols"] == {"etcd": consensus()}
 
 
 def test_a_directory_of_another_protocol_is_refused(tmp_path):

@@ -3,6 +3,7 @@ with the same value everywhere."""
 
 import concurrent.futures
 import random
+import re
 import subprocess
 import threading
 
@@ -88,6 +89,12 @@ def test_the_command_proposes_and_reads(registers):
     assert "already decided" in second.stderr
     assert quorate("paxos", "learn", "colour", endpoints).stdout == "red\n"
     assert quorate("paxos", "propose", "colour").returncode == 2
+    assert "must have 1 to 4,096 bytes" in quorate("paxos", "propose", "", "red", endpoints).stderr
+
+
+def test_status_and_the_list_of_protocols_name_basic_paxos(registers):
+    assert re.search(r"^register +paxos +available", quorate("status", f"--endpoints={registers.endpoints}").stdout, re.M)
+    assert "paxos" in quorate("protocol", "list").stdout.split()
 
 
 def test_decided_keys_survive_when_all_nodes_are_killed(registers):
@@ -102,8 +109,10 @@ def test_decided_keys_survive_when_all_nodes_are_killed(registers):
 def test_without_a_majority_nothing_is_decided(registers):
     for node in registers.nodes[1:]:
         node.kill()
-    asked = quorate("paxos", "propose", "colour", "red", f"--endpoints={registers.nodes[0].endpoint}")
-    assert asked.returncode == 1 and "no majority" in asked.stderr, asked
+    asked = quorate("paxos", "propose", "colour", "red", f"--endpoints={registers.endpoints}")
+    assert asked.returncode == 1 and "the outcome is unknown" in asked.stderr and "no majority" in asked.stderr, asked
+    unsent = quorate("paxos", "propose", "colour", "blue", f"--endpoints={registers.nodes[1].endpoint}")
+    assert unsent.returncode == 1 and "connection refused" in unsent.stderr and "unknown" not in unsent.stderr, unsent
     registers.start()
     learnt = quorate("paxos", "learn", "colour", f"--endpoints={registers.endpoints}")
     assert learnt.returncode in (0, 1), "it may have been chosen since, and nothing else"

@@ -33,7 +33,8 @@ int status_command(std::span<const std::string> arguments) {
   }
   ClusterClient cluster(endpoints, security, timeout * 1000);
   const std::vector<NodeResponse> responses = cluster.query_all();
-  const ClusterStatus status = summarize_cluster(responses, fetch_zones(cluster, responses));
+  ClusterStatus status = summarize_cluster(responses, fetch_zones(cluster, responses));
+  status.protocols = fetch_protocols(cluster, responses);
   if (format == "json") {
     std::puts(status_as_json(status).c_str());
   } else if (status.view == nullptr) {

@@ -48,12 +48,13 @@ std::string availability_of(const health::ServiceSummary& service) {
   return service.is_available() ? "available" : "down";
 }
 
-std::string describe_services(const health::ClusterSummary& summary) {
-  std::vector<std::vector<std::string>> rows = {{"SERVICE", "STATE", "LEADER", "VOTERS"}};
+std::string describe_services(const health::ClusterSummary& summary, const ServiceProtocols& protocols) {
+  std::vector<std::vector<std::string>> rows = {{"SERVICE", "PROTOCOL", "STATE", "LEADER", "VOTERS"}};
   for (const health::ServiceSummary& service : summary.services()) {
     const bool is_hosted = service.report->is_hosted;
-    rows.push_back({service.report->name, availability_of(service), leader_of(summary, service),
-                    is_hosted ? service.count_text() : "-"});
+    const auto protocol = protocols.find(service.report->name);
+    rows.push_back({service.report->name, protocol == protocols.end() ? "-" : protocol->second,
+                    availability_of(service), leader_of(summary, service), is_hosted ? service.count_text() : "-"});
   }
   return table_of(std::move(rows));
 }
@@ -201,7 +202,8 @@ std::string describe_status(const ClusterStatus& status) {
   if (const std::size_t others = status.members.size() - listed.size(); others != 0) {
     text += "learners not shown: " + std::to_string(others) + "; see `quorate member list`, or use --json\n";
   }
-  text += "\n" + describe_zones(status.zones, *status.summary) + describe_services(*status.summary) + "\n";
+  text += "\n" + describe_zones(status.zones, *status.summary) + describe_services(*status.summary, status.protocols) +
+          "\n";
   text += health::describe_cluster_version(*status.summary, status.view->node.cluster_version()) + "\n";
   text += describe_memory(*status.summary);
   text += describe_lost_quorums(*status.summary);
@@ -249,6 +251,10 @@ std::string status_as_json(const ClusterStatus& status) {
   for (const NodeId member : hold.members) {
     holders.push_back(status.summary->name_of(member));
   }
+  json::Object protocols;
+  for (const auto& [service, protocol] : status.protocols) {
+    protocols.text(service, protocol);
+  }
   const bool has_leader = status.view != nullptr && status.view->leader != 0;
   return json::Object()
       .flag("well", status.problems.empty())
@@ -259,6 +265,7 @@ std::string status_as_json(const ClusterStatus& status) {
       .add("members", json::list(members))
       .add("zones", status.summary ? zones_as_json(status.zones, *status.summary) : "[]")
       .add("services", status.summary ? services_as_json(*status.summary) : "[]")
+      .add("protocols", protocols.done())
       .text("standby", status.standby)
       .add("problems", json::texts(status.problems))
       .add("not_looked_at", json::texts(status.summary ? status.summary->gaps() : std::vector<std::string>()))

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cluster/health_evaluation.h"
+#include "cluster/service_protocols.h"
 #include "cluster/zones.h"
 
 namespace quorate {
@@ -23,6 +24,7 @@ struct ClusterStatus {
   std::optional<health::ClusterSummary> summary;  ///< set if `view` is set
   std::vector<MemberStatus> members;
   Zones zones;
+  ServiceProtocols protocols;         ///< set by the caller of summarize_cluster()
   std::vector<std::string> problems;  ///< empty if the cluster is healthy
   std::string standby;                ///< the lag and the last comparison; empty unless the cluster is a standby
 };

@@ -63,7 +63,7 @@ class Program:
 
     def protocols(self):
         """The protocols that a cluster can run, with that of the register."""
-        return [*protocols(self.binary), *([REGISTER] if REGISTER in protocols(self.binary, ["--all"]) else [])]
+        return [*protocols(self.binary), REGISTER]
 
 
 class Upgrade:
