@@ -32,6 +32,7 @@ class ReplicaImpl;
 class ApplyTimeBudget;
 class SnapshotSlots;
 class TransferPacer;
+struct QuorumRecovery;
 
 /// The interface through which replicas notify and query their host.
 class ReplicaOwner {
@@ -111,6 +112,8 @@ struct HostContext {
   ConditionMonitor* conditions = nullptr;  ///< null only in tests of a single replica
 
   HistoryContext history{};
+  const QuorumRecovery* quorum_recovery = nullptr;  ///< null unless one has set the cluster id
+  bool may_be_lost = false;                         ///< no replica campaigns; see lost_node_guard.h
 
   // Shared by the ranges (range_groups.h).
   std::vector<std::vector<consensus::Effect>> spare_effects;  ///< pool of empty vectors, each lent for one core step

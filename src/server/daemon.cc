@@ -23,6 +23,7 @@
 #include "server/members/compare_calls.h"
 #include "server/members/demote_call.h"
 #include "server/members/identity_resolution.h"
+#include "server/members/recovery_calls.h"
 #include "server/members/server_file_bootstrap.h"
 #include "server/members_port.h"
 #include "server/metrics/node_metrics.h"
@@ -392,6 +393,15 @@ Status Daemon::open_services() {
     add_compare_calls(*node_, calls);
     if (protocol_.keeps_log()) {
       calls[std::string(kDemoteCall)] = demote_call(*node_);
+      const auto reopen = [this](const group::QuorumRecovery& recovery) {
+        log_.warn("an operator recovers the cluster's quorum; this member restarts",
+                  {{"cluster", hex(recovery.cluster.value())},
+                   {"lost", join(recovery.lost, ",", [this](NodeId lost) { return node_->name_of(lost); })},
+                   {"step", recovery.is_frozen() ? "1 of 2" : "2 of 2"}});
+        node_->begin_graceful_stop();
+        next_action_ = NextAction::reopen;
+      };
+      add_recovery_calls(*node_, options_.member.force_new_cluster, reopen, calls);
     }
     for (ServiceFrontend* front : frontends_) {
       front->add_operator_calls(calls);

@@ -47,7 +47,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   enum class NextAction : std::uint8_t {
     exit,
     restart_bootstrap,  ///< this server is in the server list but has no data; it asks its peers again for its id
-    reopen,             ///< after the node was quarantined, or was asked to rejoin
+    reopen,             ///< after the node was quarantined, or was asked to rejoin or to recover
     wait_until_added,   ///< this listed server was removed, and may be added again
   };
 

@@ -12,6 +12,17 @@ std::string encode_operator_request(std::string_view name, ByteView request) {
   return codec::FieldWriter().bytes(1, name).bytes(2, request).take();
 }
 
+bool is_recovery_request(const OperatorCalls& calls, ByteView message) {
+  ByteView name;
+  ByteView request;
+  if (!codec::read_fields<1, 2>(message, name, request)) {
+    return false;
+  }
+  // A recovery also asks for key spaces that this member does not serve.
+  const auto call = calls.find(name);
+  return call == calls.end() || call->second.is_for_recovery;
+}
+
 void serve_operator_request(const OperatorCalls& calls, const Buffer& message, const OperatorCaller& caller,
                             OperatorCall::Done done) {
   ByteView name;

@@ -39,11 +39,16 @@ struct OperatorCall {
   /// True for a call that transfers protected data, and that clients repeat continually. The audit log records it once
   /// a minute per connection. Other calls are recorded if they use kCommandMethod, or are denied.
   bool is_polled = false;
+  /// True for a call that the recovery of a lost quorum needs. It shows no values. A member without a leader checks it
+  /// against the users that it has applied, even if its log may change them: only the recovery can apply that log.
+  bool is_for_recovery = false;
 };
 /// Keyed by name, such as "ranges/list".
 using OperatorCalls = std::map<std::string, OperatorCall, std::less<>>;
 
 [[nodiscard]] std::string encode_operator_request(std::string_view name, ByteView request);
+/// True if the encoded request names a call with OperatorCall::is_for_recovery.
+[[nodiscard]] bool is_recovery_request(const OperatorCalls& calls, ByteView message);
 /// Dispatches an encoded request to the call that it names. Fails with ErrorCode::foreign if this member has no such
 /// call.
 void serve_operator_request(const OperatorCalls& calls, const Buffer& message, const OperatorCaller& caller,

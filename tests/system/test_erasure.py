@@ -70,7 +70,8 @@ def test_an_operator_reads_and_deletes_the_replicas_that_a_recovery_has_missed(t
             client.put(b"z z", b"\0lost")
         n3.kill()
         wait_for(lambda: cluster.run_range("recover", "--lost", "n3").stdout.count("will be empty") == 2, 60, "the plan")
-        cluster.range("recover", "--lost", "n3", "--accept-data-loss")
+        for source in sources:  # a recovery of selected ranges does not remove the node
+            cluster.range("recover", source, "--lost", "n3", "--accept-data-loss")
         n3.start()
         wait_for(lambda: len(cluster.ask("list-set-aside", at=[n1])["replicas"]) == 2, 60, "two replicas that are set aside")
         assert f"quorate range read-set-aside {sources[0]} --node n3" in says("doctor", f"--endpoints={n1.endpoint}")

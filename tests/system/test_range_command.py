@@ -1,19 +1,24 @@
 """`quorate range` on real nodes, and what `quorate doctor` and the metrics say about ranges."""
 
 import concurrent.futures
+import contextlib
 import json
 import random
+import re
 import subprocess
 import threading
+import time
 
+import grpc
 import pytest
 
 from certificates import Authority
+from etcd_client import Client, pb
 from processes import BINARY, Cluster, free_ports, wait_for
-from ranges import RangeCluster, RawAndTxnNode
-from raw_client import RawClient, TxnClient
+from ranges import RangeCluster, RangeNode, RawAndTxnNode
+from raw_client import RawClient, TxnClient, decode, encode
 from repository import Repository
-from test_auth import PASSWORD, add_user, enable
+from test_auth import PASSWORD, add_user, auth, enable, login
 
 FOR_EVERY_PROTOCOL = False
 STILL = ["--range-balance=false", "--range-split-load=0"]
@@ -195,9 +200,162 @@ def test_a_range_without_majority_is_reported_and_recovered_only_on_demand(tmp_p
         cluster.range("recover", "--lost", "n4,n5", "--accept-data-loss")
         assert client.everything() == pairs
         wait_until_well(cluster)
-        for name in ("n4", "n5"):
-            cluster.range("drain", name, "--remove")
-        wait_for(lambda: sorted(cluster.shares()) == ["n1", "n2", "n3"], 60, "the lost nodes are gone")
+        assert members_of(cluster)[0] == ["n1", "n2", "n3"]
+        assert "nothing to do" in cluster.range("recover", "--lost", "n4,n5", "--accept-data-loss")
+        expect_refusal([cluster.node("n4")], "removed from the cluster")
+
+
+def test_a_dry_run_shows_a_removal_and_a_selection_removes_no_node(tmp_path):
+    with RangeCluster(tmp_path / "c", 4, STILL) as cluster:
+        cluster.start()
+        cluster.range("move", cluster.ranges()[0]["id"], "--voters", "n1,n2,n3")
+        cluster.node("n4").kill()
+        plan = wait_for(lambda: (one := cluster.run_range("recover", "--lost", "n4")).stdout and one, 60, "the plan")
+        assert plan.returncode == 1 and "permanently removes n4" in plan.stdout, plan
+        assert "nothing to do" in cluster.range("recover", "--lost", "n4", "--key-space", "raw", "--accept-data-loss")
+        assert "n4" in members_of(cluster)[0]
+        assert "removed n4" in cluster.range("recover", "--lost", "n4", "--accept-data-loss")
+
+
+def expect_refusal(lost, reason):
+    for node in lost:
+        node.start()
+    for node in lost:
+        wait_for(lambda: not node.alive, 60, f"{node.name} stops")
+        assert reason in node.log()[node.log_start:] and (node.data_dir / "engine").exists()
+
+
+class ZonedNode(RangeNode):
+    def arguments(self):
+        return [*super().arguments(), f"--range-zone=z{self.number % 3}"]
+
+
+def test_all_survivors_continue_after_the_membership_group_has_lost_its_quorum(tmp_path):
+    with RangeCluster(tmp_path / "c", 9, STILL, node_type=ZonedNode) as cluster:
+        client = RawClient(cluster.start())
+        assert cluster.member("set", "n1,n2,n3,n4,n5", "--keep-others").returncode == 0
+        cluster.range("split", "--count", 40)
+        for number, one in enumerate(cluster.ranges()):  # two, one or none of these voters will be lost
+            cluster.range("move", one["id"], "--voters", ["n1,n2,n6", "n2,n3,n7", "n3,n4,n8", "n7,n8,n9"][number // 10])
+        pairs = {bytes([number % 256]) + b"%d" % number: b"value" for number in range(1000)}
+        for key, value in pairs.items():
+            client.put(key, value)
+        time.sleep(1)  # a follower that is not needed for the quorum gets its entries later
+        lost = [cluster.node(name) for name in ("n1", "n2", "n3")]
+        for node in lost:
+            node.kill()
+        at = [cluster.node("n9")]
+        wait_for(lambda: "no response from n3" in cluster.run_range("recover", "--lost", "n1,n2", at=at).stderr, 60, "a refusal")
+
+        plan = cluster.run_range("recover", "--lost", "n1,n2,n3", at=at)
+        assert plan.returncode == 1 and "continues with n4,n5,n6,n7,n8,n9" in plan.stdout and "--accept-data-loss" in plan.stderr, plan
+        assert plan.stdout.count("more if this node was down") == 20 and "ALL" not in plan.stdout
+        assert "permanently removes n1,n2,n3" in plan.stdout and "according to the survivors: 20" in plan.stdout
+        assert "as a whole" in cluster.run_range("recover", 1, "--lost", "n1,n2,n3", "--accept-data-loss", at=at).stderr
+
+        command = ["recover", "--lost", "n1,n2,n3", "--accept-data-loss"]
+        with subprocess.Popen([BINARY, "range", *command, f"--endpoints={at[0].endpoint}"]) as interrupted:
+            wait_for(lambda: any("is frozen for the recovery" in node.log() for node in cluster.running), 60, "the first step")
+            interrupted.kill()
+        cluster.node("n6").kill()
+        cluster.node("n6").start()
+        wait_for(lambda: cluster.run_range(*command, at=at).returncode == 0, 120, "the recovery")
+
+        assert RawClient(cluster).everything() == pairs
+        wait_until_well(cluster)
+        wait_for(lambda: [len(names) for names in members_of(cluster)] == [6, 5], 60, "five of six members vote")
+        expect_refusal(lost, "was declared lost")
+        assert RawClient(cluster).everything() == pairs
+
+
+def test_only_root_recovers_survivors_that_have_restarted_with_a_user_delete_in_their_logs(tmp_path):
+    root = ["--user", f"root:{PASSWORD}"]
+    with RangeCluster(tmp_path / "c", 5, [*STILL, "--bcrypt-cost=4"]) as cluster:
+        client = RawClient(cluster.start())
+        cluster.range("move", cluster.ranges()[0]["id"], "--voters", "n1,n3,n4")
+        client.put(b"a", b"1")
+        admin = enable(cluster)
+        add_user(admin, "guest", "guests")
+        add_user(admin, "former", "formers")
+        for node in cluster.nodes[:2]:  # so that they have stored these users
+            node.stop()
+            node.start()
+            wait_for(lambda: quorate("status", *root, f"--endpoints={node.endpoint}").returncode == 0, 60, "its return")
+        auth(login(cluster.nodes[0].endpoint), "UserDelete", pb.AuthUserDeleteRequest(name="former"))
+        for node in cluster.nodes:
+            node.kill()
+        for node in cluster.nodes[:2]:
+            node.start()
+        command = ["recover", "--lost", "n3,n4,n5", "--accept-data-loss"]
+        wait_for(lambda: "root role" in refusal(cluster, *command, "--user", f"guest:{PASSWORD}"), 60, "a refusal")
+        assert "recovered 1 range" in cluster.range(*command, *root)
+        assert RawClient(cluster).everything() == {b"a": b"1"}
+
+
+def call_anonymously(node, name, request=()):
+    with grpc.insecure_channel(node.endpoint) as channel:
+        return decode(channel.unary_unary("/quorate.v1.Operator/Inspect")(encode([(1, name), (2, encode(request))]), timeout=60))
+
+
+def test_a_stranger_cannot_recover_a_member_that_has_missed_auth_enable(tmp_path):
+    root = ["--user", f"root:{PASSWORD}"]
+    with RangeCluster(tmp_path / "c", 5, [*STILL, "--bcrypt-cost=4"]) as cluster:
+        RawClient(cluster.start()).put(b"a", b"1")
+        majority, (other, stale) = cluster.nodes[:3], cluster.nodes[3:]
+        for node in (other, stale):
+            node.stop()
+        first = Client(cluster.leader().endpoint)
+        add_user(first, "root", "root")
+        auth(first, "AuthEnable")
+        for node in majority:
+            node.kill()
+        stale.start()
+
+        def survey():
+            with contextlib.suppress(grpc.RpcError, KeyError, IndexError):
+                return decode(call_anonymously(stale, b"node/survey")[1][0])
+
+        own = wait_for(survey, 60, "a survey")
+        ids = {member[2][0].decode(): member[1][0] for member in map(decode, own[5])}
+
+        def recover(survivors, *sources):
+            names = sorted((node.name for node in survivors), key=ids.get)
+            fields = [(1, own[1][0] + 1), (2, 1), *((3, ids[name]) for name in sorted(ids, key=ids.get) if name not in names),
+                      *((4, encode([(1, ids[name]), (2, b"http://127.0.0.1:1")])) for name in names), *sources]
+            return b"".join(call_anonymously(stale, b"node/recover", fields)[3]).decode()
+
+        assert "reaches no other survivor" in recover([stale])
+        assert "reaches no other survivor" in recover([stale, other])
+
+        other.start()  # the stranger does not reach its client port
+        wait_for(lambda: recover([stale, other]) == "", 60, "the first step")
+        frozen = wait_for(lambda: (one := survey()) and one[7] and one, 60, "its restart")
+        sources = [(5, encode([(1, log[1][0]), (2, ids[stale.name]), (3, log[3][0]), (4, log[4][0])])) for log in map(decode, frozen[6])]
+        assert re.search("has not seen n4 frozen|reaches no other survivor", recover([stale, other], *sources))
+
+        for node in majority:
+            node.start()
+        wait_for(lambda: cluster.run_range("recover", "--accept-data-loss", *root, at=majority).returncode == 0, 120, "root brings it back")
+        cluster.wait_healthy()
+        assert len(cluster.running) == 5 and RawClient(cluster).everything() == {b"a": b"1"}
+
+
+def test_the_last_of_three_nodes_needs_a_forced_start_and_recovers_many_ranges_together(tmp_path):
+    with RangeCluster(tmp_path / "c", 3, STILL) as cluster:
+        client = RawClient(cluster.start())
+        cluster.range("split", "--count", 200)
+        client.put(b"a", b"1")
+        time.sleep(1)
+        cluster.node("n2").kill()
+        cluster.node("n3").kill()
+        command = ["recover", "--lost", "n2,n3", "--accept-data-loss"]
+        wait_for(lambda: "restart it with --force-new-cluster" in refusal(cluster, *command), 60, "a refusal")
+        cluster.node("n1").stop()
+        cluster.node("n1").extra_flags = [*STILL, "--force-new-cluster"]
+        cluster.node("n1").start()
+        wait_for(lambda: "recovered 200 ranges" in cluster.run_range(*command).stdout, 120, "the recovery")
+        assert RawClient(cluster).everything() == {b"a": b"1"}
+        assert min(one["id"] for one in cluster.ranges()) > 100_000
 
 
 def test_recovery_keeps_the_keys_of_a_missed_merge_and_the_writes_in_the_log(tmp_path):

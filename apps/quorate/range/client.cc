@@ -152,7 +152,9 @@ Status RangeClient::repeat(const std::function<Status()>& attempt) const {
       return fail(ErrorCode::busy, "no progress within " + std::to_string(timeout_.count()) + " s (--wait): " +
                                        done.error().text + ". Run `quorate doctor` to find the cause");
     }
-    progress.report("waiting: " + done.error().text);
+    if (!is_quiet_) {
+      progress.report("waiting: " + done.error().text);
+    }
     std::this_thread::sleep_for(pause);
   }
 }

@@ -64,6 +64,12 @@ class RangeClient {
   [[nodiscard]] std::string names_of(const std::vector<NodeId>& nodes) const;
   /// A client with the same endpoints, for cluster membership calls.
   [[nodiscard]] ClusterClient cluster() const { return cluster_; }
+  /// A copy with its own connections, for another thread. It reports no progress.
+  [[nodiscard]] RangeClient quiet_copy() const {
+    RangeClient copy(*this);
+    copy.is_quiet_ = true;
+    return copy;
+  }
   [[nodiscard]] std::chrono::seconds timeout() const { return timeout_; }
 
  private:
@@ -78,6 +84,7 @@ class RangeClient {
 
   ClusterClient cluster_;
   const std::chrono::seconds timeout_;
+  bool is_quiet_ = false;
   std::size_t current_ = 0;  ///< an index into the endpoints
   std::vector<ranges::KeySpaceKind> key_spaces_;
   ranges::KeySpaceKind kind_ = ranges::KeySpaceKind::raw;

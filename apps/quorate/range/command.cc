@@ -73,10 +73,13 @@ void add_repairs(CLI::App& app, Options& options) {
       drain->add_flag("--remove", options.removes, "permanently remove the node from the cluster after draining it");
   drain->add_flag("--no-wait", options.returns_at_once, "start draining and return immediately")->excludes(remove);
   CLI::App* recover =
-      app.add_subcommand("recover", "recover ranges that have permanently lost quorum; writes may be lost");
+      app.add_subcommand("recover", "continue with all survivors after a permanent loss of quorum; writes may be lost");
   recover->add_option("ID", options.ranges, "ranges to recover (default: all that have lost quorum)")
       ->check(whole_number());
-  recover->add_option("--lost", options.lost, "comma-separated list of permanently lost nodes")->type_name("NODE,...");
+  recover
+      ->add_option("--lost", options.lost,
+                   "permanently lost nodes; they are removed, unless ID or --key-space is given")
+      ->type_name("NODE,...");
   recover->add_flag("--accept-data-loss", options.accepts_loss,
                     "perform the recovery; without this flag, the command only reports what may be lost");
   app.add_subcommand("gc", "advance the GC safe point now, and wait until the old versions are removed")

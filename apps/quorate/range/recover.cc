@@ -1,17 +1,26 @@
-// `quorate range recover`: replaces the ranges that cannot serve any more, from the newest copies of their keys.
+// `quorate range recover`: continues with all survivors after a permanent loss of nodes. It recovers the groups that
+// span all members (survivors.h), replaces the ranges that cannot serve any more, and removes the lost nodes.
 
 #include <algorithm>
+#include <atomic>
 #include <cstdio>
+#include <future>
+#include <iterator>
 #include <utility>
 
 #include "base/text.h"
 #include "cluster/status.h"
 #include "codec/json.h"
+#include "etcd/rpc.pb.h"
 #include "range/subcommands.h"
+#include "range/survivors.h"
+#include "ranges/admin/recovery_preview.h"
 #include "server/command_line/output.h"
 
 namespace quorate::range_cli {
 namespace {
+
+constexpr std::size_t kRangesAtOnce = 32;
 
 struct Recovery {
   ranges::Descriptor named;  ///< the lost range, or the one it was split from if the range table never learned of it
@@ -72,36 +81,123 @@ Result<std::vector<ranges::Descriptor>> find_suspects(RangeClient& client, const
   return suspects;
 }
 
+/// Calls `work` for many recoveries at once, until one fails. They begin in key order, because a range may wait for its
+/// left neighbour.
+Status for_all_together(const RangeClient& client, std::vector<Recovery>& recoveries, const std::string& verb,
+                        const std::function<Status(RangeClient&, Recovery&)>& work) {
+  std::atomic<std::size_t> next = 0;
+  std::atomic<std::size_t> done = 0;
+  const auto run_worker = [&]() -> Status {
+    RangeClient own = client.quiet_copy();
+    for (std::size_t i = next++; i < recoveries.size(); i = next++, ++done) {
+      own.use(ranges::kind_of(recoveries[i].named.id));
+      if (Status status = work(own, recoveries[i]); !status) {
+        next = recoveries.size();
+        return status;
+      }
+    }
+    return {};
+  };
+  std::vector<std::future<Status>> workers;
+  while (workers.size() < std::min(kRangesAtOnce, recoveries.size())) {
+    workers.push_back(std::async(std::launch::async, run_worker));
+  }
+  Progress progress(Progress::Style::one_line);
+  Status result;
+  for (std::future<Status>& worker : workers) {
+    while (worker.wait_for(std::chrono::milliseconds(100)) != std::future_status::ready) {
+      progress.report(verb + " " + std::to_string(done) + " of " + std::to_string(recoveries.size()) + " ranges");
+    }
+    const Status status = worker.get();
+    result = result ? status : result;
+  }
+  return result;
+}
+
 Result<std::vector<Recovery>> plan_recoveries(RangeClient& client, const Options& options,
                                               const std::vector<NodeId>& lost) {
-  std::vector<Recovery> recoveries;
-  Progress progress;
+  std::vector<Recovery> suspects;
   for (const ranges::KeySpaceKind kind : client.key_spaces()) {
     client.use(kind);
-    const Result<std::vector<ranges::Descriptor>> suspects = find_suspects(client, options);
-    QUORATE_TRY(suspects);
-    ranges::Copy last{.end = std::string(1, '\0')};
-    for (const ranges::Descriptor& range : *suspects) {
-      if (!range.start.empty() && last.contains(range.start)) {
-        continue;  // already covered: the left neighbour's log has a merge that absorbs this range
-      }
-      std::optional<ranges::RecoveryPlan> plan;
-      const auto fetch = [&]() -> Status {
-        const ranges::AdminCommand command = ranges::RecoverCommand{range.id, lost};
-        const Result<std::string> response = client.call(Access::root, ranges::kPlanCall, ranges::encode_call(command));
-        QUORATE_TRY(response);
-        plan = ranges::decode_recovery_plan(*response);
-        return plan ? Status() : fail(ErrorCode::invalid, "the member's response is malformed");
-      };
-      QUORATE_TRY(client.repeat(fetch));
-      if (!plan->copies.empty()) {
-        last = plan->copies.back();
-        recoveries.push_back({range, std::move(*plan)});
-        progress.report("planned the recovery of " + std::to_string(recoveries.size()) + " ranges");
-      }
+    const Result<std::vector<ranges::Descriptor>> found = find_suspects(client, options);
+    QUORATE_TRY(found);
+    for (const ranges::Descriptor& range : *found) {
+      suspects.push_back({range, {}});
+    }
+  }
+  const auto fetch_plan = [&lost](RangeClient& own, Recovery& one) {
+    return own.repeat([&]() -> Status {
+      const ranges::AdminCommand command = ranges::RecoverCommand{one.named.id, lost};
+      const Result<std::string> response = own.call(Access::root, ranges::kPlanCall, ranges::encode_call(command));
+      QUORATE_TRY(response);
+      const std::optional<ranges::RecoveryPlan> plan = ranges::decode_recovery_plan(*response);
+      one.plan = plan.value_or(ranges::RecoveryPlan());
+      return plan ? Status() : fail(ErrorCode::invalid, "the member's response is malformed");
+    });
+  };
+  QUORATE_TRY(for_all_together(client, suspects, "planned", fetch_plan));
+  std::vector<Recovery> recoveries;
+  for (Recovery& one : suspects) {
+    // The left neighbour's log may have a merge that absorbs this range.
+    const bool is_covered = !recoveries.empty() &&
+                            ranges::kind_of(recoveries.back().named.id) == ranges::kind_of(one.named.id) &&
+                            recoveries.back().plan.copies.back().contains(one.named.start);
+    if (!is_covered && !one.plan.copies.empty()) {
+      recoveries.push_back(std::move(one));
     }
   }
   return recoveries;
+}
+
+std::vector<NodeId> survivors_of(const node::RecoveryStep& step) {
+  std::vector<NodeId> nodes;
+  for (const consensus::MemberUrls& survivor : step.recovery.survivors) {
+    nodes.push_back(survivor.node);
+  }
+  return nodes;
+}
+
+/// The plan for the ranges, as far as it can be known before the range tables have a leader.
+struct Preview {
+  std::vector<Recovery> recoveries;
+  std::size_t intact = 0;   ///< the number of ranges that have kept their majority
+  bool is_complete = true;  ///< false if a range table has entries that are not applied
+};
+
+/// Adds the client's current key space to `preview`.
+Status preview_recoveries(const RangeClient& client, const Survivors& survivors, const node::RecoveryStep& step,
+                          Preview& preview) {
+  const std::vector<NodeId> nodes = survivors_of(step);
+  std::vector<ranges::Copy> copies;
+  for (const NodeId survivor : nodes) {
+    const Result<std::string> response =
+        survivors.call(survivor, ranges::call_name(client.kind(), ranges::kCopiesCall), "");
+    if (!response && response.error().code == ErrorCode::foreign) {
+      continue;  // it does not serve this key space
+    }
+    QUORATE_TRY(response);
+    std::optional<ranges::RecoveryPlan> own = ranges::decode_recovery_plan(*response);
+    if (!own) {
+      return fail(ErrorCode::invalid, "the member's response is malformed");
+    }
+    std::ranges::move(own->copies, std::back_inserter(copies));
+  }
+  for (const node::RecoveryStep::Group& group : step.groups) {
+    if (group.source.group != ranges::range_table_group(client.kind())) {
+      continue;
+    }
+    preview.is_complete = preview.is_complete && group.is_applied;
+    RangeClient source = survivors.client_of(group.source.node);
+    source.use(client.kind());
+    QUORATE_TRY(source.for_each_range({.limit = UINT64_MAX}, [&](const ranges::RangeReport& range) {
+      if (std::optional<ranges::RecoveryPlan> plan = ranges::preview_recovery(range.descriptor, nodes, copies)) {
+        preview.recoveries.push_back({range.descriptor, std::move(*plan)});
+      } else {
+        ++preview.intact;
+      }
+    }));
+  }
+  return {};
 }
 
 /// Confirms that an empty recovery plan is right. Fails if a named range does not exist, or any range is unavailable.
@@ -173,48 +269,166 @@ std::string recoveries_json(const RangeClient& client, const std::vector<Recover
   return json::list(objects, [](const std::string& object) { return object; });
 }
 
+void print_removal(const std::string& names, std::FILE* out) {
+  if (!names.empty()) {
+    std::fprintf(out, "The recovery permanently removes %s from the cluster.\n", names.c_str());
+  }
+}
+
+void print_groups(const Survivors& survivors, const node::RecoveryStep& step, std::FILE* out) {
+  std::fprintf(out, "The cluster has lost its quorum. It continues with %s, under a new cluster ID.\n",
+               survivors.names_of(survivors_of(step)).c_str());
+  print_removal(survivors.names_of(step.recovery.lost), out);
+  std::vector<std::vector<std::string>> rows = {{"GROUP", "CONTINUES ON", "NEWEST COPY", "MAY BE LOST"}};
+  for (const node::RecoveryStep::Group& group : step.groups) {
+    rows.push_back({group.name, survivors.names_of({group.source.node}),
+                    "index " + std::to_string(group.source.end.index.value()),
+                    group.has_quorum ? "nothing" : "the last writes, if only the lost nodes had them"});
+  }
+  std::fprintf(out, "%s\n", table_of(std::move(rows)).c_str());
+  std::fflush(out);
+}
+
+std::unexpected<Error> needs_consent() {
+  return fail(ErrorCode::invalid,
+              "nothing was changed. The recovery cannot be undone, and may lose the writes that are shown. If a lost "
+              "node can be "
+              "started, do that instead. Otherwise make sure that none ever starts again, and add --accept-data-loss");
+}
+
+/// A name that no member has is skipped, because an earlier run may have removed that node. A misspelled name does no
+/// harm: the recovery then waits for the node that was meant.
+Result<std::vector<NodeId>> find_lost(const RangeClient& client, const Survivors& survivors, std::string_view names) {
+  if (survivors.surveys().empty()) {
+    return client.find_nodes(names);
+  }
+  std::vector<NodeId> lost;
+  for (const std::string_view name : split_items(names)) {
+    const std::vector<NodeId> found = survivors.find(name);
+    if (found.size() > 1) {
+      return fail(ErrorCode::invalid, "several nodes are named " + std::string(name), "specify the node by its ID");
+    }
+    if (found.empty()) {
+      std::fprintf(stderr, "%s is not a member; it may have been removed already\n", std::string(name).c_str());
+    }
+    lost.insert(lost.end(), found.begin(), found.end());
+  }
+  std::ranges::sort(lost);
+  return lost;
+}
+
+/// Only a recovery of all ranges removes nodes, because ranges that were not selected may still need them.
+bool is_whole(const Options& options) { return options.ranges.empty() && !options.key_space; }
+
+/// Recovers the membership group and the others that span all members, if one of them has lost its quorum.
+Status recover_groups(RangeClient& client, Survivors& survivors, const Options& options,
+                      const std::vector<NodeId>& lost, std::FILE* out) {
+  const Result<std::optional<node::RecoveryStep>> step = node::plan_recovery_step(survivors.surveys(), lost);
+  QUORATE_TRY(step);
+  if (!*step) {
+    return {};
+  }
+  if (!is_whole(options)) {
+    return fail(ErrorCode::invalid, "the cluster has lost its quorum, so it can only be recovered as a whole",
+                "leave out the IDs of ranges and --key-space");
+  }
+  print_groups(survivors, **step, out);
+  const std::vector<NodeId> nodes = survivors_of(**step);
+  if (options.accepts_loss && nodes.size() > 1) {
+    QUORATE_TRY(survivors.recover(nodes, lost));
+    std::fputs("the cluster has a leader again, and refuses the lost nodes\n", out);
+    return {};
+  }
+  Preview preview;
+  for (const ranges::KeySpaceKind kind : client.key_spaces()) {
+    client.use(kind);
+    QUORATE_TRY(preview_recoveries(client, survivors, **step, preview));
+  }
+  if (options.is_json()) {
+    print_line(recoveries_json(client, preview.recoveries));
+  }
+  if (!preview.recoveries.empty()) {
+    print_recoveries(client, preview.recoveries, out);
+  }
+  std::fprintf(out, "Ranges that have kept their majority, according to the survivors: %zu.\n", preview.intact);
+  if (!preview.is_complete) {
+    std::fputs(
+        "THIS LIST MAY BE OUTDATED: the range table has changes that only a leader can apply. A range that they have "
+        "moved to the lost nodes loses ALL WRITES since, or all its keys.\n",
+        out);
+  }
+  if (nodes.size() == 1) {
+    return fail(ErrorCode::invalid,
+                "nothing was changed. " + survivors.names_of(nodes) +
+                    " is the only survivor, so no second member can confirm your rights",
+                "restart it with --force-new-cluster, and then repeat this command");
+  }
+  return needs_consent();
+}
+
+/// The members refuse a removed node, which then stops and keeps its data.
+Status remove_lost(const RangeClient& client, const std::vector<NodeId>& lost, std::FILE* out) {
+  ClusterClient cluster = client.cluster();
+  for (const NodeId node : lost) {
+    const auto remove = [&]() -> Status {
+      const Result<MembershipView> view = cluster.fetch_view();
+      if (!view || view->find(node.value()) == nullptr) {
+        return view ? Status() : busy_unless_denied(view.error());
+      }
+      etcdserverpb::MemberRemoveRequest request;
+      request.set_id(node.value());
+      const std::string name = view->label(node.value());
+      if (const Result<std::string> removed = cluster.change("/etcdserverpb.Cluster/MemberRemove", request); !removed) {
+        return busy_unless_denied(
+            removed.error().with_context("all ranges serve, but " + name + " is not removed yet"));
+      }
+      std::fprintf(out, "removed %s from the cluster\n", name.c_str());
+      return {};
+    };
+    QUORATE_TRY(client.repeat(remove));
+  }
+  return {};
+}
+
 }  // namespace
 
 Status recover_ranges(RangeClient& client, const Options& options) {
-  const Result<std::vector<NodeId>> lost = client.find_nodes(options.lost);
+  std::FILE* const out = options.is_json() ? stderr : stdout;
+  Survivors survivors(client);
+  const Result<std::vector<NodeId>> lost = find_lost(client, survivors, options.lost);
   QUORATE_TRY(lost);
-  for (const ranges::NodeTotals& one : client.nodes().nodes) {
-    if (one.node.health == ranges::NodeView::Health::up && std::ranges::binary_search(*lost, one.node.id)) {
-      return fail(ErrorCode::invalid, one.node.name + " is up, so it is not lost", "remove it from --lost");
-    }
-  }
-  const Result<std::vector<Recovery>> recoveries = plan_recoveries(client, options, *lost);
+  QUORATE_TRY(recover_groups(client, survivors, options, *lost, out));
+  Result<std::vector<Recovery>> recoveries = plan_recoveries(client, options, *lost);
   if (!recoveries) {
-    return fail(recoveries.error().code, recoveries.error().text + ". Nothing was changed");
+    const bool may_lack_quorum = survivors.surveys().empty() && recoveries.error().code == ErrorCode::busy;
+    return fail(recoveries.error().code,
+                recoveries.error().text + ". No range was changed" +
+                    (may_lack_quorum ? ". Members of release 0.6 need a quorum of the cluster's voters for this" : ""));
   }
   if (options.is_json()) {
     print_line(recoveries_json(client, *recoveries));
   }
-  std::FILE* const out = options.is_json() ? stderr : stdout;
+  // Without surveys, nothing has checked that the lost nodes are down.
+  const std::string removed = is_whole(options) ? survivors.names_of(*lost) : "";
   if (recoveries->empty()) {
     QUORATE_TRY(check_nothing_to_do(client, options));
-    std::fputs("nothing to do: all ranges have a leader\n", out);
-    return {};
+    std::fputs(removed.empty() ? "nothing to do: all ranges have a leader\n" : "All ranges have a leader.\n", out);
+  } else {
+    print_recoveries(client, *recoveries, out);
   }
-  print_recoveries(client, *recoveries, out);
+  print_removal(removed, out);
   if (!options.accepts_loss) {
-    return fail(
-        ErrorCode::invalid,
-        "nothing was changed. Acknowledged writes may be lost, as shown in the table. If a lost node can be started, "
-        "do that instead. Otherwise make sure that none ever starts again, and add --accept-data-loss");
+    return recoveries->empty() && removed.empty() ? Status() : needs_consent();
   }
-  Progress progress;
-  for (std::size_t done = 0; const Recovery& one : *recoveries) {
-    client.use(ranges::kind_of(one.named.id));
-    QUORATE_TRY(client.run_admin_command(ranges::RecoverCommand{one.named.id, *lost}));
-    progress.report("recovered " + std::to_string(++done) + " of " + std::to_string(recoveries->size()) + " ranges");
+  if (!recoveries->empty()) {
+    const auto replace = [&lost](RangeClient& own, const Recovery& one) {
+      return own.run_admin_command(ranges::RecoverCommand{one.named.id, *lost});
+    };
+    QUORATE_TRY(for_all_together(client, *recoveries, "recovered", replace));
+    std::fprintf(out, "recovered %zu %s, with new ids; the other replicas are being added\n", recoveries->size(),
+                 recoveries->size() == 1 ? "range" : "ranges");
   }
-  std::fprintf(out, "recovered %zu %s, with new ids; the other replicas are being added\n", recoveries->size(),
-               recoveries->size() == 1 ? "range" : "ranges");
-  for (const NodeId node : *lost) {
-    std::fprintf(out, "next: quorate range drain %s --remove\n", client.name_of(node).c_str());
-  }
-  return {};
+  return removed.empty() ? Status() : remove_lost(client, *lost, out);
 }
 
 }  // namespace quorate::range_cli

@@ -3,6 +3,7 @@
 #include "etcd/api/protobuf_arena.h"
 #include "etcd/api/token_user.h"
 #include "etcd/rpc.pb.h"
+#include "service/operator_call.h"
 
 namespace quorate::etcd {
 namespace {
@@ -140,6 +141,11 @@ void authenticate_and_dispatch(Request& request, Authentication::Wait waited) {
                 is_linearizable_member_list(request.message.view()) ? Subject::linearizable_members : Subject::members);
       break;
     case AuthPolicy::maintenance: authorize(request, Subject::maintenance); break;
+    case AuthPolicy::inspection:
+      authorize(request, service::is_recovery_request(request.api.config.operator_calls, request.message.view())
+                             ? Subject::recovery
+                             : Subject::members);
+      break;
     case AuthPolicy::service:
     case AuthPolicy::linearizable:
     case AuthPolicy::watch:

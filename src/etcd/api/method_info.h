@@ -34,6 +34,8 @@ enum class AuthPolicy : std::uint8_t {
   status,
   members,
   maintenance,
+  /// As `members`, or as Authorizer::Subject::recovery if the operator call is part of a recovery.
+  inspection,
   /// For calls that report why a member is not serving, and so must not wait for it to catch up. A handler that
   /// returns data must consult the Authorizer itself.
   diagnosis,

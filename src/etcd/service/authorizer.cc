@@ -27,9 +27,10 @@ service::Response Authorizer::check_permissions(Subject subject, const Client& c
 service::Response Authorizer::check(Subject subject, const Client& client) const {
   service::Response response = check_permissions(subject, client);
   const service::Outcome state = service_.catch_up_state();
-  const bool is_survivor = state == service::Outcome::waits_for_leader && !service_.store().applied().is_none() &&
-                           !service_.store().has_unapplied_restriction() &&
-                           (subject == Subject::members || subject == Subject::maintenance);
+  const bool knows_users = !service_.store().applied().is_none() && !service_.store().has_unapplied_restriction();
+  const bool is_local = subject == Subject::members || subject == Subject::maintenance;
+  const bool is_survivor =
+      state == service::Outcome::waits_for_leader && (subject == Subject::recovery || (is_local && knows_users));
   if (response.outcome == service::Outcome::ok && !is_survivor) {
     response.outcome = state;
   }

@@ -32,6 +32,7 @@ class Authorizer {
     members,               ///< any user; served even without a leader
     linearizable_members,  ///< any user; served after a ReadIndex
     maintenance,           ///< root only; served even without a leader
+    recovery,              ///< as `members`, without the exceptions of invariants 3 and 4; see service::OperatorCall
   };
 
   explicit Authorizer(KvService& service) : service_(service) {}
@@ -40,6 +41,8 @@ class Authorizer {
 
   /// Returns `ok` if the client may see `subject` in the current state. Never waits.
   [[nodiscard]] service::Response check(Subject subject, const Client& client) const;
+  /// Like check(), but does not ask whether the current state is recent enough.
+  [[nodiscard]] service::Response check_permissions(Subject subject, const Client& client) const;
   /// True if waiting for a newer state may change the result of check(). Use authorize() in that case.
   [[nodiscard]] bool must_wait(Subject subject) const;
 
@@ -72,7 +75,6 @@ class Authorizer {
     service::Response lease;
   };
 
-  [[nodiscard]] service::Response check_permissions(Subject subject, const Client& client) const;
   [[nodiscard]] Ticket add(Call call);
   Ticket change(const Client& client, service::ResponseCallback to,
                 std::function<Ticket(service::ResponseCallback)> begin);

@@ -339,6 +339,7 @@ TEST_F(AuthorizerStepsTest, a_survivor_whose_log_restricts_access_gives_no_data)
   EXPECT_EQ(authorizer.check(Subject::maintenance, anonymous).outcome, Outcome::ok);
   fake.fake_store.has_restriction_in_log = true;
   EXPECT_EQ(authorizer.check(Subject::maintenance, anonymous).outcome, Outcome::waits_for_leader);
+  EXPECT_EQ(authorizer.check(Subject::recovery, anonymous).outcome, Outcome::ok);
 }
 
 TEST_F(AuthorizerStepsTest, a_call_succeeds_only_if_its_wait_does) {

@@ -7,6 +7,7 @@
 // still form a majority without this replica. Pure functions, used at start.
 
 #include "group/host/host.h"
+#include "group/quorum_recovery.h"
 #include "group/repair/damage_assessment.h"
 
 namespace quorate::group {
@@ -18,6 +19,9 @@ namespace quorate::group {
 /// Appends a membership change that makes `self` the only member. `initial` is the membership to assume if the log has
 /// none. Does nothing if `self` is already the only member.
 void make_sole_member(NodeId self, const consensus::Membership& initial, wal::RecoveredGroup& group, LogRepair& repair);
+
+/// Appends the membership of a quorum recovery, if `self` is the group's source and its log is still as planned.
+void force_as_source(const QuorumRecovery& recovery, NodeId self, wal::RecoveredGroup& group, LogRepair& repair);
 
 /// Like make_sole_member(), but also records the whole log as committed, and returns its last index. A log with gaps is
 /// first cut at its first gap.

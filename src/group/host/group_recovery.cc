@@ -212,6 +212,8 @@ Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, St
   }
   if (config_.force_new_cluster && !is_range(config.group)) {
     QUORATE_TRY(keep_only_self(config, recovered, repair, records, !lost.empty()));
+  } else if (node_.quorum_recovery != nullptr && lost.empty() && repair.loss.kind == consensus::Loss::Kind::none) {
+    force_as_source(*node_.quorum_recovery, config.core.self, recovered, repair);
   }
   const bool is_noted_at_once = is_bootstrapped || returns;
   const bool is_uncertain = is_tail_open_ && !(is_noted_at_once && origin.is_fresh);

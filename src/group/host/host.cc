@@ -23,6 +23,7 @@
 #include "group/host/leader_mover.h"
 #include "group/host/member_links.h"
 #include "group/host/message_router.h"
+#include "group/quorum_recovery.h"
 #include "group/range_groups.h"
 #include "group/repair/scrubber.h"
 #include "group/transfer_pacer.h"
@@ -60,7 +61,8 @@ EngineWriterConfig writer_config_of(const HostConfig& config) {
 class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents {
  public:
   HostImpl(HostConfig config, Environment environment, HostEvents& events, std::unique_ptr<wal::Log> log,
-           std::unique_ptr<peer::KnownIncarnations> incarnations, wal::Recovery recovery);
+           std::unique_ptr<peer::KnownIncarnations> incarnations, wal::Recovery recovery,
+           std::optional<QuorumRecovery> quorum_recovery);
   ~HostImpl() override { log_->set_events(nullptr); }
 
   Status add_group(GroupConfig config, StateMachine& state_machine, GroupEvents& events) override;
@@ -177,6 +179,7 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   void on_damage_found(std::uint64_t, const Scrubber::Damage& damage);
 
   const HostConfig config_;
+  const std::optional<QuorumRecovery> quorum_recovery_;
   env::Transport& transport_;
   HostEvents& events_;
   std::unique_ptr<wal::Log> log_;
@@ -210,8 +213,10 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
 };
 
 HostImpl::HostImpl(HostConfig config, Environment environment, HostEvents& events, std::unique_ptr<wal::Log> log,
-                   std::unique_ptr<peer::KnownIncarnations> incarnations, wal::Recovery recovery)
+                   std::unique_ptr<peer::KnownIncarnations> incarnations, wal::Recovery recovery,
+                   std::optional<QuorumRecovery> quorum_recovery)
     : config_(std::move(config)),
+      quorum_recovery_(std::move(quorum_recovery)),
       transport_(environment.transport),
       events_(events),
       log_(std::move(log)),
@@ -248,6 +253,7 @@ HostImpl::HostImpl(HostConfig config, Environment environment, HostEvents& event
       recovery_(config_, std::move(recovery), node_, groups_, removals_, members_, router_, events),
       conditions_(config_, node_, environment.files) {
   node_.conditions = &conditions_;
+  node_.quorum_recovery = quorum_recovery_ ? &*quorum_recovery_ : nullptr;
   log_->set_events(this);
   if (const auto before_rejoin = consensus::decode_configuration(incarnations_->own().member_urls)) {
     members_.learn_stored(before_rejoin->member_urls);
@@ -527,6 +533,13 @@ Result<std::unique_ptr<Host>> Host::open(HostConfig config, Environment environm
   if (config.mesh.self.is_none() || config.mesh.instance.incarnation.is_none()) {
     return fail(ErrorCode::invalid, "a node needs an id and an incarnation, neither of them 0");
   }
+  Result<std::optional<QuorumRecovery>> quorum_recovery = read_quorum_recovery(environment.files, config.mesh.cluster);
+  QUORATE_TRY(quorum_recovery);
+  if (*quorum_recovery && (*quorum_recovery)->cluster != config.mesh.cluster) {
+    quorum_recovery->reset();
+  } else if (*quorum_recovery && !(*quorum_recovery)->is_frozen()) {  // until then, a lost node can still take part
+    config.mesh.lost = (*quorum_recovery)->lost;
+  }
   fit_to_disk(config, environment.files.space(config.log_directory));
   config.log.recovered_kind = static_cast<std::uint8_t>(consensus::EntryKind::configuration);
   wal::Recovery recovery;
@@ -543,7 +556,7 @@ Result<std::unique_ptr<Host>> Host::open(HostConfig config, Environment environm
   }
   QUORATE_TRY(HistoryGuard::record_start(config, **log, recovery, **incarnations));
   return std::make_unique<HostImpl>(std::move(config), environment, events, std::move(*log), std::move(*incarnations),
-                                    std::move(recovery));
+                                    std::move(recovery), std::move(*quorum_recovery));
 }
 
 Incarnation Host::incarnation_for(const HostConfig& config, env::FileSystem& files) {

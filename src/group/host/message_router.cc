@@ -27,6 +27,10 @@ std::size_t data_bytes_of(const SnapshotMessage& message, std::size_t wire_bytes
   return has_data ? wire_bytes : 0;
 }
 
+bool has_membership_leader(const HostedGroups& groups) {
+  return !groups.all().empty() && !groups.all().begin()->second.runtime->core().status().leader.is_none();
+}
+
 }  // namespace
 
 MessageRouter::MessageRouter(peer::KnownIncarnations& known_incarnations, HistoryGuard& history, HostContext& node,
@@ -37,7 +41,10 @@ MessageRouter::MessageRouter(peer::KnownIncarnations& known_incarnations, Histor
       groups_(groups),
       members_(members),
       events_(events),
-      link_events_(node, groups) {
+      link_events_(node, groups),
+      lost_node_guard_(
+          node, [&groups] { return has_membership_leader(groups); },
+          [&events](const Error& reason) { events.on_stopped(reason); }) {
   known_incarnations_.set_events(Callback<NodeId>::to<&MessageRouter::on_incarnation_recorded>(this),
                                  Callback<const Error&>::to<&MessageRouter::on_incarnations_failed>(this));
 }
@@ -82,6 +89,9 @@ void MessageRouter::end_listening(std::uint64_t) {
 void MessageRouter::on_refusal(NodeId node, const peer::Refusal& refusal, bool is_ours) {
   if (!is_ours) {
     history_.on_refused_by(node, refusal);
+  }
+  if (!is_ours && refusal.code == peer::RefusalCode::declared_lost) {
+    lost_node_guard_.on_refused(refusal.text);
   }
   events_.on_refusal(node, refusal, is_ours);
 }

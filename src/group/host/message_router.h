@@ -23,6 +23,7 @@
 #include "group/host/link_events.h"
 #include "group/host/member_links.h"
 #include "group/host_context.h"
+#include "group/lost_node_guard.h"
 #include "group/message.h"
 #include "group/repair/payload_repair.h"
 
@@ -92,6 +93,7 @@ class MessageRouter final : private peer::MeshEvents {
   HostEvents& events_;
   LinkEvents link_events_;
   EarlyMessages early_;
+  LostNodeGuard lost_node_guard_;
   PayloadRepair* repair_ = nullptr;       ///< set by start()
   std::map<NodeId, Incarnation> latest_;  ///< the latest incarnation seen of each node
   std::map<NodeId, Instant> lost_at_;     ///< when the link to each node last went down

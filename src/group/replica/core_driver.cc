@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "group/conditions/condition_monitor.h"
+#include "group/quorum_recovery.h"
 #include "group/range_groups.h"
 #include "group/repair/damage_assessment.h"
 
@@ -28,7 +29,8 @@ CoreDriver::CoreDriver(ReplicaStart& start, HostContext& node)
 
 void CoreDriver::start() {
   QUORATE_ASSERT(!started_, "a replica starts once", group_);
-  if (stopped_) {
+  const bool is_frozen = node_.quorum_recovery != nullptr && node_.quorum_recovery->is_frozen() && !is_range(group_);
+  if (stopped_ || is_frozen) {
     return;
   }
   started_ = true;

@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "group/conditions/condition_monitor.h"
+#include "group/quorum_recovery.h"
 #include "group/range_groups.h"
 #include "group/repair/damage_assessment.h"
 
@@ -123,6 +124,9 @@ void ReplicaImpl::start() {
   drop_old_files();
   const LogIndex recovered_commit = applier_.committed();
   CoreDriver::start();
+  if (!started_) {
+    return;
+  }
   if (recovered_commit > applier_.applied()) {
     trace("group.secured_commit_replayed", recovered_commit.value());
     resume_apply(0);
@@ -304,6 +308,10 @@ std::optional<Term> ReplicaImpl::query_highest_term() {
 }
 
 bool ReplicaImpl::postpones_campaign() {
+  const QuorumRecovery* const recovery = node_.quorum_recovery;
+  if (node_.may_be_lost || (recovery != nullptr && !recovery->allows_campaign(group_, last_entry()))) {
+    return true;
+  }
   return node_.history.is_listening || rollback_ == RollbackRecovery::isolated || !events_.may_campaign() ||
          is_fenced() || exchange_.must_yield(rollback_ != RollbackRecovery::none);
 }

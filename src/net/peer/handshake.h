@@ -102,6 +102,8 @@ enum class RefusalCode : std::uint8_t {
   quarantined = 16,      ///< the refusing node's data differs from that of a majority
   /// The peer's certificate does not belong to the member that it claims to be.
   wrong_certificate = 20,
+  /// The refusing node has recovered from a lost quorum without the peer. Unlike `removed`, no quorum has agreed.
+  declared_lost = 21,
 };
 
 struct Refusal {

@@ -356,9 +356,15 @@ std::optional<Refusal> NodeMesh::validate(const Hello& hello) {
                    .consensus = context_.config.consensus,
                    .quorum_sizes = context_.config.quorum_sizes};
   const std::uint64_t age = self.cluster.value() - hello.cluster.value();
-  if (age == 0 ? link == nullptr && is_removed(hello.from) : age <= context_.config.former_cluster_ids) {
+  const bool is_lost = std::ranges::count(context_.config.lost, hello.from) != 0;
+  if (is_lost || (age == 0 ? link == nullptr && is_removed(hello.from) : age <= context_.config.former_cluster_ids)) {
     if (hello.history && hello.history->timeline.contradicts(context_.events.timeline())) {
       return timeline_refusal(hello.from, self.from);
+    }
+    if (is_lost) {
+      return Refusal{RefusalCode::declared_lost, "node " + hex(hello.from.value()) +
+                                                     " was declared lost, and its cluster continues as cluster " +
+                                                     hex(self.cluster.value())};
     }
     return Refusal{RefusalCode::removed, "node " + hex(hello.from.value()) + " was removed from cluster " +
                                              hex(self.cluster.value()) + ": it cannot come back under this id"};

@@ -78,6 +78,7 @@ struct MeshConfig {
   std::vector<std::string> listen_addresses;  ///< "host:port"
   std::vector<Peer> peers;                    ///< all members except this node
   std::vector<NodeId> removed;                ///< former members, which can never be members again
+  std::vector<NodeId> lost{};                 ///< see RefusalCode::declared_lost
   /// This many ids directly below `cluster` count as earlier ids of this cluster. All nodes with such an id are
   /// removed.
   std::uint64_t former_cluster_ids = 0;

@@ -24,6 +24,7 @@ inline constexpr std::string_view kNodesCall = "nodes";         ///< response: N
 inline constexpr std::string_view kListCall = "list";           ///< request: ListQuery; response: RangeList
 inline constexpr std::string_view kMapCall = "map";             ///< request: MapQuery; response: JSON
 inline constexpr std::string_view kSetAsideCall = "set-aside";  ///< response: SetAsideList
+inline constexpr std::string_view kCopiesCall = "copies";  ///< response: RecoveryPlan, with all copies of this node
 // The following calls require the root role. They may be retried after ErrorCode::busy.
 inline constexpr std::string_view kAdminCommandCall = "order";  ///< request: AdminCommand
 inline constexpr std::string_view kPlanCall = "plan";           ///< request: RecoverCommand; response: RecoveryPlan

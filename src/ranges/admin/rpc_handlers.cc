@@ -26,6 +26,14 @@ Status encode_split_keys(KeySpaceKind kind, SplitCommand& command) {
   return {};
 }
 
+std::string encode_with_user_keys(KeySpaceKind kind, RecoveryPlan plan) {
+  for (Copy& copy : plan.copies) {
+    copy.start = user_key_of(kind, copy.start);
+    copy.end = user_key_of(kind, copy.end);
+  }
+  return encode_call(plan);
+}
+
 }  // namespace
 
 AdminRpcHandlers::~AdminRpcHandlers() {
@@ -48,6 +56,10 @@ void AdminRpcHandlers::add_to(service::OperatorCalls& calls) {
   add(kPlanCall, true, &AdminRpcHandlers::serve_plan);
   add(kHotKeysCall, true, &AdminRpcHandlers::serve_hot_keys);
   calls[call_name(kind(), kHotKeysCall)].is_polled = true;
+  add(kCopiesCall, false, &AdminRpcHandlers::serve_copies);
+  for (const std::string_view name : {kNodesCall, kListCall, kCopiesCall}) {
+    calls[call_name(kind(), name)].is_for_recovery = true;
+  }
   add(kSetAsideCall, false, &AdminRpcHandlers::serve_set_aside);
   add(kReadSetAsideCall, true, &AdminRpcHandlers::serve_read_set_aside);
   calls[call_name(kind(), kReadSetAsideCall)].is_polled = true;
@@ -233,12 +245,11 @@ void AdminRpcHandlers::on_planned(std::uint64_t number, const Result<RecoveryPla
     waiting_.pass(number, std::unexpected(plan.error()));
     return;
   }
-  RecoveryPlan shown = *plan;
-  for (Copy& copy : shown.copies) {
-    copy.start = user_key_of(kind(), copy.start);
-    copy.end = user_key_of(kind(), copy.end);
-  }
-  waiting_.pass(number, encode_call(shown));
+  waiting_.pass(number, encode_with_user_keys(kind(), *plan));
+}
+
+void AdminRpcHandlers::serve_copies(const Buffer& /*request*/, Done done) {
+  done(encode_with_user_keys(kind(), {.copies = space_.local_copies()}));
 }
 
 /// Serves one page of a dump. The request for the first page names no range, so the range is looked up by key.

@@ -68,6 +68,7 @@ class AdminRpcHandlers {
   void serve_map(const Buffer& request, Done done);
   void serve_admin_command(const Buffer& request, Done done);
   void serve_plan(const Buffer& request, Done done);
+  void serve_copies(const Buffer& request, Done done);
   void serve_dump(const Buffer& request, Done done);
   [[nodiscard]] Result<SetAsideQuery> own_set_aside_query(const Buffer& request) const;
   void serve_set_aside(const Buffer& request, Done done);

@@ -1,12 +1,15 @@
 #include "ranges/service/key_space.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/match.h"
+#include "node/recovery/survey.h"
 #include "ranges/service/admin_command_executor.h"
 #include "ranges/service/descriptor_reporter.h"
 #include "ranges/service/key_space_extension.h"
 #include "ranges/service/leader_task_scheduler.h"
+#include "ranges/service/local/log_replay.h"
 #include "ranges/service/local/set_aside_reader.h"
 #include "ranges/service/membership_voter_changer.h"
 #include "ranges/service/placement_coordinator.h"
@@ -18,6 +21,22 @@ namespace quorate::ranges {
 namespace {
 
 constexpr int kElectionTimeoutsForFirstRange = 8;
+
+static_assert(ids_of(KeySpaceKind::transactional).first.value() == node::kRangeIdsPerKeySpace + 1);
+
+/// After a lost quorum, the range table may lack the allocation of ids that surviving ranges use. Returns an id above
+/// all of those, or none if no quorum was lost.
+Result<RangeId> first_unused_id(const node::Node& node, KeySpaceKind kind) {
+  const Result<std::optional<group::QuorumRecovery>> recovery =
+      group::read_quorum_recovery(node.environment().files, node.identity().cluster);
+  QUORATE_TRY(recovery);
+  const bool is_recovered = *recovery && (*recovery)->source_of(range_table_group(kind)) != nullptr;
+  std::uint64_t used = is_recovered ? (*recovery)->used_range_ids : 0;
+  if (node.options().host.force_new_cluster) {
+    used = node::used_range_ids_of(node);
+  }
+  return used == 0 ? RangeId() : RangeId(ids_of(kind).first.value() + used);
+}
 
 }  // namespace
 
@@ -179,8 +198,19 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
     }
     timer.arm_no_later_than(context.now() + (is_registered ? Duration() : context.election_timeout / 10));
   }
+  /// The other nodes wait for the leader of the range table, so the ids are skipped once.
+  void skip_ids(std::uint64_t count) {
+    if (range_table.is_leader() && !std::exchange(is_registering, true)) {
+      range_table.propose(AllocateIds{count}, service::ResponseCallback::to<&Parts::on_ids_skipped>(this));
+    }
+    timer.arm_no_later_than(context.now() + context.election_timeout / 10);
+  }
+  void on_ids_skipped(std::uint64_t, const service::Response&) { is_registering = false; }
   void on_timer(std::uint64_t) {
-    if (!is_registered && !std::exchange(is_registering, true)) {
+    if (const RangeId next = std::max(range_table.table().next_id, ids_of(context.options.kind).first);
+        next < first_new_id) {
+      skip_ids(first_new_id.value() - next.value());
+    } else if (!is_registered && !std::exchange(is_registering, true)) {
       register_node();
     }
     if (is_registered && !is_registering && readiness.has_just_joined()) {
@@ -228,6 +258,8 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
   std::optional<MembershipVoterChanger> voters{context.node};
   std::function<void()> ready;  ///< the callback passed to start(); cleared when it is called
   Instant waits_for_ranges_until;
+  /// The node does not register, and so cannot split or recover a range, until the table has skipped the lower ids.
+  RangeId first_new_id;
   bool is_registering = false;
   bool is_registered = false;
   env::Timer timer{context.loop, Callback<>::to<&Parts::on_timer>(this)};
@@ -247,6 +279,9 @@ Status KeySpace::open() {
   const GroupId group = range_table_group(options().kind);
   QUORATE_TRY(parts_->context.node.start_following_group(parts_->owner, {.id = group}, parts_->range_table));
   QUORATE_TRY(parts_->ranges.open());
+  const Result<RangeId> unused = first_unused_id(parts_->context.node, options().kind);
+  QUORATE_TRY(unused);
+  parts_->first_new_id = *unused;
   parts_->cluster.start();
   return {};
 }
@@ -361,6 +396,18 @@ std::span<const Step> KeySpace::steps() const { return parts_->cluster.steps(); 
 KeySpaceCounts KeySpace::counts() const { return parts_->context.counts; }
 std::uint64_t KeySpace::changes() const { return parts_->context.changes; }
 std::vector<RangeId> KeySpace::local_ranges() const { return parts_->ranges.ids(); }
+
+std::vector<Copy> KeySpace::local_copies() const {
+  std::vector<Copy> copies;
+  for (const RangeId id : parts_->ranges.ids()) {
+    if (const LocalRange& range = *parts_->ranges.find(id); !range.state().is_uninitialized()) {
+      Copy& copy = copies.emplace_back(applied_copy_of(range));
+      copy.until = std::max(copy.until, copy.last.index);
+      copy.is_damaged = range.replica->has_untrusted_state();
+    }
+  }
+  return copies;
+}
 
 const RangeStateMachine* KeySpace::state_machine_of(RangeId range) const {
   const LocalRange* local = parts_->ranges.find(range);

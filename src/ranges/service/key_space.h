@@ -48,7 +48,7 @@ struct DrainCommand {
 /// Replaces a range that cannot elect a leader any more: too many voters are among `lost`, were removed from the
 /// cluster, or lack its data. If `range` does have a leader, the command instead replaces the child that split off from
 /// it but never reached the range table, if there is one. The new ranges get the newest copy of each key on any node.
-/// The command waits until the preceding range in key order has a leader.
+/// The command waits until no range on the left can absorb `range` any more.
 struct RecoverCommand {
   RangeId range{};
   std::vector<NodeId> lost{};  ///< nodes that the operator promises never to restart; none may be up
@@ -137,6 +137,8 @@ class KeySpace {
   [[nodiscard]] const RangeStateMachine* state_machine_of(RangeId range) const;
   /// The ranges of which this node has a replica, ascending.
   [[nodiscard]] std::vector<RangeId> local_ranges() const;
+  /// One copy for each of these replicas that has data, with the keys that it has now. It needs no leader.
+  [[nodiscard]] std::vector<Copy> local_copies() const;
 
  private:
   struct Parts;

@@ -118,14 +118,14 @@ UnsafeRecovery::End UnsafeRecovery::advance(Table::Call& running) {
   if (const Status valid = check_silent_nodes(command, &subject); !valid) {
     return std::unexpected(valid.error());
   }
-  if (!running.is_plan && !has_leader && !is_left_settled(running, listed)) {
-    running.query = {};
-    return std::nullopt;
+  if (!running.is_plan && !has_leader) {
+    running.left = std::max(running.left, judge_left(running, listed));
   }
   const std::optional<std::vector<Copy>> copies = query_nodes(running, subject);
   if (!copies) {
     return std::nullopt;
   }
+  const Left left = std::exchange(running.left, Left::settled);
   const auto is_gone = [&](NodeId node) { return is_lost(command, node); };
   const auto is_out = [&](NodeId node) {
     return std::ranges::none_of(
@@ -147,6 +147,11 @@ UnsafeRecovery::End UnsafeRecovery::advance(Table::Call& running) {
     return plan;
   }
   if ((has_leader || !lacks_majority(listed, is_gone)) && !has_watched(running)) {
+    return std::nullopt;
+  }
+  if (may_be_absorbed(command, listed, left, *copies)) {
+    running.waits_for = "a range on the left of " + subject_text(listed) +
+                        " has no leader, or is merging; start its nodes, or recover it too";
     return std::nullopt;
   }
   if (!has_recorded_ends(running, plan, *copies)) {
@@ -261,25 +266,41 @@ void UnsafeRecovery::on_copies(NodeId from, CopiesResponse reported) {
 
 // ---- the change ---------------------------------------------------------------------------------------------
 
-/// True once the left neighbour can no longer absorb `range`. The neighbour's log may contain an uncommitted entry that
-/// completes a merge. If it were committed after the recovery, two ranges would own the same keys. Waiting is enough:
-/// the neighbour's leader soon commits or drops such an entry, and no new one can appear, because `range` has no
-/// majority and so cannot export its keys.
-bool UnsafeRecovery::is_left_settled(Running& running, const Descriptor& range) const {
+/// The log of a range on the left may contain an uncommitted entry that completes a merge with `range`. If it were
+/// committed after the recovery, two ranges would own the same keys. No new such entry can appear, because `range` has
+/// no majority and so cannot export its keys. A leader soon commits or drops an old one. Neighbours that are lost too,
+/// or were just replaced, have no leader. They are skipped, so that they are all recovered together.
+UnsafeRecovery::Left UnsafeRecovery::judge_left(Running& running, const Descriptor& range) const {
   const auto& entries = range_table_.table().ranges;
-  const auto own = entries.find(range.start);
-  if (own == entries.begin()) {
-    return true;
+  const auto is_gone = [&](NodeId node) { return is_lost(running.command, node); };
+  Left best = Left::settled;
+  for (auto at = entries.find(range.start); at != entries.begin(); best = Left::lost) {
+    const RangeEntry& entry = (--at)->second;
+    if (!cluster_.leader_of(entry.descriptor.id).is_none()) {
+      running.left_leads_since = running.left_leads_since.value_or(context_.now());
+      const bool has_had_time = context_.now() >= *running.left_leads_since + 2 * context_.election_timeout;
+      return !cluster_.view_of(entry.descriptor).is_merging || has_had_time ? best : Left::unsettled;
+    }
+    const bool is_replacement = entry.is_bootstrapped && !entry.replaced_range.is_none();
+    if (!is_replacement && !(entry.descriptor.is_steady() && lacks_majority(entry.descriptor, is_gone))) {
+      running.left_leads_since.reset();
+      return Left::unsettled;
+    }
   }
-  const RangeView left = cluster_.view_of(std::prev(own)->second.descriptor);
-  if (left.leader.is_none()) {
-    running.left_leads_since.reset();
-    running.waits_for =
-        subject_text(*left.descriptor) + " on its left has no leader; start its nodes, or recover it first";
-    return false;
+  return best;
+}
+
+/// A merge in the log of a range without a leader shows as a later copy of the keys, provided that all nodes were
+/// asked.
+bool UnsafeRecovery::may_be_absorbed(const RecoverCommand& command, const Descriptor& range, Left left,
+                                     const std::vector<Copy>& copies) const {
+  if (left != Left::lost) {
+    return left == Left::unsettled;
   }
-  running.left_leads_since = running.left_leads_since.value_or(context_.now());
-  return !left.is_merging || context_.now() >= *running.left_leads_since + 2 * context_.election_timeout;
+  const auto is_later = [&](const Copy& copy) {
+    return copy.range != range.id && copy.version > range.version && copy.contains(range.start);
+  };
+  return !check_silent_nodes(command, nullptr) || std::ranges::any_of(copies, is_later);
 }
 
 bool UnsafeRecovery::has_watched(Running& running) {

@@ -33,12 +33,19 @@ class UnsafeRecovery {
     Instant query_at{};
     std::map<NodeId, std::vector<Copy>> responses{};
   };
+  /// Whether a range on the left may still absorb the subject. Ordered from best to worst.
+  enum class Left : std::uint8_t {
+    settled,
+    lost,  ///< only if a survivor's log has that merge already
+    unsettled,
+  };
   struct Running {
     RecoverCommand command;
     bool is_plan = false;  ///< a dry run
     CopiesQuery query{};
     bool is_writing = false;  ///< a proposal to the range table is pending
     std::optional<Instant> left_leads_since{};
+    Left left = Left::settled;  ///< the worst state since the query began
     std::string waits_for = "the recovery is not done yet";
   };
   /// A period in which the keys to recover were continuously seen without a leader. It may span several commands,
@@ -60,7 +67,9 @@ class UnsafeRecovery {
   [[nodiscard]] bool is_lost(const RecoverCommand& command, NodeId node) const;
   [[nodiscard]] std::optional<std::vector<Copy>> query_nodes(Running& running, const Descriptor& subject);
   [[nodiscard]] RecoveryPlan plan_of(const Descriptor& subject, const std::vector<Copy>& copies) const;
-  [[nodiscard]] bool is_left_settled(Running& running, const Descriptor& range) const;
+  [[nodiscard]] Left judge_left(Running& running, const Descriptor& range) const;
+  [[nodiscard]] bool may_be_absorbed(const RecoverCommand& command, const Descriptor& range, Left left,
+                                     const std::vector<Copy>& copies) const;
   [[nodiscard]] bool has_watched(Running& running);
   [[nodiscard]] bool has_recorded_ends(Table::Call& running, const RecoveryPlan& plan, const std::vector<Copy>& copies);
   void write(Table::Call& running, const RangeTableCommand& command);

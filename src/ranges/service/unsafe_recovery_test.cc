@@ -183,7 +183,22 @@ TEST(UnsafeRecovery, RepeatsAQueryAlthoughItPollsMoreOften) {
 
 TEST(UnsafeRecovery, WaitsUntilTheLeftNeighbourCannotAbsorbTheRange) {
   kRecovery.check({
-      {"it has no leader", "waits", [](Recoverer& n) { n.led = {3}; }},
+      {"it has no leader, but may elect one", "waits",
+       [](Recoverer& n) {
+         n.list({with_members(kLeft, "145")});
+         n.led = {3};
+       }},
+      {"it is lost too", "replace g:1, done", [](Recoverer& n) { n.led = {3}; }},
+      {"it is lost, and a log has its merge", "waits",
+       [](Recoverer& n) {
+         n.led = {3};
+         n.copies.push_back(copy_at(1, make_range(1, "g-p", 3)));
+       }},
+      {"it is lost, and a node that may have its merge is down", "waits",
+       [](Recoverer& n) {
+         n.led = {3};
+         n.table_replica.unlinked.insert(5);
+       }},
       {"it is merging", "waits", [](Recoverer& n) { n.merging = {1}; }},
       {"its leader has had time to finish the merge", "replace g:1, done",
        [](Recoverer& n) {

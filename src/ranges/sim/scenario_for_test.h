@@ -82,10 +82,13 @@ class Scenario : public ::testing::Test, public sim::ClusterObserver {
     ranges.on_transactional_write = [](const mvcc::Operation&, const Reply&) {};
     cluster.observers.push_back(this);
     cluster.add_initial_daemons();
-    ranges.observe(cluster.check_cores(), &printer_);
+    core_checks_ = &cluster.check_cores();
+    ranges.observe(*core_checks_, &printer_);
     cluster.start_all();
     await("the first range", [&] { return ranges.has_first_ranges(); });
   }
+
+  sim::CoreChecks& core_checks() const { return *core_checks_; }
 
   // ---- time
   Duration timeouts(double count) const {
@@ -238,6 +241,7 @@ class Scenario : public ::testing::Test, public sim::ClusterObserver {
 
   sim::RunResult result_;
   sim::RunPrinter printer_;
+  sim::CoreChecks* core_checks_ = nullptr;
   std::vector<std::shared_ptr<void>> calls_;
 
  protected:

@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "env/posix/entropy.h"
+#include "group/quorum_recovery.h"
 #include "server/data/etcd_fence.h"
 #include "server/data/unused_directory.h"
 #include "server/data/wal_directory.h"
@@ -30,6 +31,20 @@ void log_starting(const MemberOptions& options, const ClusterIdentity& identity,
     log.warn("the data directory is accessible to other users, although its contents are not",
              {{"data", options.data_dir}, {"mode", fmt::format("{:04o}", mode)}, {"next", "chmod 0700"}});
   }
+}
+
+Status take_recovered_cluster_id(NodeResources& resources, EventLog& log) {
+  const ClusterId cluster = resources.directory->cluster();
+  const Result<std::optional<group::QuorumRecovery>> stored = group::read_quorum_recovery(*resources.files, cluster);
+  QUORATE_TRY(stored);
+  if (!*stored) {
+    return {};
+  }
+  if ((*stored)->is_frozen()) {
+    log.warn("this member is frozen for the recovery of a lost quorum, and elects no leader",
+             {{"next", "if `quorate range recover` was interrupted, repeat it"}});
+  }
+  return (*stored)->cluster == cluster ? Status() : resources.directory->change_cluster((*stored)->cluster);
 }
 
 }  // namespace
@@ -56,15 +71,16 @@ Result<NodeResources> open_node_resources(const MemberOptions& options, ClusterI
   if (options.may_replace_etcd()) {
     QUORATE_TRY(fence_etcd(options.data_dir));
   }
+  Result<std::unique_ptr<posix::PosixFiles>> files = posix::PosixFiles::open(options.data_dir, *resources.loop);
+  QUORATE_TRY(files);
+  resources.files = std::move(*files);
+  QUORATE_TRY(take_recovered_cluster_id(resources, log));
   identity.cluster = resources.directory->cluster();
   resources.instance = {resources.directory->incarnation(), resources.directory->data_dir_id(),
                         posix::SystemEntropy().next()};
   log_starting(options, identity, protocol, *resources.directory, log);
   resources.systemd = std::make_unique<SystemdNotifier>([](const char* name) { return std::getenv(name); },
                                                         *resources.loop, *resources.loop);
-  Result<std::unique_ptr<posix::PosixFiles>> files = posix::PosixFiles::open(options.data_dir, *resources.loop);
-  QUORATE_TRY(files);
-  resources.files = std::move(*files);
   return resources;
 }
 

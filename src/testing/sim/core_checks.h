@@ -25,6 +25,8 @@ class CoreChecks final : public CoreObserver {
   void add(CoreObserver& observer) { observers_.push_back(&observer); }
   /// Ends all checks. Later events go only to `successor`, if that is not null.
   void end(CoreObserver* successor);
+  /// Ends the checks of the groups that are not ranges. A recovery of their quorum may lose committed entries.
+  void end_for_permanent_groups() { of_permanent_groups_.clear(); }
   [[nodiscard]] const LogTracker& logs() const { return logs_; }
   void on_process_ended(NodeId member);
 

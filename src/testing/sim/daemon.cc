@@ -3,11 +3,18 @@
 #include <algorithm>
 #include <utility>
 
+#include "group/quorum_recovery.h"
 #include "testing/sim/cluster.h"
 
 namespace quorate::sim {
 
 Status Daemon::open() {
+  const Result<std::optional<group::QuorumRecovery>> recovery =
+      group::read_quorum_recovery(*active_directory().disk, identity_->cluster);
+  QUORATE_TRY(recovery);
+  if (*recovery) {
+    identity_->cluster = (*recovery)->cluster;
+  }
   QUORATE_TRY(open_node(draw_node_options()));
   return node_->start();
 }

@@ -113,7 +113,7 @@ constexpr Method kMethods[] = {
      {.on_learner = served, .while_behind = WhileBehind::explained}},
     {"/quorate.v1.Membership/Set", AuthPolicy::linearizable, Audit::voters, handle::set_voters,
      {.on_learner = served, .while_behind = WhileBehind::explained}},
-    {service::kInspectMethod, AuthPolicy::members, Audit::inspection, handle::inspect,
+    {service::kInspectMethod, AuthPolicy::inspection, Audit::inspection, handle::inspect,
      {.on_learner = served, .while_behind = WhileBehind::served, .takes_local_token = true}},
     {service::kCommandMethod, AuthPolicy::linearizable, Audit::command, handle::command,
      {.on_learner = served, .while_behind = WhileBehind::served}},

@@ -43,7 +43,11 @@ class OperatorsCall final : public rpc::CallOwner {
 };
 
 void pass_to_service(Request& request, bool is_root) {
-  const service::Response as_root = request.group.authorizer->check(Authorizer::Subject::maintenance, request.client);
+  const Authorizer& authorizer = *request.group.authorizer;
+  const service::Response as_root =
+      service::is_recovery_request(request.api.config.operator_calls, request.message.view())
+          ? authorizer.check_permissions(Authorizer::Subject::maintenance, request.client)
+          : authorizer.check(Authorizer::Subject::maintenance, request.client);
   const bool has_users = request.group.service->store().auth().is_enabled();
   const service::OperatorCaller caller{.is_root = is_root,
                                        .is_local_root = as_root.outcome == service::Outcome::ok,

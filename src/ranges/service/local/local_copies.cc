@@ -178,7 +178,12 @@ bool LocalCopies::inherit(const Descriptor& replacement, env::RecordBatch& batch
     replacement_.emplace(Replacement{replacement.id, std::move(newest)});
     timer_.arm_no_later_than(context_.now());
   }
-  if (!replacement_ || replacement_->id != replacement.id || !replacement_->missing.empty()) {
+  if (replacement_ && replacement_->id != replacement.id) {
+    next_replacements_.insert(replacement.id);
+    return false;
+  }
+  next_replacements_.erase(replacement.id);
+  if (!replacement_ || !replacement_->missing.empty()) {
     return false;
   }
   const RangeStateMachine::Inheritance pairs{group::RecordSpace{scratch_, group::kFirstGeneration}.first(),
@@ -186,6 +191,9 @@ bool LocalCopies::inherit(const Descriptor& replacement, env::RecordBatch& batch
   RangeStateMachine::bootstrap(replacement, &pairs, batch);
   erase_scratch(batch);
   replacement_.reset();
+  if (!next_replacements_.empty()) {
+    ranges_.reconcile_soon(next_replacements_.extract(next_replacements_.begin()).value());
+  }
   return true;
 }
 

@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "ranges/range_table/range_table.h"
@@ -77,6 +78,7 @@ class LocalCopies {
   std::map<RangeId, Known> known_;
   std::unique_ptr<LogReplay> replay_;  ///< one replay at a time, because a replay keeps its changes in memory
   std::optional<Replacement> replacement_;
+  std::set<RangeId> next_replacements_;  ///< those that have found the scratch space in use
   env::Timer timer_;
 };
 
