@@ -356,7 +356,7 @@ class FakeHost : public ReplicaOwner {
  protected:
   void on_applied(ReplicaImpl&) override { ++applies_; }
   bool on_snapshot_offered(GroupId, EntryId) override { return false; }
-  bool replace_payloads(GroupId, const consensus::SnapshotReceived&) override { return false; }
+  bool replace_payloads(GroupId, const consensus::SnapshotReceived&, Buffer) override { return false; }
   void on_fatal(const Error& reason) override { fatal_ = reason.text; }
   void on_configuration_changed(GroupId, const consensus::ConfigurationChanged&) override {}
   [[nodiscard]] std::vector<consensus::MemberUrls> member_urls() const override { return {}; }

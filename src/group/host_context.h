@@ -46,7 +46,8 @@ class ReplicaOwner {
   /// These two handle a snapshot sent to a replica that is waiting for other nodes to repair its damaged log entries.
   /// See the PayloadRepair methods of the same names.
   [[nodiscard]] virtual bool on_snapshot_offered(GroupId group, EntryId id) = 0;
-  [[nodiscard]] virtual bool replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot) = 0;
+  [[nodiscard]] virtual bool replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot,
+                                              Buffer base) = 0;
   /// Reports a fatal error: every replica must stop.
   virtual void on_fatal(const Error& reason) = 0;
   /// True while the log or the engine cannot keep up, so that a proposal of `bytes` must be refused.
@@ -87,6 +88,7 @@ struct HistoryContext {
   Duration election_timeout{};
   bool is_listening = false;  ///< the node has restarted, and has not tried all of its peers yet
   bool is_quarantined = false;
+  bool is_rolled_back = false;      ///< a prover has shown that, and the repair has not finished
   std::set<NodeId> late_provers{};  ///< see LogSummary::has_served_unaware
 };
 

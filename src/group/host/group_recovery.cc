@@ -8,6 +8,7 @@
 #include "consensus/contract/membership_codec.h"
 #include "group/host/force_new_cluster.h"
 #include "group/host/recovered_state.h"
+#include "group/lineage/log_lineage.h"
 #include "group/range_groups.h"
 #include "group/restored_log.h"
 #include "group/snapshot/receiver.h"
@@ -76,6 +77,31 @@ LogIndex noted_commit(EntryId note, const consensus::PersistedState& state) {
   const bool is_valid = state.loss.kind == consensus::Loss::Kind::none &&
                         std::ranges::binary_search(state.log, note, {}, &consensus::PersistedState::Slot::id);
   return std::max(state.applied, is_valid ? note.index : LogIndex());
+}
+
+/// The part of a damaged log's lineage that is known to be committed. The log began after `base`. If promises are lost,
+/// its entries may be those of a deposed leader, but `note` is still true.
+Lineage committed_part(const Lineage& log, EntryId base, LogIndex applied, EntryId note, consensus::Loss::Kind loss) {
+  if (loss == consensus::Loss::Kind::promises) {
+    Lineage part = log.up_to(base);
+    if (note.index > base.index && !note.term.is_none()) {
+      part.runs.push_back({note.index, note.index, note.term});
+    }
+    return part;
+  }
+  const LogIndex last = std::max({base.index, applied, log.term_at(note.index) == note.term ? note.index : LogIndex()});
+  const std::optional<Term> term = log.term_at(last);
+  return log.up_to(term ? EntryId{last, *term} : base);
+}
+
+/// Adds the lineage to each operation that gives the log a new base.
+void keep_lineage(ReplicaStart& start) {
+  for (wal::LogOp& op : start.repair_log) {
+    const bool is_base = op.kind == wal::LogOp::Kind::discard_below || op.kind == wal::LogOp::Kind::reset_to;
+    if (is_base && !op.entry.id.index.is_none()) {
+      op.blob = encode_log_base(start.membership, start.lineage.up_to(op.entry.id));
+    }
+  }
 }
 
 /// The nodes of every membership that the log still has.
@@ -181,7 +207,7 @@ Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, St
       }
     }
     records.commit_note = take_commit_note(recovered);
-    records.lineage = lineage_in_log_base(recovered.discarded_blob.view()).up_to(recovered.discarded);
+    records.lineage = lineage_of(recovered, node_.log);
   }
   if (origin.has_bootstrap_records && never_had_entries(recovered)) {
     records.applied = {};  // the records were written by the parent group, not applied from this log
@@ -189,9 +215,14 @@ Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, St
   const bool returns = origin.is_fresh && (config.may_be_uninitialized || is_tombstone(recovered));
   std::vector<wal::LogEntry> lost = lacking(recovered, records.applied);
   wal::RecoveredGroup whole = lost.empty() ? wal::RecoveredGroup() : recovered;
+  const EntryId base = recovered.discarded;
   LogRepair repair =
       repair_log(recovered, records.applied,
                  config_.records_quarantined || config.may_be_uninitialized || has_damaged_files(state_machine));
+  if (repair.loss.kind != consensus::Loss::Kind::none) {
+    records.before_damage =
+        committed_part(records.lineage, base, records.applied, records.commit_note, repair.loss.kind);
+  }
   const bool is_bootstrapped =
       origin.has_bootstrap_records && (repair.starts_uninitialized || never_had_entries(recovered));
   const bool begins_anew = is_bootstrapped || returns || repair.starts_uninitialized;
@@ -300,7 +331,8 @@ Result<ReplicaStart> GroupRecovery::make_start(GroupConfig config, wal::Recovere
       .notifies_readers = config.core.notifies_readers,
       .phase_1_quorum = config.core.quorum_sizes.phase_1,
       .persisted_commit = persisted_commit,
-      .lineage = records.lineage,
+      .lineage = records.lineage.up_to(state->discarded),
+      .before_damage = records.before_damage,
       .known_commit = noted_commit(records.commit_note, *state),
       .has_restarted = node_.mesh == nullptr && config_.mesh.instance.incarnation > Incarnation(1)};
   for (const consensus::PersistedState::Slot& slot : state->log) {
@@ -324,6 +356,7 @@ Result<ReplicaStart> GroupRecovery::make_start(GroupConfig config, wal::Recovere
   config.core.group = config.group;
   config.core.incarnation = node_.history.incarnation;
   if (node_.history.is_checked) {
+    keep_lineage(start);
     codec::Writer random;
     random.u64(config_.mesh.instance.start);
     config.core.noop_payload = random.take_buffer();

@@ -71,7 +71,8 @@ class GroupRecovery final : private PayloadRepairOwner {
     Generation highest;           ///< the engine has no records with a higher generation than this
     LogIndex persisted_commit{};  ///< the commit index that Replica::persist_commit() recorded in the log
     EntryId commit_note{};        ///< see LogLineage
-    Lineage lineage{};            ///< of the log's discarded part, before any repair
+    Lineage lineage{};            ///< of the whole log, before any repair
+    Lineage before_damage{};      ///< see LogLineage::on_damaged()
   };
   /// Facts that decide whether a replica may start with a new log.
   struct Origin {

@@ -45,7 +45,8 @@ HistoryGuard::HistoryGuard(const HostConfig& config, HostContext& node, const Ho
                    .incarnation = stored_.incarnation_of(config_.instance),
                    .heartbeat_interval = config_.heartbeat_interval,
                    .election_timeout = config_.silence_limit,
-                   .is_quarantined = is_quarantined()};
+                   .is_quarantined = is_quarantined(),
+                   .is_rolled_back = has_provers()};
   store_history_state(state_, stored_);
   if (is_forced_) {
     stored_.member_urls.clear();
@@ -60,6 +61,7 @@ void HistoryGuard::handle(const HistoryInput& input) {
   state_ = next_state(state_, input);
   store_history_state(state_, stored_);
   node_.history.is_quarantined = is_quarantined();
+  node_.history.is_rolled_back = has_provers();
 }
 
 bool HistoryGuard::knows_leader_of_first_group() const {

@@ -132,8 +132,8 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   bool on_snapshot_offered(GroupId group, EntryId id) override {
     return recovery_.payload_repair().on_snapshot_offered(group, id);
   }
-  bool replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot) override {
-    return recovery_.payload_repair().replace_payloads(group, snapshot);
+  bool replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot, Buffer base) override {
+    return recovery_.payload_repair().replace_payloads(group, snapshot, std::move(base));
   }
   void on_fatal(const Error& reason) override;
   void stop_replicas() override;

@@ -26,7 +26,8 @@ struct Lineage {
     LogIndex first;
     LogIndex last;
     Term term;
-    /// The checksum of the payload at `first`. Without it, the run may have begun earlier.
+    /// The checksum of the payload at `first`, or GroupConfig::bootstrap_checksum. Without it, the run may have begun
+    /// earlier.
     std::optional<std::uint32_t> checksum{};
 
     friend bool operator==(const Run&, const Run&) = default;
@@ -60,7 +61,7 @@ void write_lineage(codec::Writer& writer, const Lineage& lineage);
 
 /// Encodes what the log stores about its discarded part. consensus::decode_membership() reads the membership from it.
 [[nodiscard]] Buffer encode_log_base(const consensus::Membership& membership, const Lineage& lineage);
-/// The lineage in the result of encode_log_base(); empty if an older version or a repair has written `base`.
+/// The lineage in the result of encode_log_base(); empty if an older version has written `base`.
 [[nodiscard]] Lineage lineage_in_log_base(ByteView base);
 
 }  // namespace quorate::group

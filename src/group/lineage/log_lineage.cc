@@ -14,10 +14,8 @@ namespace {
 
 constexpr std::string_view kCommitNoteCell = "known";
 constexpr Duration kCommitNoteInterval = std::chrono::milliseconds(2);
-constexpr std::size_t kMaxRuns = 256;
-constexpr std::size_t kMaxRunsOfRange = 32;
-constexpr std::size_t kFirstRuns = 2;          // Lineage::shorten() always keeps these
-constexpr std::size_t kRunsAfterLogBase = 32;  // a restart derives these from the log, beyond the stored runs
+constexpr std::ptrdiff_t kMaxRuns = 256;
+constexpr std::ptrdiff_t kMaxRunsOfRange = 32;
 
 }  // namespace
 
@@ -31,6 +29,21 @@ EntryId take_commit_note(wal::RecoveredGroup& group) {
   const EntryId id{LogIndex(reader.varint()), Term(reader.varint())};
   group.cells.erase(cell);
   return id;
+}
+
+Lineage lineage_of(const wal::RecoveredGroup& group, const wal::Log& log) {
+  Lineage lineage = lineage_in_log_base(group.discarded_blob.view()).up_to(group.discarded);
+  for (const wal::LogEntry& entry : group.entries) {
+    const auto [index, term] = entry.id;
+    if (index != lineage.last().index.next()) {
+      break;
+    }
+    if (lineage.runs.empty() || lineage.last().term != term) {
+      lineage.runs.push_back({index, index, term, log.checksum_of(group.group, index)});
+    }
+    lineage.runs.back().last = index;
+  }
+  return lineage;
 }
 
 std::optional<wal::LogOp> LogLineage::next_commit_note() {
@@ -76,15 +89,17 @@ void LogLineage::extend(Lineage& lineage, LogIndex last) const {
   }
 }
 
-/// During a long absence, the runs in the middle are forgotten. The oldest ones are for the absent member, and the
-/// newest ones for all others. They have room for a whole lineage, in case a restart has lost the minimum match index.
+/// Only the runs that every member has had count towards the limit. So an absent member finds its own, even if damage
+/// has shortened its log. During a long absence, the runs in the middle are forgotten. The oldest ones are for the
+/// absent member, and the newest ones for all others. The oldest ones have room for a second lineage, because a restart
+/// loses the minimum match index, and adds the runs of the log.
 void LogLineage::forget_runs() {
   std::vector<Lineage::Run>& runs = committed_runs_.runs;
-  const std::size_t newest = is_range(group_) ? kMaxRunsOfRange : kMaxRuns;
-  const auto needed = runs.end() - std::ranges::lower_bound(runs, min_match_, {}, &Lineage::Run::last);
-  committed_runs_.shorten(std::max(newest, static_cast<std::size_t>(needed) + kFirstRuns));
-  if (const std::size_t oldest = newest + kRunsAfterLogBase; runs.size() > oldest + newest) {
-    runs.erase(runs.begin() + static_cast<std::ptrdiff_t>(oldest), runs.end() - static_cast<std::ptrdiff_t>(newest));
+  const std::ptrdiff_t limit = is_range(group_) ? kMaxRunsOfRange : kMaxRuns;
+  const std::ptrdiff_t unmatched = runs.end() - std::ranges::upper_bound(runs, min_match_, {}, &Lineage::Run::first);
+  committed_runs_.shorten(static_cast<std::size_t>(limit + unmatched));
+  if (std::ssize(runs) > 3 * limit) {
+    runs.erase(runs.begin() + 2 * limit, runs.end() - limit);
   }
 }
 
@@ -119,6 +134,17 @@ LogIndex LogLineage::find_fork(const LogSummary& own, const LogSummary& other) c
   if (const LogIndex fork = group::find_fork(own.lineage, other.lineage, common, terms_rise_); !fork.is_none()) {
     return fork;
   }
+  if (const LogIndex fork = group::find_fork(before_damage_, other.lineage, other.committed, terms_rise_);
+      !fork.is_none()) {
+    return fork;
+  }
+  // Only the last of those commits may be known. If terms rise, no commit before it has a higher term.
+  for (const Lineage::Run& run : other.lineage.runs) {
+    const EntryId known = before_damage_.last();
+    if (terms_rise_ && run.term > known.term && run.first <= std::min(known.index, other.committed)) {
+      return run.first;
+    }
+  }
   if (other.has_served_unaware && !(own.lineage.covers(common) && other.lineage.covers(common))) {
     return common;  // one lineage does not reach back far enough to rule out a fork
   }
@@ -126,11 +152,10 @@ LogIndex LogLineage::find_fork(const LogSummary& own, const LogSummary& other) c
   return other.last_checksum != 0 && has_other_payload(last, other.last_checksum) ? last.index : LogIndex();
 }
 
-/// A lineage that begins after the commit index has not forgotten anything: a damaged log has lost its beginning.
-bool LogLineage::hides_fork(const LogSummary& own, const Lineage& snapshot) {
-  const bool is_within =
-      !snapshot.runs.empty() && snapshot.runs.front().first <= own.committed && own.committed <= snapshot.last().index;
-  return is_within && !snapshot.covers(own.committed) && last_common_entry(own.lineage, snapshot).index < own.committed;
+bool LogLineage::hides_fork(const LogSummary& own, const Lineage& snapshot) const {
+  const LogIndex common =
+      std::max(last_common_entry(own.lineage, snapshot).index, last_common_entry(before_damage_, snapshot).index);
+  return own.committed <= snapshot.last().index && !snapshot.covers(own.committed) && common < own.committed;
 }
 
 LogIndex LogLineage::find_fork(std::span<const consensus::Entry> entries) const {

@@ -6,11 +6,13 @@
 //
 // Invariants:
 // 1. `committed_runs_` reaches at least to the last discarded entry, and has only committed entries.
-// 2. It is bounded, but keeps the run in which the slowest member's log ends, however long that member is absent.
+// 2. It is bounded, but keeps the runs with which the slowest member's log ends, however long that member is absent.
+// 3. Committed entries that a repair drops from the log still show a fork, until the replica stops.
 // Owned by the replica, on the node's loop.
 
 #include <optional>
 #include <span>
+#include <utility>
 
 #include "group/host_context.h"
 #include "group/lineage/lineage_message.h"
@@ -19,6 +21,8 @@ namespace quorate::group {
 
 /// Removes the commit index that LogLineage has stored from the cells of `group`, and returns its entry.
 [[nodiscard]] EntryId take_commit_note(wal::RecoveredGroup& group);
+/// The lineage of all entries of `group`, committed or not, up to the first gap.
+[[nodiscard]] Lineage lineage_of(const wal::RecoveredGroup& group, const wal::Log& log);
 
 class LogLineage {
  public:
@@ -27,9 +31,11 @@ class LogLineage {
 
   /// Begins anew, after the entry `discarded`. If `known` ends earlier, the log completes it.
   void reset(Lineage known, EntryId discarded);
+  /// Notes what a damaged log had committed before its repair (invariant 3).
+  void on_damaged(Lineage committed) { before_damage_ = std::move(committed); }
   /// Returns true if the commit index has entered another term.
   bool on_commit(LogIndex index);
-  /// Every member has had the entries up to `index`, so the runs before it may be forgotten.
+  /// Every member has had the entries up to `index`, so older runs may be forgotten.
   void on_min_match(LogIndex index) { min_match_ = index; }
   [[nodiscard]] LogIndex committed() const { return committed_.index; }
   [[nodiscard]] bool terms_rise() const { return terms_rise_; }
@@ -50,7 +56,7 @@ class LogLineage {
 
   /// True if the lineage of a snapshot has forgotten the runs that could show or rule out a fork. `own` is the result
   /// of summarize().
-  [[nodiscard]] static bool hides_fork(const LogSummary& own, const Lineage& snapshot);
+  [[nodiscard]] bool hides_fork(const LogSummary& own, const Lineage& snapshot) const;
 
   /// The log operation that stores the commit index; none if it is stored already, or was stored a moment ago.
   [[nodiscard]] std::optional<wal::LogOp> next_commit_note();
@@ -67,6 +73,7 @@ class LogLineage {
   const HostContext& node_;
   const bool terms_rise_;
   Lineage committed_runs_;  ///< may lag behind `committed_`
+  Lineage before_damage_;
   EntryId committed_;
   LogIndex min_match_;  ///< none after a restart, until a leader has heard from all members
   LogIndex noted_;      ///< the commit index that the log has

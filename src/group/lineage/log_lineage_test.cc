@@ -69,7 +69,7 @@ TEST_F(LogLineageTest, KeepsTheRunOfAnAbsentMemberUntilItHasCaughtUp) {
   range.on_min_match(LogIndex(100));
   const Lineage kept = range.up_to(id(300, 300));
   EXPECT_EQ(kept.runs.size(), 96U);
-  for (const std::uint64_t index : {1U, 3U, 100U, 161U, 269U}) {
+  for (const std::uint64_t index : {1U, 3U, 71U, 100U, 132U, 269U}) {
     EXPECT_TRUE(kept.covers(LogIndex(index))) << index;
   }
 
@@ -95,7 +95,7 @@ TEST_F(LogLineageTest, KeepsTheRunOfAnAbsentMemberIfTheLogBeginsAmongTheForgotte
 
 TEST_F(LogLineageTest, ASnapshotHidesAForkIfItHasForgottenTheRunOfTheCommitIndex) {
   const auto hides_fork = [this](std::vector<Lineage::Run> runs) {
-    return LogLineage::hides_fork(summary(), {std::move(runs)});
+    return lineage_.hides_fork(summary(), {std::move(runs)});
   };
   EXPECT_TRUE(hides_fork({run(1, 1, 1), run(8, 9, 7)}));
   EXPECT_TRUE(hides_fork({run(1, 1, 1), run(2, 2, 2), run(8, 9, 7)}));
@@ -103,8 +103,10 @@ TEST_F(LogLineageTest, ASnapshotHidesAForkIfItHasForgottenTheRunOfTheCommitIndex
   EXPECT_FALSE(hides_fork({run(1, 1, 1), run(4, 9, 3)})) << "it has a later entry of this log";
   EXPECT_FALSE(hides_fork({run(3, 3, 4), run(8, 9, 7)})) << "it shows the fork";
   EXPECT_FALSE(hides_fork({run(1, 2, 1)})) << "it replaces nothing";
-  EXPECT_FALSE(hides_fork({run(8, 9, 7)})) << "its sender's log was damaged";
+  EXPECT_TRUE(hides_fork({run(8, 9, 7)})) << "it has lost its beginning";
   EXPECT_FALSE(hides_fork({}));
+  lineage_.on_damaged({{run(8, 8, 7)}});
+  EXPECT_FALSE(hides_fork({run(8, 9, 7)})) << "it has an entry that damage has taken from this log";
 }
 
 TEST_F(LogLineageTest, TheCommitIndexOnlyRisesAndReportsANewTerm) {
@@ -133,6 +135,18 @@ TEST_F(LogLineageTest, AnotherTermIsAForkOnlyWhereBothHaveCommitted) {
   EXPECT_EQ(fork_with(other), 0U);
   lineage_.on_commit(LogIndex(4));
   EXPECT_EQ(fork_with(other), 4U);
+}
+
+TEST_F(LogLineageTest, CommittedEntriesThatDamageHasTakenStillShowAFork) {
+  lineage_.on_damaged({{run(6, 7, 4)}});
+  EXPECT_EQ(fork_with({.lineage = {{run(6, 9, 4)}}, .committed = LogIndex(9)}), 0U);
+  EXPECT_EQ(fork_with({.lineage = {{run(6, 9, 5)}}, .committed = LogIndex(5)}), 0U);
+  EXPECT_EQ(fork_with({.lineage = {{run(6, 9, 5)}}, .committed = LogIndex(6)}), 6U);
+
+  lineage_.on_damaged({{run(20, 20, 4)}});
+  EXPECT_EQ(fork_with({.lineage = {{run(6, 9, 4)}}, .committed = LogIndex(9)}), 0U);
+  EXPECT_EQ(fork_with({.lineage = {{run(21, 22, 5)}}, .committed = LogIndex(22)}), 0U);
+  EXPECT_EQ(fork_with({.lineage = {{run(6, 9, 5)}}, .committed = LogIndex(9)}), 6U) << "its history is shorter";
 }
 
 TEST_F(LogLineageTest, APeerThatServedAfterARollbackMustShowThatItHasAllEntries) {

@@ -5,7 +5,6 @@
 
 #include "base/assert.h"
 #include "base/match.h"
-#include "consensus/contract/membership_codec.h"
 #include "group/probes.h"
 
 namespace quorate::group {
@@ -154,8 +153,8 @@ bool PayloadRepair::on_snapshot_offered(GroupId group, EntryId id) {
 }
 
 /// Uses a received snapshot in place of the missing payloads. The log and the records end up as if this replica had
-/// itself applied and discarded the entries that the snapshot covers.
-bool PayloadRepair::replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot) {
+/// itself applied and discarded the entries that the snapshot covers. `base` is the result of encode_log_base().
+bool PayloadRepair::replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot, Buffer base) {
   const auto found = gaps_.find(group);
   if (found == gaps_.end() || !found->second.ends_by(snapshot.id.index)) {
     return false;
@@ -165,7 +164,7 @@ bool PayloadRepair::replace_payloads(GroupId group, const consensus::SnapshotRec
                    {{.kind = wal::LogOp::Kind::discard_below,
                      .entry = {.id = snapshot.id},
                      .generation = snapshot.generation,
-                     .blob = consensus::encode_membership(snapshot.membership)}});
+                     .blob = std::move(base)}});
   gap.last_frame = node_.log.added_frames();
   std::erase_if(gap.entries, [&snapshot](const wal::LogEntry& entry) { return entry.id.index <= snapshot.id.index; });
   gap.is_there.assign(gap.entries.size(), true);

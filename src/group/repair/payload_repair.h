@@ -88,7 +88,7 @@ class PayloadRepair {
   [[nodiscard]] bool on_snapshot_offered(GroupId group, EntryId id);
   /// Call it when the snapshot's records are durable. Makes the log begin after the snapshot. Returns false if the
   /// snapshot is no longer needed.
-  [[nodiscard]] bool replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot);
+  [[nodiscard]] bool replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot, Buffer base);
 
  private:
   /// The missing payloads of one group.

@@ -50,7 +50,8 @@ struct ReplicaStart {
   /// The number of the log frame that initialized a bootstrapped or uninitialized replica; otherwise 0. The core's
   /// first write must go into a later batch than that frame.
   std::uint64_t first_frame = 0;
-  Lineage lineage{};           ///< up to `discarded`, or to an earlier entry if a repair discards more
+  Lineage lineage{};           ///< up to `discarded`
+  Lineage before_damage{};     ///< see LogLineage::on_damaged()
   LogIndex known_commit{};     ///< the log is committed up to here, which the core may not know
   bool has_restarted = false;  ///< the replica starts with a node that has run before
   /// The replica applies entries up to here without a leader. Unlike `persisted_commit`, this delays no removal.

@@ -56,6 +56,7 @@ ReplicaImpl::ReplicaImpl(ReplicaStart start, HostContext& node, const ReplicaLim
       base_membership_(std::move(start.membership)),
       changes_(std::move(start.changes)) {
   lineage_.reset(std::move(start.lineage), discarded_);
+  lineage_.on_damaged(std::move(start.before_damage));
   lineage_.on_commit(start.known_commit);
   applier_.know_committed(std::max(persisted_commit_, start.replay_until));
   if (files_ != nullptr) {

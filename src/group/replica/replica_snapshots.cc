@@ -269,7 +269,7 @@ void ReplicaImpl::process_effect(InstallSnapshot& effect) { wanted_ = effect.id;
 /// accepts only a snapshot that replaces them. It ignores other offers, because after a refusal its next payload
 /// request would only trigger a new offer. It also sticks to one sender, or two could preempt each other forever.
 void ReplicaImpl::on_offer(NodeId from, const SnapshotOffer& offer) {
-  if (started_ && node_.history.is_checked) {
+  if (node_.history.is_checked) {
     const LogIndex fork =
         lineage_.find_fork(lineage_.summarize(status().last), {.lineage = offer.lineage, .committed = offer.id.index});
     if (!fork.is_none()) {
@@ -295,7 +295,7 @@ void ReplicaImpl::on_offer(NodeId from, const SnapshotOffer& offer) {
 /// docs/internals/decisions/ranges.md argues why this is safe.
 void ReplicaImpl::commit_common_prefix(NodeId from, const SnapshotOffer& offer) {
   const CoreStatus own = status();
-  if (!is_range(group_) || !terms_rise_ || own.role == Role::leader) {
+  if (!started_ || !is_range(group_) || !terms_rise_ || own.role == Role::leader) {
     return;
   }
   const EntryId common = last_common_entry(lineage_.summarize(own.last).lineage, offer.lineage.up_to(offer.id));
@@ -322,26 +322,26 @@ bool ReplicaImpl::wants(NodeId from, const SnapshotOffer& offer) {
 }
 
 bool ReplicaImpl::adopts(const SnapshotReceived& snapshot) {
-  if (!started_) {
-    if (!node_.owner.replace_payloads(group_, snapshot)) {
-      return false;
-    }
-    discarded_ = snapshot.id;  // the log drops these entries now, but the replica starts only when that is durable
-    return true;
-  }
   // The histories may have forked since the offer. The snapshot is then dropped, like the link to its sender.
   const LogSummary sender{.lineage = offered_lineage_, .committed = snapshot.id.index};
   if (node_.history.is_checked && (status().role == consensus::Role::leader ||
                                    !lineage_.find_fork(lineage_.summarize(status().last), sender).is_none())) {
     return false;
   }
-  // A disk that was rolled back or damaged may end anywhere in the group's history, and is repaired without proof.
-  const bool needs_proof = node_.history.is_checked && node_.cluster_version >= kKeepsNeededRunsVersion &&
-                           !has_untrusted_state() && !has_loss();
-  if (needs_proof && LogLineage::hides_fork(lineage_.summarize(status().last), offered_lineage_)) {
+  // An old copy of a disk may predate all runs that the group remembers, and must heal by itself nevertheless.
+  const bool is_old_copy = node_.history.is_rolled_back && rollback_ != RollbackRecovery::none;
+  const bool needs_proof = node_.history.is_checked && node_.cluster_version >= kKeepsNeededRunsVersion && !is_old_copy;
+  if (needs_proof && lineage_.hides_fork(lineage_.summarize(status().last), offered_lineage_)) {
     trace("group.snapshot_lacks_proof", lineage_.committed().value());
     node_.owner.quarantine({group_, lineage_.committed()});
     return false;
+  }
+  if (!started_) {
+    if (!node_.owner.replace_payloads(group_, snapshot, encode_log_base(snapshot.membership, offered_lineage_))) {
+      return false;
+    }
+    discarded_ = snapshot.id;  // the log drops these entries now, but the replica starts only when that is durable
+    return true;
   }
   handle(snapshot);
   return !adopting_.is_none();

@@ -6,6 +6,7 @@
 
 #include "env/posix/entropy.h"
 #include "env/rocksdb/store.h"
+#include "group/lineage/log_lineage.h"
 #include "server/data/wal_directory.h"
 
 namespace quorate::server {
@@ -70,18 +71,7 @@ Status StoppedMember::check_log(const wal::RecoveredGroup& group) const {
 }
 
 group::Lineage StoppedMember::lineage_of(const wal::RecoveredGroup& group) const {
-  group::Lineage lineage = group::lineage_in_log_base(group.discarded_blob.view()).up_to(group.discarded);
-  for (const wal::LogEntry& entry : group.entries) {
-    const auto [index, term] = entry.id;
-    if (index != lineage.last().index.next()) {
-      break;
-    }
-    if (lineage.runs.empty() || lineage.last().term != term) {
-      lineage.runs.push_back({index, index, term, log_->checksum_of(group.group, index)});
-    }
-    lineage.runs.back().last = index;
-  }
-  return lineage;
+  return group::lineage_of(group, *log_);
 }
 
 group::RecordSpace StoppedMember::space_of(const wal::RecoveredGroup& group) {
