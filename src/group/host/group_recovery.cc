@@ -228,6 +228,10 @@ Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, St
   const bool begins_anew = is_bootstrapped || returns || repair.starts_uninitialized;
   if (is_bootstrapped) {
     records.generation = kFirstGeneration;
+    if (config.bootstrap_checksum) {
+      records.lineage = {
+          {{kRestoredEntry.index, kRestoredEntry.index, kRestoredEntry.term, config.bootstrap_checksum}}};
+    }
     reset_to_bootstrapped(recovered, repair, *config.bootstrap_membership,
                           config.factory.state_after_snapshot(kRestoredEntry));
     node_.traces.trace({origin.is_fresh ? "group.bootstrapped" : "group.bootstrapped_over_log", config.group.value()});

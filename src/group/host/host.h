@@ -67,6 +67,8 @@ struct GroupConfig {
   /// uninitialized replica's state, the log begins as if after a snapshot at index 1, keeping term and vote. If the log
   /// has more, it is used as it is.
   std::optional<consensus::Membership> bootstrap_membership{};
+  /// Identifies those records in the group's lineage, if it is known. All replicas with equal records must agree on it.
+  std::optional<std::uint32_t> bootstrap_checksum{};
   /// If true, the caller guarantees that the group is new here: if disk damage has destroyed frames of the shared log,
   /// none of them was this group's. Otherwise a group with no data in a damaged log is assumed to have lost its data.
   bool is_new = false;

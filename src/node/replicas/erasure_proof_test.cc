@@ -58,6 +58,13 @@ TEST(ErasureProof, AHistoryThatDoesNotReachBackProvesNothing) {
   EXPECT_FALSE(has_all({{}, /*is_sealed=*/true}, history(kHeld, 9)));
 }
 
+TEST(ErasureProof, AFirstStateIsProvenByTheChecksumOfItsSplit) {
+  const HeldHistory held{{{run(1, 1, 1, 11), kHeld[1]}}};
+  EXPECT_TRUE(has_all(held, history({run(1, 1, 1, 11)}, 1)));
+  EXPECT_FALSE(has_all(held, history({run(1, 1, 1, 12)}, 1)));
+  EXPECT_FALSE(has_all(held, history({kHeld[0]}, 1)));
+}
+
 TEST(ErasureProof, AllHistoriesMustAgree) {
   const std::string same = encode_held_history({{kHeld}});
   const std::string other = encode_held_history({{{run(2, 9, 2, 23)}}, /*is_sealed=*/true});

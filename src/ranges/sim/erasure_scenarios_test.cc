@@ -9,6 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "ranges/sim/scenario_for_test.h"
+#include "testing/sim/faults/logged_payloads.h"
 
 namespace quorate::ranges::simulated::erasure_scenarios {
 namespace {
@@ -132,6 +133,27 @@ TEST_F(ErasureScenario, AChildThatMovedAwayBeforeItWasCreatedHereIsErased) {
   expect_erased(3, range("z").id);
 }
 
+TEST_F(ErasureScenario, AMergeFreesItsSpaceAfterTheRepairOfALog) {
+  split("m");
+  lead("z", 1);
+  const RangeId right = range("z").id;
+  crash(2);  // so that the others keep their logs
+  put("z", "damaged");
+  const LogIndex damaged = status(1, "z").commit;
+  put("z", "later");
+  wait(10);
+  crash(3);
+  const sim::LoggedPayload payload = sim::logged_payloads(server(3).disk(), group_of(right)).at(damaged);
+  ASSERT_TRUE(server(3).disk().flip_bit_at(payload.path, payload.offset));
+  start(3);
+  put("z", "after the repair");
+  crash(3);
+  start(3);
+  start(2);
+  merge("a", "z");
+  expect_erased(3, right);
+}
+
 TEST_F(ErasureScenarioWithHeldVersion, AMergeFreesItsSpaceWithoutANewFormat) {
   put("z", "1");
   split("m");
@@ -218,6 +240,36 @@ TEST_F(ErasureScenario, AfterARecoveryOnlyANodeWithLaterWritesKeepsItsReplica) {
   wait(60);
   EXPECT_FALSE(server(1).host().has_group(group_of(lost)));
   expect_kept(lost, "a=new ");
+}
+
+/// The parent has left server 3, and the child has no entry there. So only the child's first state shows the fork.
+TEST_F(ErasureScenario, TwoChildrenWithOneIdHaveForked) {
+  const RangeId child(range("a").id.value() + 100);
+  const auto split_at = [&](Number number, const std::string& key) {
+    send_to(number, {listed("a").id, listed("a").version, Split{{bytes(key)}, child}});
+    await("the child", [&] { return server(number).host().has_group(group_of(child)); });
+  };
+  lead("a", 3);
+  const std::function<void()> roll_back = copy_disks({1, 2, 4, 5, 6});
+  cut(3, kAdmin);  // so that its range table does not fork
+  put("z", "lost");
+  split_at(3, "m");
+  isolate(3);
+  wait(30);
+  ASSERT_EQ(server(3).host().status(group_of(child)).last, LogIndex(1));
+  crash(3);
+  heal();
+  roll_back();
+  lead_cluster(kAdmin);
+  split_at(leader("a"), "n");
+  wait(10);
+  move_listed("a", {4, 5, 6});
+  wait(30);
+  ASSERT_EQ(listed("z").id, child);
+  start(3);
+  wait(60);
+  ASSERT_TRUE(is_quarantined(3));
+  EXPECT_EQ(server(3).host().history().quarantine->group, group_of(child));
 }
 
 // ---- snapshots after many elections -------------------------------------------------------------------------

@@ -2,8 +2,11 @@
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
 #include <utility>
 
+#include "codec/crc32c.h"
+#include "codec/writer.h"
 #include "group/state_machine/record_space.h"
 
 namespace quorate::ranges {
@@ -20,6 +23,22 @@ constexpr int kElectionTimeoutsBetweenSearchesForProof = 10;
 bool has_unsaved_split(const LocalRange& range, const ReplayBarrier& replay) {
   const bool replays = replay.is_replaying(range) && range.replica->status().loss.kind == consensus::Loss::Kind::none;
   return range.may_be_parent && (replays || !range.state_machine.is_descriptor_saved());
+}
+
+/// After a rollback, two splits may give one id to different children. So a child's lineage begins with a checksum of
+/// the split's index and leadership, which identify the parent's entries up to there, except in Multi-Paxos.
+/// `parent` may be null.
+std::optional<std::uint32_t> checksum_of_split(const Claim* parent) {
+  if (parent == nullptr) {
+    return std::nullopt;
+  }
+  const group::Lineage::Run& run = parent->history.lineage.runs.back();
+  return run.checksum.transform([&](std::uint32_t leadership) {
+    codec::Writer place;
+    place.u64(parent->range.value());
+    place.u64(run.last.value());
+    return codec::crc32c(place.view(), leadership);
+  });
 }
 
 }  // namespace
@@ -122,6 +141,9 @@ Status LocalRanges::add(RangeId id, RangeStart start) {
   if (const Result<LogIndex> applied = range->state_machine.recover(group::kFirstGeneration); applied == LogIndex(1)) {
     config.bootstrap_membership =
         consensus::Membership{.voters = range->descriptor().voters, .outgoing_voters = {}, .learners = {}};
+    if (config.factory.ids_identify_prefix) {
+      config.bootstrap_checksum = checksum_of_split(start.parent_claim.get());
+    }
   }
   if (context_.options.on_replica) {
     context_.options.on_replica(range->state_machine);

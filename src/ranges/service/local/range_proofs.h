@@ -5,7 +5,8 @@
 //   1. A range that goes on is asked: its leader's committed entries must include the replica's.
 //   2. For a range that is gone, the histories from which its keys were copied must include them (RangeTable::ends).
 //   3. The first state of a split's child is a part of the parent's history. Two histories may use one id for different
-//      children, so a child without a committed entry of its own relies on the proof for its parent.
+//      children, so a child without an entry of its own relies on the proof for its parent. After a restart, it
+//      relies on the checksum of the split in its lineage.
 //   4. An unsafe recovery may lose entries. So no earlier history proves anything about the keys that it has recovered,
 //      and its own history proves nothing about other keys.
 // Owned by LocalRanges, on the loop.

@@ -42,8 +42,7 @@ enum Bug {
     RecoveryProvesAbsorbedKeys,
     SnapshotReplacesSetAside,
     SnapshotTrustsShortLineage,
-    /// Takes out a premise, to show that it is needed.
-    PromisesNewChild,
+    SnapshotIgnoresFirstState,
 }
 
 #[derive(Clone, Copy, Debug, Hash, PartialEq)]
@@ -79,6 +78,7 @@ struct Contents {
 
 #[derive(Clone, Debug, Hash, PartialEq)]
 struct Log {
+    /// The code compares these by a checksum of the split. Equal checksums imply equal states.
     first: Contents,
     entries: Vec<Entry>,
 }
@@ -132,6 +132,7 @@ struct Replica {
 /// A history from which the keys of a range were copied.
 #[derive(Clone, Debug, Hash, PartialEq)]
 struct End {
+    first: Contents,
     entries: Vec<Entry>,
     is_sealed: bool,
 }
@@ -321,11 +322,17 @@ impl Erasure {
         {
             return Some(is_trusted);
         }
+        let proves = |first: Contents, held: &[Entry], may_end_earlier: bool| {
+            if claim.is_empty() {
+                return first == replica.log.first && !self.has(Bug::NewChildHasNoProof);
+            }
+            self.has_all(held, may_end_earlier, claim)
+        };
         if !is_gone {
-            return cluster.has_leader(subject).then(|| self.has_all(&cluster.log(subject).entries, true, claim));
+            let leader = cluster.groups[subject].as_ref().filter(|_| cluster.has_leader(subject))?;
+            return Some(proves(leader.first, &leader.entries, true));
         }
-        let agrees =
-            |end: &End| self.has_all(&end.entries, end.is_sealed || self.has(Bug::RecoveryCountsAsSeal), claim);
+        let agrees = |end: &End| proves(end.first, &end.entries, end.is_sealed || self.has(Bug::RecoveryCountsAsSeal));
         let ends = &cluster.ends[subject];
         Some(ends.iter().any(agrees) && (ends.iter().all(agrees) || self.has(Bug::OneEndSuffices)))
     }
@@ -338,8 +345,7 @@ impl Erasure {
         }
         let (leader, own) = (cluster.log(range), &replica.log);
         if own.entries.is_empty() {
-            // The code cannot compare first states. That they are equal is a premise.
-            return Some(own.first == leader.first || self.has(Bug::PromisesNewChild));
+            return Some(own.first == leader.first || self.has(Bug::SnapshotIgnoresFirstState));
         }
         Some(self.has_all(&leader.entries, false, &own.entries) || self.has(Bug::SnapshotTrustsShortLineage))
     }
@@ -354,7 +360,7 @@ impl Erasure {
         let copied = copy.contents();
         let writes = copied.writes & writes_of(keys);
         if copied.keys & !keys == 0 || self.has(Bug::RecoveryProvesOtherKeys) {
-            state.cluster.ends[range].push(End { entries: copy.entries, is_sealed: false });
+            state.cluster.ends[range].push(End { first: copy.first, entries: copy.entries, is_sealed: false });
         }
         (state.cluster.groups[range], state.cluster.listed[range]) = (None, None);
         let first = Contents { keys, writes, is_recovered: true, ..Contents::default() };
@@ -402,8 +408,8 @@ impl Erasure {
                 )?;
                 spend(&mut state.left.merges)?;
                 cluster.commit(CHILD, Command::Seal);
-                let entries = cluster.log(CHILD).entries.clone();
-                cluster.ends[CHILD].push(End { entries, is_sealed: true });
+                let Log { first, entries } = cluster.log(CHILD).clone();
+                cluster.ends[CHILD].push(End { first, entries, is_sealed: true });
             }
             Action::Absorb => {
                 require(
@@ -443,9 +449,7 @@ impl Erasure {
                 state.replicas[node][range] = Some(Replica { log, origin: None, is_set_aside: false });
             }
             Action::Restart { node } => {
-                let child = state.replicas[node][CHILD].as_mut()?;
-                child.origin.take()?;
-                state.had_disaster |= child.log.entries.is_empty();
+                state.replicas[node][CHILD].as_mut()?.origin.take()?;
             }
             Action::CopyDisks => {
                 require(state.copy.is_none() && state.left.rollbacks > 0)?;
@@ -580,7 +584,7 @@ pub fn searches() -> Vec<Search> {
         (Bug::TrustsOwnRemoval, moves, NO_LOSS),
         (Bug::SnapshotReplacesSetAside, moves, NO_LOSS),
         (Bug::SnapshotTrustsShortLineage, moves, NO_LOSS),
-        (Bug::PromisesNewChild, splits, NO_LOSS),
+        (Bug::SnapshotIgnoresFirstState, splits, NO_LOSS),
         (Bug::NewChildNeedsNoProof, splits, NO_LOSS),
         (Bug::NewChildHasNoProof, splits, FREES_SPACE),
         (Bug::TrustsOwnSeal, merges, NO_LOSS),
