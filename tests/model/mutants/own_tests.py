@@ -1,6 +1,7 @@
 """Builds a source with its mutants, and the tests beside it, against the libraries of build/release. Nothing else is compiled again.
 
-The libraries keep their own copy of the source, without mutants. So only the tests' direct calls reach a mutant.
+The libraries keep their own copy of the source, without mutants. So only the calls of the tests, and of the sources in the same folder
+that include its header, reach a mutant.
 """
 
 import json
@@ -30,6 +31,13 @@ def flags_of(target):
     return compiler[:compiler.index("-o")], [word for word in linker if not word.endswith(".o")]
 
 
+def callers_of(stem):
+    """The other sources in the folder that include the header, themselves or in their own header."""
+    include = f'#include "{stem.removeprefix("src/")}.h"'
+    sources = {path.with_suffix(".cc") for path in (ROOT / stem).parent.iterdir() if path.suffix in (".h", ".cc") and include in path.read_text()}
+    return sorted(path for path in sources - {ROOT / f"{stem}.cc"} if path.exists() and not path.stem.endswith("_test"))
+
+
 def build_program(stem, mutants):
     """`stem`: a source's path without its suffix. Returns the program and its working directory."""
     test = ROOT / f"{stem}_test.cc"
@@ -41,13 +49,16 @@ def build_program(stem, mutants):
         name = str(copy.relative_to(folder))
         copy.parent.mkdir(parents=True, exist_ok=True)
         copy.write_text(mutated((ROOT / name).read_text(), [mutant for mutant in mutants if mutant.path == name]))
-    (folder / "all.cc").write_text("".join(f'#include "{path}"\n' for path in (HERE / "mutant.h", *copies, test)))
+    units = {folder / "all.cc": (*copies, test), folder / "callers.cc": callers_of(stem)}
     compiler, linker = flags_of(f"quorate_{stem.split('/')[1]}_test")
     libraries = sorted({word for word in linker if word.endswith(".a") and not word.startswith("/")})
     subprocess.run(["ninja", "-C", RELEASE, *libraries], check=True)
-    subprocess.run([*compiler, "-iquote", folder / "src", "-w", "-c", folder / "all.cc", "-o", folder / "all.o"], check=True)
-    # The first definition wins, so the object comes before the libraries.
-    subprocess.run([linker[0], folder / "all.o", *linker[1:], "-Wl,--allow-multiple-definition", "-o", folder / "test"], cwd=RELEASE, check=True)
+    for unit, paths in units.items():
+        unit.write_text("".join(f'#include "{path}"\n' for path in (HERE / "mutant.h", *paths)))
+        subprocess.run([*compiler, "-iquote", folder / "src", "-w", "-c", unit, "-o", unit.with_suffix(".o")], check=True)
+    # The first definition wins, so the objects come before the libraries.
+    objects = [unit.with_suffix(".o") for unit in units]
+    subprocess.run([linker[0], *objects, *linker[1:], "-Wl,--allow-multiple-definition", "-o", folder / "test"], cwd=RELEASE, check=True)
     return str(folder / "test"), str(test.parent)
 
 

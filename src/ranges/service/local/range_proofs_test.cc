@@ -95,6 +95,41 @@ TEST(RangeProofs, ComeOnlyFromALeader) {
   });
 }
 
+TEST(RangeProofs, ALeaderTestifiesOnlyToCommittedEntries) {
+  LocalNode n({.replicas = {kWhole}});
+  StubReplica& leader = n.replica(1).append().append().commit().append();
+  leader.own.term = Term(2);
+  leader.own.role = consensus::Role::leader;
+  const node::HeldHistory testimony = node::decode_held_history(node::testimony_of(leader));
+  EXPECT_EQ(testimony.lineage.last().index, LogIndex(3));
+  EXPECT_FALSE(testimony.is_sealed);
+}
+
+TEST(RangeProofs, ATestimonyCountsOnce) {
+  LocalNode n({.replicas = {kWhole}, .needs_proofs = true});
+  leave(n);
+  n.ranges.proofs().on_testimony(NodeId(2), RangeId(1), RangeId(1), held(9));
+  EXPECT_EQ(n.ranges.proofs().take_proof_for(n.local(1)), node::Proof::given);
+  EXPECT_EQ(n.ranges.proofs().take_proof_for(n.local(1)), node::Proof::unknown);
+}
+
+TEST(RangeProofs, AreVoidedOnlyByARecoveryOfTheirOwnKeys) {
+  const auto proof_after_recovery_of = [](const char* own_keys, ByteView keys) {
+    LocalNode n({.replicas = {make_range(2, own_keys, 2)}, .needs_proofs = true});
+    n.replica(2).append().save();
+    std::uint64_t id = 3;
+    for (const char* const part : {"-g", "g-m", "m-p", "p-"}) {
+      n.report({make_range(id++, part, part == keys ? kVersionsOfLostRange + 3 : 3, "234")});
+    }
+    return n.ranges.proofs().take_proof_for(n.local(2));
+  };
+  EXPECT_EQ(proof_after_recovery_of("g-p", "g-m"), node::Proof::lacking);
+  EXPECT_EQ(proof_after_recovery_of("g-p", "m-p"), node::Proof::lacking);
+  EXPECT_EQ(proof_after_recovery_of("h-p", "g-m"), node::Proof::lacking);
+  EXPECT_NE(proof_after_recovery_of("g-p", "-g"), node::Proof::lacking);
+  EXPECT_NE(proof_after_recovery_of("g-p", "p-"), node::Proof::lacking);
+}
+
 TEST(RangeProofs, KeepAReplicaAsideUntilProofArrivesOrAnOperatorDeletesIt) {
   const Table<> table{{.replicas = {kWhole}, .needs_proofs = true}, set_aside, fate<1>};
   table.check({
@@ -143,6 +178,12 @@ TEST(RangeProofs, NeedNoneForAReplicaWithoutData) {
   LocalNode n({.replicas = {kRight}, .needs_proofs = true});
   testify(n.report({kLeft, with_members(kRight, "234")}).with_leaders({2}).reconcile(), held(9), 2, 2, 2);
   EXPECT_EQ(fate<2>(n), "set aside") << "a child has its parent's keys";
+}
+
+TEST(RangeProofs, NeedNoneIfTheNodeKeepsNoLineage) {
+  LocalNode n({.replicas = {kWhole}});
+  leave(n);
+  EXPECT_EQ(fate<1>(n), "tombstone");
 }
 
 TEST(RangeProofs, ProveANewChildByItsParentsHistory) {
@@ -200,6 +241,8 @@ TEST(RangeProofs, EraseAGoneRangeOnlyIfItsKeysWereCopiedFromItsHistory) {
        [](LocalNode& n) { end(n, held(5, true)), end(n, held(5, true, 8)), merge(n); }},
       {"the history was only told", "absent",
        [](LocalNode& n) { n.ranges.proofs().on_ended(RangeId(2), held(5, true)), merge(n); }},
+      {"another history was told", "set aside",
+       [](LocalNode& n) { end(n, held(5, true)), n.ranges.proofs().on_ended(RangeId(2), held(5, true, 8)), merge(n); }},
       {"the target was recovered later", "set aside",
        [](LocalNode& n) { end(n, held(5, true)), n.replace(make_range(1, "-", 3, "234"), 2); }},
       {"the target was recovered earlier", "absent",
@@ -211,6 +254,13 @@ TEST(RangeProofs, EraseAGoneRangeOnlyIfItsKeysWereCopiedFromItsHistory) {
        }},
       {"a recovery has all its entries", "absent", [](LocalNode& n) { end(n, held(3)), n.replace(kRight, 2); }},
       {"a recovery lacks one", "set aside", [](LocalNode& n) { end(n, held(2)), n.replace(kRight, 2); }},
+      {"a recovery lacks one that may be committed", "set aside",
+       [](LocalNode& n) { n.replica(2).append(), end(n, held(3)), n.replace(kRight, 2); }},
+      {"a recovery has all its entries, but another one followed", "set aside",
+       [](LocalNode& n) {
+         end(n, held(3));
+         n.replace(kRight, 2).report({make_range(11, "g-", 2 * kVersionsOfLostRange + 3, "234")});
+       }},
       {"a recovery has taken only some of its keys", "set aside",
        [](LocalNode& n) {
          end(n, held(3));
