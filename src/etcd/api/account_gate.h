@@ -31,7 +31,7 @@ class AccountGate final : public MemoryGate {
     return waiter_.has_room();
   }
   void set_held_bytes(std::uint64_t bytes) override { charge_.set(bytes); }
-  [[nodiscard]] std::uint64_t max_item_bytes() const override { return memory_->share_bytes(Account::responses); }
+  [[nodiscard]] std::uint64_t max_item_bytes() const override { return memory_->ceiling_bytes(Account::responses); }
 
  private:
   void on_room(std::uint64_t) { on_room_(); }

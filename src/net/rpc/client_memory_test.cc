@@ -80,7 +80,7 @@ TEST_F(ClientMemoryTest, AGreedyClientIsRefusedBeforeOthersAndStillSendsRequests
 }
 
 TEST_F(ClientMemoryTest, AStalledClientIsClosedOnlyIfItBlocksOthers) {
-  const Client reading(memory_, Account::responses, 500'000, false);
+  const Client reading(memory_, Account::responses, 400'000, false);
   const Client stalled(memory_, Account::responses, 400'000, true);
   const Client harmless(memory_, Account::responses, 100'000, true);
   memory_.update();
@@ -111,6 +111,42 @@ TEST_F(ClientMemoryTest, AFloodClosesTheLargestAndNeverASmallClient) {
   memory_.update();
   EXPECT_EQ(large.held_bytes(), 0U);
   EXPECT_EQ(memory_.cut_off_count(), 1U);
+}
+
+TEST_F(ClientMemoryTest, TheOverdraftsAndTheCopiesOfRequestsFitIntoTheLimit) {
+  ClientMemory::Charge kept(&memory_, Account::kept);
+  for (std::size_t bytes = 0; bytes < kLimitBytes / 3 * 2; bytes += 16'000) {
+    kept.set(bytes);
+    EXPECT_EQ(bytes + memory_.ceiling_bytes(Account::responses) + 2 * memory_.ceiling_bytes(Account::reserved),
+              kLimitBytes);
+  }
+  EXPECT_EQ(memory_.ceiling_bytes(Account::writes), SIZE_MAX);
+}
+
+TEST_F(ClientMemoryTest, NothingIsKeptInMemoryThatOtherAccountsHold) {
+  ClientMemory::Charge reserved(&memory_, Account::reserved);
+  reserved.set(kLimitBytes / 2 * 3 - 1);
+  memory_.update();
+  memory_.set_limit_bytes(kLimitBytes / 2);
+  EXPECT_TRUE(memory_.may_keep(0) && memory_.may_buffer(0)) << "the total was admitted under the old limit";
+  reserved.set(reserved.bytes() + 1);
+  EXPECT_FALSE(memory_.may_keep(0) || memory_.may_buffer(0));
+}
+
+TEST_F(ClientMemoryTest, ResponsesAreAFloodByTheTotalOfAllAccounts) {
+  memory_.set_limit_bytes(800U << 20);
+  ClientMemory::Charge reserved(&memory_, Account::reserved);
+  Client reader(memory_, Account::responses, 400U << 20, false);
+  reserved.set(500U << 20);
+  memory_.update();
+  EXPECT_EQ(memory_.cut_off_count(), 0U) << "the responses are within their ceiling";
+  reserved.set(200U << 20);
+  reader.charge.set(616U << 20);
+  memory_.update();
+  EXPECT_EQ(memory_.cut_off_count(), 0U);
+  reader.charge.set(reader.held_bytes() + 1);
+  memory_.update();
+  EXPECT_EQ(reader.held_bytes(), 0U);
 }
 
 TEST_F(ClientMemoryTest, SharedBytesCountOnceUntilTheLastReferenceEnds) {

@@ -99,6 +99,7 @@ TEST_P(BackPressure, SmallMessagesPassAndOurPauseIsNoTimeout) {
   EXPECT_TRUE(http_.requests.empty());
 
   answer_held();
+  pass_seconds(1);  // a page waits until its address has read the other responses
   EXPECT_EQ(remote.client.response(waiting).status(), "0");
   EXPECT_EQ(remote.client.response(stream).messages.size(), 1U);
   EXPECT_EQ(http_.requests.size(), 2U);

@@ -183,7 +183,7 @@ TEST_F(AdmissionTest, WithoutAccountsNothingWaitsForMemory) {
 TEST_F(AdmissionTest, UnreadPagesDelayOnlyThePagesOfTheirAddress) {
   Reader stranger(memory, "10.0.0.1:1");
   const Sent& page = fill_with_pages(stranger);
-  EXPECT_NEAR(static_cast<double>(stranger.unread.bytes()), kMemoryBytes / 2 / 3.0, 100'000);
+  EXPECT_NEAR(static_cast<double>(stranger.unread.bytes()), kMemoryBytes / 8.0, 100'000);
   EXPECT_TRUE(send("10.0.0.1:1", {Kind::call, 1us}).grant);
   EXPECT_TRUE(send("10.0.0.2:1", {.cost = 1us, .response_bytes = 1U << 20}).grant);
   complete();

@@ -9,13 +9,9 @@ constexpr std::size_t kSmallItemsPerOverdraft = 64;
 
 }  // namespace
 
-/// With a third, requests and responses together stay within the limit of client memory. Writes are no part of that
-/// total. They get a whole share, because one large write can exceed theirs by more than a third.
 std::size_t MemoryWaiter::overdraft_bytes(const rpc::MemoryAccounts& memory, Account account) {
-  const std::size_t share = memory.share_bytes(account);
-  const std::size_t overdrawn = std::max(memory.bytes(account), share) - share;
-  const std::size_t overdraft = account == Account::writes ? share : share / 3;
-  return overdraft - std::min(overdrawn, overdraft);
+  const std::size_t ceiling = memory.ceiling_bytes(account);
+  return ceiling - std::clamp(memory.bytes(account), memory.share_bytes(account), ceiling);
 }
 
 bool MemoryWaiter::overtakes(rpc::MemoryAccounts& memory, Account account, std::size_t bytes) {

@@ -19,7 +19,7 @@ class MemoryWaiterTest : public ::testing::Test {
 
   int resumptions = 0;
   fakes::TestLoop loop;
-  rpc::MemoryAccounts memory{2 * kShareBytes, loop, loop, {}};
+  rpc::MemoryAccounts memory{kShareBytes / 3 * 8, loop, loop, {}};
   rpc::MemoryAccounts::Charge others{&memory, Account::responses};
   MemoryWaiter waiter{&memory, Account::responses, Callback<>::to<&MemoryWaiterTest::on_room>(this)};
 };

@@ -37,7 +37,7 @@ class InboundFlowTest : public ::testing::Test {
   }
 
   fakes::TestLoop loop;
-  rpc::ClientMemory memory{4 * kShareBytes, loop, loop, [](std::string_view, std::size_t) {}};
+  rpc::ClientMemory memory{kShareBytes / 3 * 16, loop, loop, [](std::string_view, std::size_t) {}};
   rpc::ClientMemory::Charge others{&memory, rpc::ClientMemory::Account::reserved};
   testing::FakeClock clock;
   testing::FakeService service;

@@ -29,7 +29,7 @@ class OutboundFlowTest : public ::testing::Test, public rpc::Output {
   std::size_t unsent = 0;
   int resumptions = 0;
   fakes::TestLoop loop;
-  mutable rpc::ClientMemory accounts{2 * kShareBytes, loop, loop, [](std::string_view, std::size_t) {}};
+  mutable rpc::ClientMemory accounts{kShareBytes / 3 * 8, loop, loop, [](std::string_view, std::size_t) {}};
   rpc::ClientMemory::Charge others{&accounts, rpc::ClientMemory::Account::responses};
   QueueSlot::Queue slices;
   OutboundFlow flow{*this, slices, Callback<>::to<&OutboundFlowTest::on_room>(this)};

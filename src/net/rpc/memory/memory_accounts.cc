@@ -12,8 +12,6 @@ namespace {
 constexpr Duration kStallCheckInterval = std::chrono::seconds(1);
 /// Resumed waiters per account and loop iteration.
 constexpr std::size_t kWaitersAtATime = 256;
-/// Responses may exceed their share by one item. So a flood begins only this far above the limit.
-constexpr std::size_t kFloodMarginBytes = 16U << 20;
 
 /// The accounts that have waiters, in the order in which these are resumed.
 constexpr std::array kWaitingAccounts = {MemoryAccounts::Account::responses, MemoryAccounts::Account::reserved,
@@ -21,9 +19,8 @@ constexpr std::array kWaitingAccounts = {MemoryAccounts::Account::responses, Mem
 
 std::size_t excess_of(std::size_t bytes, std::size_t limit) { return bytes - std::min(bytes, limit); }
 
-/// A client may hold a multiple of what is still free, so greedy clients always leave room for others (Choudhury and
-/// Hahne, "Dynamic Queue Length Thresholds for Shared-Memory Packet Switches", section II).
-bool is_below_threshold(std::size_t own_bytes, std::size_t free_bytes) { return own_bytes / 8 < free_bytes; }
+/// A total that is this far above the limit stops the growth of `kept`. At twice as much, it is a flood.
+std::size_t margin_of(std::size_t limit) { return std::min<std::size_t>(limit / 2, 8U << 20); }
 
 /// True if memory is scarce even though nobody waits. ZooKeeper's events, for example, cannot wait.
 bool is_overfull(const MemoryAccounts& memory) {
@@ -63,6 +60,16 @@ std::size_t MemoryAccounts::bytes() const {
   return bytes(Account::kept) + bytes(Account::reserved) + bytes(Account::responses);
 }
 
+// The sum of what clients can hold. With F = limit - kept:
+//
+//                share    overdraft   ceiling
+//   responses    3/8 F    1/8 F       1/2 F
+//   reserved     3/16 F   1/16 F      1/4 F
+//   copies                            1/4 F   of the reserved requests, on their way to the log; in no account
+//                                     F
+//
+// The total can still pass the limit: `kept` may grow after the others have filled, each share is at least a sixteenth
+// of the limit, and some responses cannot wait. margin_of() bounds that.
 std::size_t MemoryAccounts::share_bytes(Account account) const {
   if (account == Account::writes) {
     return max_write_bytes_;
@@ -71,9 +78,18 @@ std::size_t MemoryAccounts::share_bytes(Account account) const {
   if (account == Account::kept) {
     return limit / 4 * 3;
   }
-  // Requests get less than responses, because a write is copied on its way to the log.
   const std::size_t free_bytes = excess_of(limit, bytes(Account::kept));
-  return std::max(limit / 16 + 1, account == Account::reserved ? free_bytes / 4 : free_bytes / 2);
+  return std::max(limit / 16 + 1, account == Account::reserved ? free_bytes / 16 * 3 : free_bytes / 8 * 3);
+}
+
+// Writes get a whole share as their overdraft, because one large write can exceed theirs by more than a third.
+std::size_t MemoryAccounts::ceiling_bytes(Account account) const {
+  const std::size_t share = share_bytes(account);
+  return share + std::min(account == Account::writes ? share : share / 3, SIZE_MAX - share);
+}
+
+std::size_t MemoryAccounts::admitting_limit_bytes() const {
+  return std::max(limit_bytes(), admitting_limit_bytes_.load(std::memory_order_relaxed));
 }
 
 // ---- waiting
@@ -174,12 +190,21 @@ void MemoryAccounts::resume_waiters(std::uint64_t) {
 
 // ---- refusing
 
+// A connection may hold a multiple of what is still free, so a greedy one leaves room for others (Choudhury and Hahne,
+// "Dynamic Queue Length Thresholds for Shared-Memory Packet Switches", section II).
+bool MemoryAccounts::is_below_threshold(std::size_t own_bytes, std::size_t threshold_bytes) const {
+  const std::size_t limit = admitting_limit_bytes();
+  const std::size_t free_bytes =
+      std::min(excess_of(threshold_bytes, bytes(Account::kept)), excess_of(limit + margin_of(limit), bytes()));
+  return own_bytes / 8 < free_bytes;
+}
+
 bool MemoryAccounts::may_keep(std::size_t own_bytes) const {
-  return is_below_threshold(own_bytes, excess_of(share_bytes(Account::kept), bytes(Account::kept)));
+  return is_below_threshold(own_bytes, share_bytes(Account::kept));
 }
 
 bool MemoryAccounts::may_buffer(std::size_t own_bytes) const {
-  return is_below_threshold(own_bytes, excess_of(limit_bytes() / 8 * 7, bytes(Account::kept)));
+  return is_below_threshold(own_bytes, limit_bytes() / 8 * 7);
 }
 
 // ---- closing
@@ -226,14 +251,13 @@ void MemoryAccounts::close_stalled(std::uint64_t) {
 }
 
 void MemoryAccounts::stop_flood() {
-  if (bytes() <= limit_bytes() || admitting_limit_bytes_ < limit_bytes()) {
-    admitting_limit_bytes_ = limit_bytes();
+  const std::size_t limit = bytes() <= limit_bytes() ? limit_bytes() : admitting_limit_bytes();
+  if (limit != admitting_limit_bytes_.load(std::memory_order_relaxed)) {  // client threads read it all the time
+    admitting_limit_bytes_.store(limit, std::memory_order_relaxed);
   }
-  const std::size_t limit = admitting_limit_bytes_;
   const std::size_t kept_excess = excess_of(bytes(Account::kept), limit);
-  const std::size_t allowed_responses =
-      std::max(limit / 2, excess_of(limit, bytes(Account::kept))) + std::min(limit / 2, kFloodMarginBytes);
-  const std::size_t response_excess = excess_of(bytes(Account::responses), allowed_responses);
+  const std::size_t response_excess = std::min(excess_of(bytes(), limit + 2 * margin_of(limit)),
+                                               excess_of(bytes(Account::responses), ceiling_bytes(Account::responses)));
   if (kept_excess == 0 && response_excess == 0) {
     next_flood_bytes_ = 0;
     return;

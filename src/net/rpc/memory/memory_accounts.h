@@ -8,6 +8,7 @@
 //   2. The waiters of an account are resumed in order, and never from inside a call of their owner. If they name their
 //      hosts, the hosts take turns.
 //   3. A connection is closed only if it is too slow while memory is short, or if refusals have not stopped a flood.
+//   4. The total exceeds the limit by at most 16 MiB, and the last item of each account. share_bytes() has the sum.
 // Pure; a server uses it as rpc::ClientMemory. On the loop. Client threads may call the methods that say so.
 
 #include <array>
@@ -162,6 +163,8 @@ class MemoryAccounts {
   [[nodiscard]] bool is_short(Account account) const { return bytes(account) >= share_bytes(account); }
   /// The size at which the account's users wait. For `kept`, the size at which may_keep() refuses everybody.
   [[nodiscard]] std::size_t share_bytes(Account account) const;
+  /// The share and the overdraft (service::MemoryWaiter) together. Not for `kept`.
+  [[nodiscard]] std::size_t ceiling_bytes(Account account) const;
   [[nodiscard]] std::size_t bytes(Account account) const;
   [[nodiscard]] std::size_t bytes() const;
   [[nodiscard]] std::size_t limit_bytes() const { return limit_bytes_.load(std::memory_order_relaxed); }
@@ -179,6 +182,9 @@ class MemoryAccounts {
   [[nodiscard]] const Balance& balance(Account account) const { return balances_[static_cast<std::size_t>(account)]; }
   /// The bytes of responses that no Charge counts, because several connections share them.
   [[nodiscard]] virtual std::size_t shared_bytes() const { return 0; }
+  /// The limit under which the current total was admitted. A limit that falls does not turn that into a flood.
+  [[nodiscard]] std::size_t admitting_limit_bytes() const;
+  [[nodiscard]] bool is_below_threshold(std::size_t own_bytes, std::size_t threshold_bytes) const;
   void change(Account account, std::size_t old_bytes, std::size_t new_bytes);
   [[nodiscard]] bool can_resume(Account account) const;
   void schedule_waiters();
@@ -202,8 +208,7 @@ class MemoryAccounts {
   env::Timer stall_timer_;
   /// Closed connections free their shared bytes only later. More are closed only if the total grows to this.
   std::size_t next_flood_bytes_ = 0;
-  /// The limit under which the current total was admitted. A limit that falls does not turn that into a flood.
-  std::size_t admitting_limit_bytes_ = 0;
+  std::atomic<std::size_t> admitting_limit_bytes_ = 0;
   std::uint64_t cut_off_count_ = 0;
 };
 
