@@ -10,7 +10,7 @@ import struct
 import pytest
 
 from etcd_client import Client, pb
-from floods import grpc_call, hung_grpc, sent
+from floods import framed, grpc_call, hung_grpc, sent, stranger
 from processes import free_ports, wait_for
 from ranges import RangeCluster, RangeNode
 from zookeeper_wire import OPEN_ACL, Link, acl, data, text
@@ -147,6 +147,19 @@ def test_a_small_read_passes_those_of_stalled_clients(tmp_path):
                 assert len(client.range(b"small", timeout=20).kvs[0].value) == 5000
             assert len(client.put(b"small", b"", prev_kv=True, timeout=20).prev_kv.value) == 5000
             assert node.metric("quorate_client_memory_waiters") > 0
+
+
+def test_the_watchers_of_several_addresses_give_way_to_a_modest_client(tmp_path):
+    watchers = framed(pb.WatchRequest(create_request=pb.WatchCreateRequest(key=bytes(3000))).SerializeToString()) * 20
+    streams = grpc_call("/etcdserverpb.Watch/Watch", watchers, False, count=10, window=1 << 30)
+    with RangeCluster(tmp_path / "cluster", 1, [f"--max-client-memory-bytes={LIMIT}"]) as cluster, contextlib.ExitStack() as links:
+        node = cluster.start().nodes[0]
+        for host in range(2, 6):
+            links.enter_context(stranger(node.client_port, f"127.0.0.{host}")).sendall(streams)
+        wait_for(lambda: node.metric("quorate_client_memory_bytes") > LIMIT * 3 / 4, 30, "full memory")
+        requests = [pb.WatchRequest(create_request=pb.WatchCreateRequest(key=b"k"))] * 20
+        responses = Client(node.endpoint).watch(iter(requests))
+        assert not any(next(responses).canceled for _ in requests)
 
 
 def test_answered_requests_hold_nothing(node):

@@ -1,5 +1,6 @@
 #include "net/rpc/client_memory.h"
 
+#include <algorithm>
 #include <deque>
 #include <string>
 
@@ -43,6 +44,21 @@ class ClientMemoryTest : public ::testing::Test {
     void cut_off() override { charge.set(0); }
     ClientMemory::Charge charge;
     bool is_stalled;
+  };
+
+  struct Keeper final : ClientMemory::Holder {
+    Keeper(ClientMemory& memory, std::string from, std::size_t bytes)
+        : Holder(&memory), address(std::move(from)), charge(&memory, address) {
+      charge.set(bytes);
+    }
+    std::string_view remote() const override { return address; }
+    std::size_t kept_bytes() const override { return charge.bytes(); }
+    std::size_t response_bytes() const override { return 0; }
+    std::size_t stalled_bytes() const override { return 0; }
+    void cut_off() override { charge.set(0); }
+    bool is_closed() const { return charge.bytes() == 0; }
+    const std::string address;
+    ClientMemory::Charge charge;
   };
 
   fakes::TestLoop loop_;
@@ -103,14 +119,62 @@ TEST_F(ClientMemoryTest, AStalledClientIsClosedAboveTheLimitEvenIfNobodyWaits) {
   EXPECT_EQ(memory_.cut_off_count(), 1U);
 }
 
-TEST_F(ClientMemoryTest, AFloodClosesTheLargestAndNeverASmallClient) {
-  const Client small(memory_, Account::kept, kGuaranteedBytes, false);
-  const Client large(memory_, Account::kept, kLimitBytes / 2, false);
-  ClientMemory::Charge watchers(&memory_, Account::kept);
-  watchers.set(kLimitBytes);
+TEST_F(ClientMemoryTest, AloneAHostMayUseNearlyEverything) {
+  std::deque<Keeper> connections;
+  while (memory_.may_buffer(0, "a")) {
+    connections.emplace_back(memory_, "a:" + std::to_string(connections.size()), 1000);
+  }
   memory_.update();
-  EXPECT_EQ(large.held_bytes(), 0U);
-  EXPECT_EQ(memory_.cut_off_count(), 1U);
+  EXPECT_EQ(memory_.bytes(), kLimitBytes / 8 * 7);
+  EXPECT_EQ(memory_.cut_off_count(), 0U);
+}
+
+TEST_F(ClientMemoryTest, AConnectionIsRefusedEvenBeforeTheLoopHasCountedItsBytes) {
+  EXPECT_TRUE(memory_.may_buffer(kLimitBytes / 100 * 82, "a"));
+  EXPECT_FALSE(memory_.may_buffer(kLimitBytes / 100 * 83, "a"));
+}
+
+TEST_F(ClientMemoryTest, WithoutRoomOnlyAHostWithAnEighthOfTheLargestGetsIn) {
+  const Keeper first(memory_, "a:1", 700'000), second(memory_, "a:2", 700'000);
+  Keeper other(memory_, "b:1", 174'999);
+  EXPECT_TRUE(memory_.may_keep(0, "b") && memory_.may_buffer(174'999, "b"));
+  EXPECT_FALSE(memory_.may_buffer(175'000, "b"));
+  EXPECT_FALSE(memory_.may_keep(0, "a") || memory_.may_buffer(0, "a") || memory_.may_keep(0));
+  other.charge.set(175'000);
+  EXPECT_FALSE(memory_.may_keep(0, "b"));
+  other.charge.set(1);
+  EXPECT_TRUE(memory_.may_keep(0, "b"));
+}
+
+TEST_F(ClientMemoryTest, AboveTheLimitTheLargestConnectionsOfTheLargestHostsGiveWay) {
+  const Keeper small(memory_, "a:1", 140'000), large(memory_, "a:2", 1), medium(memory_, "a:3", 150'000);
+  const Keeper more(memory_, "a:4", 149'000), single(memory_, "b:1", 500'000);
+  ClientMemory::HandlerCharge watchers(&memory_, large.address);
+  watchers.set(160'999);
+  Keeper newcomer(memory_, "c:1", 499'999), last(memory_, "d:1", 1);
+  memory_.update();
+  EXPECT_EQ(memory_.cut_off_count(), 0U);
+  last.charge.set(2);
+  memory_.update();
+  EXPECT_TRUE(large.is_closed() && single.is_closed()) << "after its first loss, a is smaller than b";
+  EXPECT_EQ(memory_.cut_off_count(), 2U);
+}
+
+TEST_F(ClientMemoryTest, AModestHostKeepsItsMemoryWhileEverMoreHostsFlood) {
+  Keeper modest(memory_, "modest:1", 0);
+  std::deque<Keeper> flood;
+  for (int host = 0; host < 100; ++host) {
+    const std::string name = std::to_string(host);
+    while (memory_.may_buffer(0, name)) {
+      flood.emplace_back(memory_, name + ":" + std::to_string(flood.size()), 5000);
+      memory_.update();
+      ASSERT_LE(memory_.bytes(), kLimitBytes + 1000);
+    }
+    ASSERT_TRUE(memory_.may_keep(modest.charge.bytes(), "modest"));
+    modest.charge.set(modest.charge.bytes() + 10);
+  }
+  EXPECT_EQ(modest.charge.bytes(), 1000U);
+  EXPECT_GT(std::ranges::count_if(flood, &Keeper::is_closed), 0);
 }
 
 TEST_F(ClientMemoryTest, TheOverdraftsAndTheCopiesOfRequestsFitIntoTheLimit) {

@@ -135,9 +135,9 @@ TEST_P(BackPressure, AHostWhoseRequestsWaitForUsTakesTurnsWithOthers) {
   EXPECT_EQ(other.client.response(call).status(), "0");
 }
 
-TEST_P(BackPressure, TheWaitingCallsOfOneHostLeaveRoomForTheWatchesOfOthers) {
+TEST_P(BackPressure, TheWaitingCallsOfOneHostFillTheMemoryAndThenGiveWayToOthers) {
   for (int connection = 0; connection < 3; ++connection) {
-    Remote& stranger = open();
+    Remote& stranger = open(/*speaks_http2=*/true, "10.0.0.1:" + std::to_string(connection));
     for (int i = 0; i < 400; ++i) {
       stranger.client.open(kHold, {{"padding", std::string(15'000, 'p')}});
       if (i % 8 == 0) {
@@ -146,12 +146,22 @@ TEST_P(BackPressure, TheWaitingCallsOfOneHostLeaveRoomForTheWatchesOfOthers) {
     }
   }
   pass_seconds(1);
-  EXPECT_GT(memory_.bytes(), memory_.limit_bytes() / 2);
-  EXPECT_TRUE(memory_.may_keep(memory_.limit_bytes() / 4));
+  EXPECT_GT(memory_.bytes(), memory_.limit_bytes() / 6 * 5);
+  EXPECT_FALSE(memory_.may_keep(0, "10.0.0.1"));
   Remote& other = open(/*speaks_http2=*/true, "10.0.0.2:1");
   const auto call = other.client.unary(kEcho, large_);
   settle();
   EXPECT_EQ(other.client.response(call).status(), "0");
+  EXPECT_EQ(memory_.cut_off_count(), 0U);
+  rpc::ClientMemory::Charge third_host(&memory_, "10.0.0.3:1");
+  third_host.set(memory_.limit_bytes() - memory_.bytes());
+  for (int i = 0; i < 5; ++i) {
+    other.client.open(kChat, {{"padding", std::string(15'000, 'p')}});
+  }
+  settle();
+  EXPECT_EQ(handler_.streams.size(), 5U);
+  EXPECT_EQ(remotes_.front().events, nullptr);
+  EXPECT_EQ(memory_.cut_off_count(), 1U);
 }
 
 TEST_P(BackPressure, TooManyRequestsAreRefusedAndNobodyIsDisconnected) {

@@ -207,7 +207,7 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
   }
 
   // ---- rpc::ClientMemory::Holder
-  [[nodiscard]] std::size_t kept_bytes() const override { return memory_use().kept; }
+  [[nodiscard]] std::size_t kept_bytes() const override { return gone_ ? 0 : idle_.bytes() + memory_use().kept; }
   [[nodiscard]] std::size_t response_bytes() const override { return memory_use().responses; }
   [[nodiscard]] std::size_t stalled_bytes() const override {
     const rpc::MemoryUse use = memory_use();
@@ -235,8 +235,8 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
   /// Armed while a flush is wanted in the next loop iteration. Declared before session_, which uses it.
   env::Timer next_iteration_{listener_.loop_, Callback<>::to<&ClientConnection::on_next_iteration>(this)};
   env::Timer reconnection_timer_{listener_.loop_, Callback<>::to<&ClientConnection::fail_reconnection>(this)};
-  rpc::ClientMemory::Charge idle_{listener_.memory_, Account::kept};
-  rpc::ClientMemory::Charge kept_{listener_.memory_, Account::kept};
+  rpc::ClientMemory::Charge idle_{listener_.memory_, remote_};
+  rpc::ClientMemory::Charge kept_{listener_.memory_, remote_};
   rpc::ClientMemory::Charge reserved_{listener_.memory_, Account::reserved};
   rpc::ClientMemory::Charge responses_{listener_.memory_, Account::responses};
   rpc::ClientMemory::Waiter reservation_{listener_.memory_, Account::reserved,
@@ -270,7 +270,7 @@ ClientListener::~ClientListener() {
 }
 
 threads::Client& ClientListener::on_accepted(std::unique_ptr<env::Stream> stream, std::string_view remote) {
-  const ConnectionLimit::Source source{.port = this, .host = std::string(remote.substr(0, remote.rfind(':')))};
+  const ConnectionLimit::Source source{.port = this, .host = std::string(env::host_of(remote))};
   const bool is_admitted = connections_.size() < max_connections_ &&
                            (shared_limit_ == nullptr || shared_limit_->make_room(source, clock_.now()));
   if (!is_admitted) {

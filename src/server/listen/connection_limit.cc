@@ -17,7 +17,8 @@ void ConnectionLimit::Slot::release() {
   }
 }
 
-ConnectionLimit::ConnectionLimit(std::function<bool()> has_memory) : has_memory_(std::move(has_memory)) {}
+ConnectionLimit::ConnectionLimit(std::function<bool(std::string_view)> has_memory)
+    : has_memory_(std::move(has_memory)) {}
 
 void ConnectionLimit::update(int descriptor_limit, std::size_t open_descriptors, std::size_t client_memory_bytes) {
   const auto ceiling = static_cast<std::size_t>(descriptor_ceilings(descriptor_limit).clients);
@@ -29,7 +30,7 @@ void ConnectionLimit::update(int descriptor_limit, std::size_t open_descriptors,
 }
 
 bool ConnectionLimit::make_room(const Source& source, Instant now) {
-  if (connections_ < max_connections_ && has_memory_()) {
+  if (connections_ < max_connections_ && has_memory_(source.host)) {
     spares_.clear();  // all connections are within the limit
     return true;
   }

@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/callback.h"
@@ -52,8 +53,8 @@ class ConnectionLimit {
     ConnectionLimit* limit_ = nullptr;
   };
 
-  /// `has_memory` returns true if the client memory has room for another connection.
-  explicit ConnectionLimit(std::function<bool()> has_memory);
+  /// `has_memory` returns true if the client memory has room for another connection from a host.
+  explicit ConnectionLimit(std::function<bool(std::string_view)> has_memory);
 
   /// `open_descriptors` includes those of the connections.
   void update(int descriptor_limit, std::size_t open_descriptors, std::size_t client_memory_bytes);
@@ -75,7 +76,7 @@ class ConnectionLimit {
   /// Null if no connection has to give way.
   [[nodiscard]] Slot* choose_displaced(const Source& source, Instant now) const;
 
-  const std::function<bool()> has_memory_;
+  const std::function<bool(std::string_view)> has_memory_;
   std::size_t connections_ = 0;
   std::size_t max_connections_ = 1;
   std::size_t max_spares_ = 1;

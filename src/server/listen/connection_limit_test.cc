@@ -26,7 +26,7 @@ class ConnectionLimitTest : public ::testing::Test {
 
   bool has_memory = true;
   Instant now{};
-  ConnectionLimit limit{[this] { return has_memory; }};
+  ConnectionLimit limit{[this](std::string_view) { return has_memory; }};
   std::deque<ConnectionLimit::Slot> slots;
   std::vector<std::uint64_t> displaced;
 };

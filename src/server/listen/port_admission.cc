@@ -94,7 +94,7 @@ void PortAdmission::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::Ht
   waiting.request = std::move(request);
   waiting.responder = std::move(responder);
   waiting.responder->set_producer(&waiting);
-  waiting.charge = {port_.memory, rpc::ClientMemory::Account::kept};
+  waiting.charge = {port_.memory, waiting.request.remote};
   waiting.charge.set(sizeof waiting);  // the connection counts the request's bytes
   admission_.enqueue({{}, waiting.request.remote}, demand, waiting.waiter,
                      Callback<Grant>::to<&WaitingRequest::on_admitted>(&waiting));

@@ -370,7 +370,8 @@ bool Connection::admit_watches(bool are_restored) {
     return true;
   }
   const std::size_t own_bytes = service_->held_bytes();
-  const bool has_room = are_restored ? memory->may_buffer(own_bytes) : memory->may_keep(own_bytes);
+  const std::string_view host = env::host_of(output_.remote());
+  const bool has_room = are_restored ? memory->may_buffer(own_bytes, host) : memory->may_keep(own_bytes, host);
   if (!has_room && front_end_.config_.on_refused_watch) {
     front_end_.config_.on_refused_watch(output_.remote());
   }

@@ -5,6 +5,7 @@
 
 #include "codec/proto_fields.h"
 #include "codec/varint.h"
+#include "env/address.h"
 #include "etcd/api/services/large_responses.h"
 
 namespace quorate::etcd {
@@ -231,7 +232,8 @@ void WatchStream::create(CreateRequest& request) {
     refusal = kCompacted;
   } else if (request.watch_id != 0 && by_id_.contains(request.watch_id)) {
     refusal = kDuplicateId;
-  } else if (api_.config.client_memory != nullptr && !api_.config.client_memory->may_keep(charge_.bytes())) {
+  } else if (api_.config.client_memory != nullptr &&
+             !api_.config.client_memory->may_keep(charge_.bytes(), env::host_of(call_.remote()))) {
     refusal = kTooManyWatchers;
   }
   if (!refusal.empty()) {

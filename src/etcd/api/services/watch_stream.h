@@ -123,7 +123,7 @@ class WatchStream final : public BidiStream, public WatchSink {
   [[nodiscard]] std::int64_t revision() const { return group_.service->store().revision(); }
 
   std::string user_;  ///< see user_name_of()
-  rpc::ClientMemory::Charge charge_{api_.config.client_memory, rpc::ClientMemory::Account::kept};
+  rpc::ClientMemory::HandlerCharge charge_{api_.config.client_memory, call_.remote()};
   std::unique_ptr<Queued> queued_;  ///< the stream is paused while it is set
   std::int64_t next_id_ = 0;
   std::map<std::int64_t, WatcherId> by_id_;

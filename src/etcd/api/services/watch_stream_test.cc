@@ -376,6 +376,15 @@ TEST_F(WatchTest, FullMemoryRefusesOnlyNewWatchers) {
   EXPECT_EQ(last().events_size(), 1);
 }
 
+TEST_F(WatchTest, AModestHostGetsAWatcherWhileAnotherFillsTheMemory) {
+  wire->output.address = "10.0.0.1:1";
+  open();
+  rpc::ClientMemory::Charge other(&memory, "10.0.0.2:1");
+  other.set(memory.limit_bytes());
+  send(create_of("k"));
+  EXPECT_TRUE(last().created() && !last().canceled());
+}
+
 TEST_F(WatchTest, ALargeResponseOnItsConnectionShortensTheKernelQueue) {
   open();
   send(create_of("k"));

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "env/address.h"
 #include "net/rpc/client_memory.h"
 
 namespace quorate::rpc {
@@ -190,7 +191,7 @@ void Http1Session::reserve_request() {
   }
   awaits_reservation_ = true;
   update_reading();
-  if (!memory->may_buffer(parser_.held_bytes())) {
+  if (!memory->may_buffer(parser_.held_bytes(), env::host_of(output_.remote()))) {
     refuse(503, kNoMemoryForRequest);
   }
 }

@@ -230,45 +230,22 @@ TEST_F(InboundFlowTest, AStreamKeepsNoReservationBetweenItsMessages) {
   EXPECT_EQ(session->memory_use().reserved, 0U);
 }
 
-TEST_F(InboundFlowTest, ACallCountsForItsHostUntilItEnds) {
+TEST_F(InboundFlowTest, BesideManyWatchesOnlyAModestHostOpensStreams) {
   socket.address = "10.0.0.1:1";
   connect();
-  for (int i = 0; i < 100; ++i) {
-    client.unary(kHoldPath, std::string(10'000, 'x'));
-  }
-  run();
-  EXPECT_NEAR(static_cast<double>(memory.buffered_by("10.0.0.1:2")), static_cast<double>(session->memory_use().kept),
-              kGuaranteedBytes);
-  EXPECT_EQ(memory.buffered_by("10.0.0.2:1"), 0U);
-  session.reset();
-  EXPECT_EQ(memory.buffered_by("10.0.0.1:2"), 0U);
-}
-
-TEST_F(InboundFlowTest, BesideManyWatchesOnlyAModestHostBuffersRequestsAndNoneOpensStreams) {
-  connect();
-  ClientMemory::Charge watches(&memory, ClientMemory::Account::kept);
-  watches.set(memory.share_bytes(ClientMemory::Account::kept));
   client.unary(kHoldPath, std::string(50'000, 'x'));
   run();
-  const std::int32_t modest = client.unary(kEchoPath, "x");
-  const std::int32_t stream = client.open(kChatPath);
-  run();
-  EXPECT_EQ(client.response(modest).status(), "0");
-  EXPECT_EQ(client.response(stream).status(), "8");
-  memory.buffered_by(socket.address) += kMemoryBytes / 16;
-  const std::int32_t greedy = client.unary(kEchoPath, "x");
-  run();
-  EXPECT_EQ(client.response(greedy).status(), "8");
-}
-
-TEST_F(InboundFlowTest, AHostIsRefusedEvenBeforeTheLoopHasCountedItsBytes) {
-  connect();
-  client.unary(kHoldPath, std::string(50'000, 'x'));
-  run();
-  memory.buffered_by(socket.address) += kMemoryBytes / 3 * 2;
-  const std::int32_t call = client.unary(kEchoPath, "x");
-  run();
-  EXPECT_EQ(client.response(call).status(), "8");
+  const auto statuses_beside = [this](std::string_view remote, std::size_t bytes) {
+    ClientMemory::Charge watches(&memory, remote);
+    watches.set(bytes);
+    const std::int32_t call = client.unary(kEchoPath, "x");
+    const std::int32_t stream = client.open(kChatPath);
+    run();
+    return std::string(client.response(call).status()) + "," + std::string(client.response(stream).status());
+  };
+  EXPECT_EQ(statuses_beside("10.0.0.1:2", kMemoryBytes / 4 * 3), "0,8");
+  EXPECT_EQ(statuses_beside("10.0.0.1:2", kMemoryBytes), "8,8");
+  EXPECT_EQ(statuses_beside("10.0.0.2:1", kMemoryBytes), "0,");
 }
 
 TEST_F(InboundFlowTest, RefusedCallsWhoseClientDoesNotReadCountAsItsBacklog) {

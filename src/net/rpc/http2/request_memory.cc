@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "env/address.h"
 
 namespace quorate::rpc {
 namespace {
@@ -22,29 +23,7 @@ MemoryUse RequestMemory::memory_use() const {
 void RequestMemory::recount(ServerCall& call) {
   const std::size_t unreserved = std::max(call.request_bytes(), call.reserved_bytes_) - call.reserved_bytes_;
   const std::size_t bytes = kCallBytes + call.header_bytes_ + unreserved;
-  set_buffered_bytes(buffered_bytes_ + bytes - std::exchange(call.buffered_bytes_, bytes));
-}
-
-// The host's counter changes in steps, so that threads rarely write to it.
-void RequestMemory::set_buffered_bytes(std::size_t bytes) {
-  const auto rounded = [](std::size_t size) { return size / kGuaranteedBytes * kGuaranteedBytes; };
-  const std::size_t change = rounded(bytes) - rounded(std::exchange(buffered_bytes_, bytes));  // may wrap around
-  if (host_bytes_ != nullptr && change != 0) {
-    host_bytes_->fetch_add(change, std::memory_order_relaxed);
-  }
-}
-
-// A call that waits holds its bytes for as long as its client wants, and needs no credentials. So a host must stop
-// before others are refused a watch. Only a modest host may buffer requests beyond that point.
-bool RequestMemory::leaves_room_for_other_hosts(bool lasts) const {
-  const std::size_t of_host = host_bytes_->load(std::memory_order_relaxed);
-  // The connection's own bytes count twice, so the largest connections of a host are refused first.
-  const std::size_t bytes = of_host + buffered_bytes_;
-  if (!lasts && bytes < memory_->limit_bytes() / 16) {
-    return true;
-  }
-  // may_keep() implies the second condition, but only once the loop has counted these bytes.
-  return memory_->may_keep(bytes) && of_host < memory_->share_bytes(ClientMemory::Account::kept) / 9 * 8;
+  buffered_bytes_ += bytes - std::exchange(call.buffered_bytes_, bytes);
 }
 
 std::string RequestMemory::memory_refusal(bool lasts) const {
@@ -55,7 +34,8 @@ std::string RequestMemory::memory_refusal(bool lasts) const {
   if (memory_ == nullptr || buffered_bytes_ <= kGuaranteedBytes) {
     return {};
   }
-  const bool fits = memory_->may_buffer(buffered_bytes_) && leaves_room_for_other_hosts(lasts);
+  const std::string_view host = env::host_of(output_.remote());
+  const bool fits = lasts ? memory_->may_keep(buffered_bytes_, host) : memory_->may_buffer(buffered_bytes_, host);
   return fits ? std::string() : std::string(kNoMemoryForRequest);
 }
 
@@ -63,7 +43,7 @@ void RequestMemory::forget(const ServerCall& call) {
   QUORATE_ASSERT(call.wanted_bytes_ == 0 && call.reserved_bytes_ == 0 && call.buffered_bytes_ <= buffered_bytes_,
                  "an ended call holds only its own bytes", call.wanted_bytes_, call.reserved_bytes_,
                  call.buffered_bytes_);
-  set_buffered_bytes(buffered_bytes_ - call.buffered_bytes_);
+  buffered_bytes_ -= call.buffered_bytes_;
 }
 
 void RequestMemory::survey(std::span<const std::unique_ptr<ServerCall>> calls) {

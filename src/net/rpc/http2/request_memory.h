@@ -6,10 +6,8 @@
 //   1. A message that is larger than the stream window is read only after its memory is reserved. The socket is never
 //      paused, so pings and small messages pass meanwhile.
 //   2. The totals are the sums over all calls.
-//   3. The requests of one host, on any number of connections, leave room for the watches and requests of others.
 // Owned by its InboundFlow.
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -26,11 +24,7 @@ namespace quorate::rpc {
 class RequestMemory {
  public:
   RequestMemory(Framing& framing, const ServerLimits& limits, Output& output)
-      : framing_(framing),
-        limits_(limits),
-        output_(output),
-        memory_(output.memory()),
-        host_bytes_(memory_ != nullptr ? &memory_->buffered_by(output.remote()) : nullptr) {}
+      : framing_(framing), limits_(limits), output_(output), memory_(output.memory()) {}
 
   /// Call it after the call's headers or request have changed.
   void recount(ServerCall& call);
@@ -50,16 +44,13 @@ class RequestMemory {
   [[nodiscard]] MemoryUse memory_use() const;
 
  private:
-  void set_buffered_bytes(std::size_t bytes);
-  [[nodiscard]] bool leaves_room_for_other_hosts(bool lasts) const;
   void request_reservations();
   void grant_first_reservation();
 
   Framing& framing_;
   const ServerLimits& limits_;
   Output& output_;
-  ClientMemory* const memory_;                  ///< may be null
-  std::atomic<std::size_t>* const host_bytes_;  ///< see ClientMemory::buffered_by(); null without `memory_`
+  ClientMemory* const memory_;         ///< may be null
   std::size_t buffered_bytes_ = 0;     ///< the memory of the calls, their headers, and requests without a reservation
   std::size_t reserved_bytes_ = 0;     ///< sum of ServerCall::reserved_bytes_ over all calls
   std::size_t incomplete_bytes_ = 0;   ///< MemoryUse::incomplete, at the last survey()

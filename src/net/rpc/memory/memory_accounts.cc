@@ -1,6 +1,7 @@
 #include "net/rpc/memory/memory_accounts.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -12,6 +13,8 @@ namespace {
 constexpr Duration kStallCheckInterval = std::chrono::seconds(1);
 /// Resumed waiters per account and loop iteration.
 constexpr std::size_t kWaitersAtATime = 256;
+/// A host is modest if the largest keeps this many times as much. Hosts of similar size do not push each other out.
+constexpr std::size_t kModestRatio = 8;
 
 /// The accounts that have waiters, in the order in which these are resumed.
 constexpr std::array kWaitingAccounts = {MemoryAccounts::Account::responses, MemoryAccounts::Account::reserved,
@@ -43,10 +46,38 @@ void MemoryAccounts::set_limit_bytes(std::size_t limit_bytes) {
   update();
 }
 
-void MemoryAccounts::change(Account account, std::size_t old_bytes, std::size_t new_bytes) {
-  std::atomic<std::size_t>& total = balance(account).bytes;
-  total.store(total.load(std::memory_order_relaxed) - old_bytes + new_bytes, std::memory_order_relaxed);
-  if (new_bytes < old_bytes) {
+MemoryAccounts::Charge::Charge(MemoryAccounts* memory, std::string_view remote) : memory_(memory) {
+  if (memory_ != nullptr) {
+    host_ = memory_->counter_of(env::host_of(remote));
+  }
+}
+
+MemoryAccounts::HandlerCharge::HandlerCharge(MemoryAccounts* memory, std::string_view remote)
+    : charge_(memory, remote), remote_(remote) {
+  if (memory != nullptr) {
+    place_ = memory->handler_charges_.insert(memory->handler_charges_.end(), this);
+  }
+}
+
+MemoryAccounts::HandlerCharge::~HandlerCharge() {
+  if (charge_.memory_ != nullptr) {
+    charge_.memory_->handler_charges_.erase(place_);
+  }
+}
+
+std::uint16_t MemoryAccounts::counter_of(std::string_view host) const {
+  return static_cast<std::uint16_t>(std::hash<std::string_view>()(host) % kept_by_host_.size());
+}
+
+void MemoryAccounts::change(const Charge& charge, std::size_t new_bytes) {
+  const auto update_total = [&](std::atomic<std::size_t>& total) {
+    total.store(total.load(std::memory_order_relaxed) - charge.bytes_ + new_bytes, std::memory_order_relaxed);
+  };
+  update_total(balance(charge.account_).bytes);
+  if (charge.host_) {
+    update_total(kept_by_host_[*charge.host_]);
+  }
+  if (new_bytes < charge.bytes_) {
     schedule_waiters();
   }
 }
@@ -194,17 +225,23 @@ void MemoryAccounts::resume_waiters(std::uint64_t) {
 // "Dynamic Queue Length Thresholds for Shared-Memory Packet Switches", section II).
 bool MemoryAccounts::is_below_threshold(std::size_t own_bytes, std::size_t threshold_bytes) const {
   const std::size_t limit = admitting_limit_bytes();
-  const std::size_t free_bytes =
-      std::min(excess_of(threshold_bytes, bytes(Account::kept)), excess_of(limit + margin_of(limit), bytes()));
-  return own_bytes / 8 < free_bytes;
+  const std::size_t kept = std::max(bytes(Account::kept), own_bytes);  // the loop counts a connection's bytes later
+  return own_bytes / 16 < std::min(excess_of(threshold_bytes, kept), excess_of(limit + margin_of(limit), bytes()));
 }
 
-bool MemoryAccounts::may_keep(std::size_t own_bytes) const {
-  return is_below_threshold(own_bytes, share_bytes(Account::kept));
+bool MemoryAccounts::is_modest(std::size_t own_bytes, std::string_view host) const {
+  const auto load = [](const std::atomic<std::size_t>& counter) { return counter.load(std::memory_order_relaxed); };
+  const std::size_t of_host = std::max(load(kept_by_host_[counter_of(host)]), own_bytes);
+  const auto is_much_larger = [&](const auto& other) { return load(other) / kModestRatio > of_host; };
+  return !host.empty() && std::ranges::any_of(kept_by_host_, is_much_larger);
 }
 
-bool MemoryAccounts::may_buffer(std::size_t own_bytes) const {
-  return is_below_threshold(own_bytes, limit_bytes() / 8 * 7);
+bool MemoryAccounts::may_keep(std::size_t own_bytes, std::string_view host) const {
+  return is_below_threshold(own_bytes, share_bytes(Account::kept)) || is_modest(own_bytes, host);
+}
+
+bool MemoryAccounts::may_buffer(std::size_t own_bytes, std::string_view host) const {
+  return is_below_threshold(own_bytes, limit_bytes() / 8 * 7) || is_modest(own_bytes, host);
 }
 
 // ---- closing
@@ -266,7 +303,7 @@ void MemoryAccounts::stop_flood() {
     return;
   }
   if (kept_excess > 0) {
-    close_largest(&Holder::kept_bytes, kept_excess + limit / 8, kGuaranteedBytes);
+    push_out(kept_excess + limit / 8);
   }
   if (response_excess > 0) {
     close_largest(&Holder::response_bytes, response_excess + limit / 8, kGuaranteedBytes);
@@ -288,11 +325,43 @@ void MemoryAccounts::close_largest(std::size_t (Holder::*size)() const, std::siz
       break;
     }
     wanted_bytes = excess_of(wanted_bytes, held);
-    ++cut_off_count_;
-    balance(Account::responses).overtaken_bytes = 0;  // the waiters were held up by this connection
-    report_(holder->remote(), held);
-    holder->cut_off();
+    close(*holder, held);
   }
+}
+
+void MemoryAccounts::push_out(std::size_t wanted_bytes) {
+  std::map<std::string_view, std::size_t> kept_by_handlers;
+  for (const HandlerCharge* each : handler_charges_) {
+    kept_by_handlers[each->remote_] += each->bytes();
+  }
+  struct Candidate {
+    Holder* holder = nullptr;
+    std::size_t held = 0;
+    std::size_t of_host = 0;  ///< what its host still keeps once the host's larger connections are closed
+  };
+  std::vector<Candidate> candidates;
+  for (Holder* each : holders_) {
+    if (const std::size_t held = each->kept_bytes() + kept_by_handlers[each->remote()]; held > 0) {
+      candidates.push_back({.holder = each, .held = held});
+    }
+  }
+  std::ranges::stable_sort(candidates, std::less<>(), &Candidate::held);
+  std::map<std::string_view, std::size_t> by_host;
+  for (Candidate& each : candidates) {
+    each.of_host = by_host[env::host_of(each.holder->remote())] += each.held;
+  }
+  std::ranges::stable_sort(candidates, std::greater<>(), &Candidate::of_host);
+  for (auto next = candidates.begin(); next != candidates.end() && wanted_bytes > 0; ++next) {
+    wanted_bytes = excess_of(wanted_bytes, next->held);
+    close(*next->holder, next->held);
+  }
+}
+
+void MemoryAccounts::close(Holder& holder, std::size_t held_bytes) {
+  ++cut_off_count_;
+  balance(Account::responses).overtaken_bytes = 0;  // the waiters were held up by this connection
+  report_(holder.remote(), held_bytes);
+  holder.cut_off();
 }
 
 }  // namespace quorate::rpc

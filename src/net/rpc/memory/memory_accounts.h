@@ -7,7 +7,8 @@
 //      Responses have a share that requests cannot take, and they drain without needing anything.
 //   2. The waiters of an account are resumed in order, and never from inside a call of their owner. If they name their
 //      hosts, the hosts take turns.
-//   3. A connection is closed only if it is too slow while memory is short, or if refusals have not stopped a flood.
+//   3. A connection is closed only if it is too slow while memory is short, if refusals have not stopped a flood,
+//      or if its host keeps the most while modest hosts need room.
 //   4. The total exceeds the limit by at most 16 MiB, and the last item of each account. share_bytes() has the sum.
 // Pure; a server uses it as rpc::ClientMemory. On the loop. Client threads may call the methods that say so.
 
@@ -17,6 +18,7 @@
 #include <cstdint>
 #include <functional>
 #include <list>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -52,11 +54,17 @@ class MemoryAccounts {
     Charge() = default;
     /// If `memory` is null, nothing is counted.
     Charge(MemoryAccounts* memory, Account account) : memory_(memory), account_(account) {}
+    /// Counts in the account `kept`, and for the host of the connection `remote`.
+    Charge(MemoryAccounts* memory, std::string_view remote);
     Charge(Charge&& other) noexcept
-        : memory_(other.memory_), account_(other.account_), bytes_(std::exchange(other.bytes_, 0)) {}
+        : memory_(other.memory_),
+          account_(other.account_),
+          host_(other.host_),
+          bytes_(std::exchange(other.bytes_, 0)) {}
     Charge& operator=(Charge other) noexcept {
       std::swap(memory_, other.memory_);
       std::swap(account_, other.account_);
+      std::swap(host_, other.host_);
       std::swap(bytes_, other.bytes_);
       return *this;
     }
@@ -64,16 +72,37 @@ class MemoryAccounts {
 
     void set(std::size_t bytes) {
       if (memory_ != nullptr && bytes != bytes_) {
-        memory_->change(account_, bytes_, bytes);
+        memory_->change(*this, bytes);
       }
       bytes_ = bytes;
     }
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
    private:
+    friend class MemoryAccounts;
     MemoryAccounts* memory_ = nullptr;
     Account account_ = Account::kept;
+    std::optional<std::uint16_t> host_;  ///< an index of kept_by_host_
     std::size_t bytes_ = 0;
+  };
+
+  /// Counts what a handler keeps for a connection, such as watchers. Closing the connection must free it.
+  class HandlerCharge {
+   public:
+    /// If `memory` is null, nothing is counted. `remote` names the connection, and must outlive the charge.
+    HandlerCharge(MemoryAccounts* memory, std::string_view remote);
+    ~HandlerCharge();
+    HandlerCharge(const HandlerCharge&) = delete;
+    HandlerCharge& operator=(const HandlerCharge&) = delete;
+
+    void set(std::size_t bytes) { charge_.set(bytes); }
+    [[nodiscard]] std::size_t bytes() const { return charge_.bytes(); }
+
+   private:
+    friend class MemoryAccounts;
+    Charge charge_;
+    const std::string_view remote_;
+    std::list<const HandlerCharge*>::iterator place_;
   };
 
   /// A place in the queue for any account but `kept`.
@@ -111,7 +140,7 @@ class MemoryAccounts {
     Holder& operator=(const Holder&) = delete;
 
     [[nodiscard]] virtual std::string_view remote() const = 0;
-    /// Without the memory of an idle connection.
+    /// Without what handlers keep for it.
     [[nodiscard]] virtual std::size_t kept_bytes() const = 0;
     /// Includes the bytes that it shares with others.
     [[nodiscard]] virtual std::size_t response_bytes() const = 0;
@@ -155,13 +184,14 @@ class MemoryAccounts {
 
   // ---- also for client threads
   /// True if a client that keeps `own_bytes` may add something that lasts, such as a watcher. A client that has little
-  /// is still admitted when one that has much is refused.
-  [[nodiscard]] bool may_keep(std::size_t own_bytes) const;
+  /// is still admitted when one that has much is refused. If it names its host, and that is modest, it is admitted even
+  /// without room: the largest host then gives way.
+  [[nodiscard]] bool may_keep(std::size_t own_bytes, std::string_view host = {}) const;
   /// The same for a connection that buffers `own_bytes` of requests. These may take more than lasting things.
-  [[nodiscard]] bool may_buffer(std::size_t own_bytes) const;
+  [[nodiscard]] bool may_buffer(std::size_t own_bytes, std::string_view host = {}) const;
   /// True if the account has used up its share.
   [[nodiscard]] bool is_short(Account account) const { return bytes(account) >= share_bytes(account); }
-  /// The size at which the account's users wait. For `kept`, the size at which may_keep() refuses everybody.
+  /// The size at which the account's users wait. For `kept`, the size at which only modest hosts may keep more.
   [[nodiscard]] std::size_t share_bytes(Account account) const;
   /// The share and the overdraft (service::MemoryWaiter) together. Not for `kept`.
   [[nodiscard]] std::size_t ceiling_bytes(Account account) const;
@@ -185,7 +215,9 @@ class MemoryAccounts {
   /// The limit under which the current total was admitted. A limit that falls does not turn that into a flood.
   [[nodiscard]] std::size_t admitting_limit_bytes() const;
   [[nodiscard]] bool is_below_threshold(std::size_t own_bytes, std::size_t threshold_bytes) const;
-  void change(Account account, std::size_t old_bytes, std::size_t new_bytes);
+  [[nodiscard]] bool is_modest(std::size_t own_bytes, std::string_view host) const;
+  [[nodiscard]] std::uint16_t counter_of(std::string_view host) const;
+  void change(const Charge& charge, std::size_t new_bytes);
   [[nodiscard]] bool can_resume(Account account) const;
   void schedule_waiters();
   /// Moves the waiters of the host that had the last turn to the end.
@@ -197,6 +229,9 @@ class MemoryAccounts {
   void stop_flood();
   /// Closes the largest holders by `size` until they add up to `wanted_bytes`, but none of at most `exempt_bytes`.
   void close_largest(std::size_t (Holder::*size)() const, std::size_t wanted_bytes, std::size_t exempt_bytes);
+  /// Closes the largest connection of the host that keeps the most, until `wanted_bytes` are free.
+  void push_out(std::size_t wanted_bytes);
+  void close(Holder& holder, std::size_t held_bytes);
 
   std::atomic<std::size_t> limit_bytes_;
   const env::Clock& clock_;
@@ -204,6 +239,9 @@ class MemoryAccounts {
   std::size_t max_write_bytes_ = SIZE_MAX;
   std::array<Balance, 4> balances_;
   std::list<Holder*> holders_;
+  std::list<const HandlerCharge*> handler_charges_;
+  /// The account `kept` by host. A few hosts share a counter by chance. Only the loop writes them.
+  std::array<std::atomic<std::size_t>, 1024> kept_by_host_{};
   env::Timer resume_timer_;
   env::Timer stall_timer_;
   /// Closed connections free their shared bytes only later. More are closed only if the total grows to this.
