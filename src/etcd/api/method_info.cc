@@ -19,8 +19,7 @@ Methods::Methods(std::span<const Method> table) : table_(table) {
                         .client_streams = row.traits.kind == CallKind::bidi_stream,
                         .server_streams = row.traits.kind != CallKind::unary,
                         .id = static_cast<std::uint32_t>(methods_.size()),
-                        .is_long_lived = row.traits.is_long_lived,
-                        .admits_itself = row.auth_policy != AuthPolicy::diagnosis});
+                        .is_long_lived = row.traits.is_long_lived});
     by_path_.emplace(row.path, &methods_.back());
     MethodStats& stats = stats_.emplace_back();
     stats.service = service_of(row.path);

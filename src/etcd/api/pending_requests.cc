@@ -60,11 +60,13 @@ Requests::Slot& Requests::occupy(Request&& request, Purpose purpose, Continuatio
 
 bool Requests::admit(Request& request, ByteView user, Continuation then) {
   service::Admission* const admission = request.api.config.admission;
-  if (admission == nullptr || request.grant || !request.call.method().admits_itself) {
+  const Method& method = request.api.methods.of(request.call);
+  // A diagnosis must not wait behind commands that wait for the cluster. The port has admitted its step.
+  if (admission == nullptr || request.grant || method.auth_policy == AuthPolicy::diagnosis) {
     return true;
   }
   const service::Admission::Client client{user, request.call.remote()};
-  const service::Admission::Demand demand = demand_of(request, request.api.methods.of(request.call));
+  const service::Admission::Demand demand = demand_of(request, method);
   request.grant = admission->try_admit(client, demand);
   if (request.grant) {
     return true;

@@ -24,6 +24,7 @@
 #include "node/health/brief_report.h"
 #include "node/health/evaluation.h"
 #include "server/client_port.h"
+#include "server/listen/call_admission.h"
 #include "server/members/can_stop.h"
 #include "server/metrics/debug_vars.h"
 #include "server/metrics/node_metrics.h"
@@ -77,6 +78,7 @@ struct EtcdService::FrontEnd {
   std::unique_ptr<Api> api;
   std::unique_ptr<http::HttpEndpoints> pages;
   std::unique_ptr<MonitoringEndpoints> monitoring_endpoints;
+  std::unique_ptr<server::CallAdmission> gateway_calls;
   std::unique_ptr<gateway::Gateway> gateway;
   std::unique_ptr<rpc::HttpHandler> operator_page;  ///< null without a web UI
   std::unique_ptr<ZnodeUiAccess> tree_page;
@@ -215,7 +217,9 @@ Status EtcdService::listen() {
   }
   rpc::HttpHandler* http = front_end_->pages.get();
   if (options_.json_gateway) {
-    front_end_->gateway = std::make_unique<gateway::Gateway>(*front_end_->api, *http, loop, loop);
+    front_end_->gateway_calls =
+        std::make_unique<server::CallAdmission>(*front_end_->api, context_.admission, &context_.client_memory, loop);
+    front_end_->gateway = std::make_unique<gateway::Gateway>(*front_end_->gateway_calls, *http, loop, loop);
     http = front_end_->gateway.get();
   }
   const server::ClientOptions reachable = store_->standby().is_active() && !options_.standby_urls.empty()

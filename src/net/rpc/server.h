@@ -60,9 +60,6 @@ struct Method {
   /// True if a call may last as long as its client wants, such as a wait for a lock. Streaming calls are always
   /// long-lived.
   bool is_long_lived = false;
-  /// True if the Handler passes each request through the node's admission, because it knows the user and the cost.
-  /// Otherwise the port does so before on_message(). Until then, the Handler must not keep the call.
-  bool admits_itself = false;
 };
 
 /// Receives the calls. Implemented by the layer above, called on the loop.

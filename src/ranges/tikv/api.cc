@@ -121,11 +121,7 @@ Api::Api(Context context, PdMember self, rpc::Handler* etcd, std::size_t max_etc
 
 void Api::add_method(const std::string& path, CallKind kind, bool is_stream) {
   const auto id = static_cast<std::uint32_t>(kinds_.size());
-  methods_[path] = {.path = path,
-                    .client_streams = is_stream,
-                    .server_streams = is_stream,
-                    .id = id,
-                    .admits_itself = std::holds_alternative<const Command*>(kind)};
+  methods_[path] = {.path = path, .client_streams = is_stream, .server_streams = is_stream, .id = id};
   kinds_.push_back(kind);
 }
 

@@ -45,43 +45,6 @@ class PortAdmission::Page {
   const std::list<Grant>::iterator grant_;
 };
 
-// ---- gRPC
-
-void PortAdmission::on_message(rpc::Call& call, Buffer message) {
-  if (const rpc::Method& method = call.method(); method.admits_itself || method.client_streams) {
-    port_.handler.on_message(call, std::move(message));
-    return;
-  }
-  const Admission::Client client{call.peer_common_name(), call.remote()};
-  if (Grant grant = admission_.try_admit(client, kCallDemand)) {
-    serve(call, std::move(message), std::move(grant));
-    return;
-  }
-  WaitingCall& waiting = calls_[&call];
-  waiting.owner = this;
-  waiting.call = &call;
-  waiting.message = std::move(message);
-  admission_.enqueue(client, kCallDemand, waiting.waiter, Callback<Grant>::to<&WaitingCall::on_admitted>(&waiting));
-}
-
-void PortAdmission::WaitingCall::on_admitted(std::uint64_t, Grant grant) {
-  const auto keeps_this_alive = owner->calls_.extract(call);
-  owner->serve(*call, std::move(message), std::move(grant));
-}
-
-void PortAdmission::serve(rpc::Call& call, Buffer message, Grant grant) {
-  const Instant began = clock_.now();
-  port_.handler.on_message(call, std::move(message));
-  grant.permit.settle(clock_.now() - began);
-}
-
-void PortAdmission::on_call_gone(rpc::Call& call) {
-  calls_.erase(&call);
-  port_.handler.on_call_gone(call);
-}
-
-// ---- HTTP
-
 void PortAdmission::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) {
   const Admission::Demand& demand = is_page(request.target) ? kPageDemand : kCallDemand;
   if (Grant grant = admission_.try_admit({{}, request.remote}, demand)) {

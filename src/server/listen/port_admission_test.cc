@@ -113,35 +113,20 @@ TEST_F(PortAdmissionTest, ARequestWhoseClientLeftIsNotServed) {
   EXPECT_EQ(admission.waiting(), 0U);
 }
 
-TEST_F(PortAdmissionTest, TheMessagesOfStreamsPassAtOnce) {
-  method.client_streams = true;
+TEST_F(PortAdmissionTest, TheCallsOfThePortWaitForAdmission) {
   const threads::GrpcPort admitted = port->admitted_port();
-  rpc::testing::Wire wire(admitted.handler, admitted.http);
-  for (int i = 0; i < 10; ++i) {
-    wire.client.send(wire.client.open(method.path), "x");
-  }
-  wire.run();
-  EXPECT_EQ(served_calls, 10);
-}
-
-TEST_F(PortAdmissionTest, CallsAreServedInTurnsUnlessTheirHandlerAdmitsThem) {
-  const threads::GrpcPort admitted = port->admitted_port();
-  for (const bool admits_itself : {false, true}) {
-    method.admits_itself = admits_itself;
-    served_calls = 0;
-    {
-      rpc::testing::Wire wire(admitted.handler, admitted.http);
-      for (int i = 0; i < 10; ++i) {
-        (void)wire.client.unary(method.path, "x");
-      }
-      wire.run();
-      EXPECT_EQ(served_calls, admits_itself ? 10 : 1);
-      iterate();
+  {
+    rpc::testing::Wire wire(admitted.handler, admitted.http);
+    for (int i = 0; i < 10; ++i) {
+      (void)wire.client.unary(method.path, "x");
     }
-    loop.pass(1s);
-    EXPECT_EQ(served_calls, admits_itself ? 10 : 2);
-    EXPECT_EQ(open_calls, 0);
+    wire.run();
+    EXPECT_EQ(served_calls, 1);
+    iterate();
   }
+  loop.pass(1s);
+  EXPECT_EQ(served_calls, 2);
+  EXPECT_EQ(open_calls, 0);
 }
 
 }  // namespace

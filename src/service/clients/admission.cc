@@ -33,6 +33,7 @@ Admission::Admission(env::Loop& loop, const env::Clock& clock, rpc::MemoryAccoun
       passwords_(with_fixed_window(kPasswordWindow), loop, clock),
       tasks_({.min_window = kTaskWindow, .max_window = kTaskWindow, .quantum = kTaskWindow}, loop, clock),
       calls_({}, loop, clock),
+      messages_({}, loop, clock),
       pages_(with_fixed_window(kPageWindow), loop, clock) {}
 
 FairQueue& Admission::queue_of(Kind kind) {
@@ -45,6 +46,7 @@ FairQueue& Admission::queue_of(Kind kind) {
     case Kind::password: return passwords_;
     case Kind::task: return tasks_;
     case Kind::call: return calls_;
+    case Kind::message: return messages_;
     case Kind::page: return pages_;
   }
   return requests_;
@@ -52,7 +54,7 @@ FairQueue& Admission::queue_of(Kind kind) {
 
 std::size_t Admission::waiting() const {
   return requests_.waiting() + scans_.waiting() + chunks_.waiting() + renewals_.waiting() + commands_.waiting() +
-         passwords_.waiting() + tasks_.waiting() + calls_.waiting() + pages_.waiting();
+         passwords_.waiting() + tasks_.waiting() + calls_.waiting() + messages_.waiting() + pages_.waiting();
 }
 
 bool Admission::has_backlog(const Client& client, Kind kind) {
@@ -78,6 +80,7 @@ bool Admission::has_room_for_page(const Demand& demand, std::string_view connect
 }
 
 Admission::Grant Admission::try_admit(const Client& client, const Demand& demand) {
+  ++demand_count_;
   const std::size_t write_bytes = bytes_of(demand, Account::writes);
   const std::size_t response_bytes = bytes_of(demand, Account::responses);
   if (!has_room(Account::writes, write_bytes) || !has_room(Account::responses, response_bytes)) {

@@ -40,6 +40,7 @@ class Admission {
     password,  ///< a step of a login on another thread, such as a hash
     task,      ///< a call without an estimate that waits for the cluster, such as a split
     call,      ///< one step of a handler that has no estimate, such as a probe
+    message,   ///< the same for a message of a stream
     page,      ///< a report that may be large, such as the metrics
   };
   static constexpr Duration kCostOfPassword = std::chrono::milliseconds(50);
@@ -112,6 +113,8 @@ class Admission {
   [[nodiscard]] bool has_backlog(const Client& client, Kind kind);
   /// The number of requests that wait for their turn.
   [[nodiscard]] std::size_t waiting() const;
+  /// Grows whenever try_admit() is asked for a Demand.
+  [[nodiscard]] std::uint64_t demand_count() const { return demand_count_; }
 
   ClientUsage usage;
 
@@ -134,7 +137,9 @@ class Admission {
   FairQueue passwords_;
   FairQueue tasks_;
   FairQueue calls_;
+  FairQueue messages_;
   FairQueue pages_;
+  std::uint64_t demand_count_ = 0;
 };
 
 }  // namespace quorate::service

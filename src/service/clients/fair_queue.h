@@ -57,6 +57,11 @@ class FairQueue {
     /// Reports what the request has cost beyond its estimate. The flow's next requests are expected to do the same.
     /// The request lingers from now on.
     void settle(Duration surplus);
+    /// Reports that the request has cost nothing, because another permit pays for it.
+    void waive() {
+      held_.estimate = {};
+      settle({});
+    }
     /// Call it if the client has cancelled the request, which may run anyway. The queue keeps the permit for as long as
     /// that may take.
     void abandon();

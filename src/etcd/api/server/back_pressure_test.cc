@@ -26,13 +26,12 @@ struct CountingCall final : rpc::Call {
   void begin_message(std::size_t) override {}
   void add_part(Buffer part) override { bytes += part.size(); }
   std::size_t unsent_bytes() const override { return 0; }
-  void pause_messages() override { is_paused = true; }
-  void resume_messages() override { is_paused = false; }
+  void pause_messages() override {}
+  void resume_messages() override {}
   void finish(rpc::Code the_code, std::string_view) override { code = the_code; }
 
   const rpc::Method& called;
   std::size_t bytes = 0;
-  bool is_paused = false;
   std::optional<rpc::Code> code;
 };
 
@@ -135,47 +134,6 @@ TEST_F(BackPressureTest, AReadThatIsSmallForTheOverdraftPassesThoseThatWait) {
   run();
 }
 
-TEST_F(BackPressureTest, TheRequestsOfAWatchStreamWaitForAdmission) {
-  CountingCall& watch = call("Watch/Watch", watch_request("k"));
-  for (int i = 0; i < 1000 && !watch.is_paused; ++i) {
-    api.on_message(watch, watch_request("k"));
-  }
-  ASSERT_TRUE(watch.is_paused);
-  const std::size_t bytes = watch.bytes;
-  run();
-  EXPECT_GT(watch.bytes, bytes);
-  EXPECT_FALSE(watch.is_paused);
-}
-
-TEST_F(BackPressureTest, TheEndOfALargeRevisionResumesNoStreamWhoseRequestWaits) {
-  fill(4000, 1000);
-  etcdserverpb::WatchRequest with_values;
-  ASSERT_TRUE(with_values.ParseFromString(std::string(watch_request("k", "l").view())));
-  with_values.mutable_create_request()->set_prev_kv(true);
-  CountingCall& watch = call("Watch/Watch", Buffer::adopt(with_values.SerializeAsString()));
-  run();
-  // Other calls of the same client keep the stream's next request in the queue.
-  struct HeldGrants {
-    void add(std::uint64_t, service::Admission::Grant grant) { grants.push_back(std::move(grant)); }
-    std::vector<service::Admission::Grant> grants;
-  } held;
-  std::deque<service::Admission::Waiter> others(1000);
-  const auto keep = Callback<service::Admission::Grant>::to<&HeldGrants::add>(&held);
-  for (service::Admission::Waiter& other : others) {
-    admission.enqueue({"", watch.remote()}, {service::Admission::Kind::call, std::chrono::seconds(1)}, other, keep);
-  }
-  api.on_message(watch, watch_request("a"));
-  ASSERT_TRUE(watch.is_paused);
-  call("KV/DeleteRange", encode_request(wire::DeleteRangeRequest{.key = "k", .range_end = "l"}));
-  run();
-  ASSERT_GT(watch.bytes, 4000U * 1000);
-  EXPECT_TRUE(watch.is_paused);
-  others.clear();
-  held.grants.clear();
-  run();
-  EXPECT_FALSE(watch.is_paused);
-}
-
 TEST_F(BackPressureTest, AnOperatorsCallKeepsItsGrantAfterItsClientHasLeft) {
   const Buffer request = Buffer::adopt(service::encode_operator_request("check", {}));
   for (int i = 0; i < 2000; ++i) {
@@ -234,9 +192,6 @@ TEST_F(BackPressureTest, WatchersAreChargedWhatTheyAllocate) {
             call("Watch/Watch", request);
           } else {
             api.on_message(calls.back(), request);
-          }
-          if (calls.back().is_paused) {
-            cluster.pass(std::chrono::milliseconds(1));
           }
         }
         expect_true_charge(memory.bytes() - charged, fakes::heap_in_use_bytes() - allocated);

@@ -12,8 +12,6 @@ namespace quorate::etcd {
 namespace {
 
 constexpr std::size_t kMaxUnsentBytes = 256U << 10;
-// A larger request is not queued, because nothing would count its bytes. Its work is small for its size.
-constexpr std::size_t kMaxQueuedBytes = 512;
 constexpr std::int64_t kNoWatcher = -1;
 // A response is fragmented once it exceeds --max-request-bytes by this much.
 constexpr std::size_t kMessageOverhead = 512U << 10;
@@ -91,28 +89,9 @@ void WatchStream::add_watches(service::UsageTables& watches, std::size_t samples
 // ---- requests
 
 void WatchStream::on_message(rpc::Call&, Buffer bytes) {
-  QUORATE_ASSERT(queued_ == nullptr, "a stream is paused while its request waits", by_id_.size());
-  std::optional<Message> message = parse(bytes);
-  if (!message) {
+  if (const std::optional<Message> message = parse(bytes); !message || !serve(*message)) {
     finish(kMalformed);
-    return;
   }
-  service::Admission* const admission = api_.config.admission;
-  if (admission == nullptr || message->body.size() > kMaxQueuedBytes) {
-    serve_admitted(*message, {});
-    return;
-  }
-  constexpr service::Admission::Demand kStep{service::Admission::Kind::call, service::kCostOfRead};
-  const service::Admission::Client client{user_, call_.remote()};
-  if (service::Admission::Grant grant = admission->try_admit(client, kStep)) {
-    serve_admitted(*message, std::move(grant));
-    return;
-  }
-  queued_ = std::make_unique<Queued>();
-  queued_->message = {message->kind, Buffer::copy_of(message->body.view())};  // without any padding
-  call_.pause_messages();
-  admission->enqueue(client, kStep, queued_->waiter,
-                     Callback<service::Admission::Grant>::to<&WatchStream::on_admitted>(this));
 }
 
 std::optional<WatchStream::Message> WatchStream::parse(const Buffer& bytes) {
@@ -126,24 +105,6 @@ std::optional<WatchStream::Message> WatchStream::parse(const Buffer& bytes) {
     }
   }
   return fields.ok() ? std::optional(std::move(message)) : std::nullopt;
-}
-
-void WatchStream::on_admitted(std::uint64_t, service::Admission::Grant grant) {
-  const std::unique_ptr<Queued> queued = std::move(queued_);
-  if (transfer_ == nullptr) {  // a transfer pauses the stream too
-    call_.resume_messages();
-  }
-  serve_admitted(queued->message, std::move(grant));
-}
-
-/// The time is measured, because a progress request visits all watchers of the stream.
-void WatchStream::serve_admitted(const Message& message, service::Admission::Grant grant) {
-  const Instant began = api_.clock.now();
-  if (serve(message)) {
-    grant.permit.settle(api_.clock.now() - began);
-  } else {
-    finish(kMalformed);
-  }
 }
 
 bool WatchStream::serve(const Message& message) {
@@ -412,9 +373,7 @@ void WatchStream::end_transfer() {
   for (const Control& control : controls) {
     send_control(control);
   }
-  if (queued_ == nullptr) {
-    call_.resume_messages();
-  }
+  call_.resume_messages();
 }
 
 /// A client that does not read must not delay a compaction forever. When it resumes its watch, it learns of the

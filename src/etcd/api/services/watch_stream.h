@@ -90,16 +90,8 @@ class WatchStream final : public BidiStream, public WatchSink {
     Kind kind = unknown;
     Buffer body;
   };
-  /// A request that waits for admission.
-  struct Queued {
-    Message message;
-    service::Admission::Waiter waiter;
-  };
 
   [[nodiscard]] static std::optional<Message> parse(const Buffer& bytes);
-  void on_admitted(std::uint64_t, service::Admission::Grant grant);
-  /// May end the stream.
-  void serve_admitted(const Message& message, service::Admission::Grant grant);
   /// Returns false if the message is malformed.
   [[nodiscard]] bool serve(const Message& message);
   [[nodiscard]] static bool parse_create(ByteView message, CreateRequest& out);
@@ -124,7 +116,6 @@ class WatchStream final : public BidiStream, public WatchSink {
 
   std::string user_;  ///< see user_name_of()
   rpc::ClientMemory::HandlerCharge charge_{api_.config.client_memory, call_.remote()};
-  std::unique_ptr<Queued> queued_;  ///< the stream is paused while it is set
   std::int64_t next_id_ = 0;
   std::map<std::int64_t, WatcherId> by_id_;
   std::unordered_map<WatcherId, Watcher> by_hub_id_;
