@@ -477,9 +477,7 @@ void Daemon::close() {
 // ---- running --------------------------------------------------------------------------------------------
 
 Status Daemon::run() {
-  // A member passes on a third of what a leader takes at once. A busy leader would refuse further writes, and they
-  // would fill the link to it again and again.
-  client_memory_.set_max_write_bytes(node_->options().service.max_pending_bytes / 12);
+  client_memory_.set_max_write_bytes(node_->options().service.max_forwarded_bytes());
   resource_monitor_ = std::make_unique<ResourceMonitor>(options_, loop_, node_->host(), client_memory_, connections_);
   tick_audit_log(0);
   watch_for_stop(0);

@@ -22,6 +22,9 @@ struct ServiceConfig {
   std::size_t max_request_bytes = 1'572'864;
   std::size_t max_pending_requests = 20'000;
   std::size_t max_pending_bytes = 256U << 20;
+  /// The bytes of large writes that a member passes on at once: a third of what a leader takes. A busy leader would
+  /// refuse further writes, and they would fill the link to it again and again.
+  [[nodiscard]] std::size_t max_forwarded_bytes() const { return max_pending_bytes / 12; }
   RequestBudget* request_budget = nullptr;  ///< shared by all groups of the node; null if there is only one group
   /// If more entries than this are committed but not yet applied, writes are throttled or refused.
   std::uint64_t max_unapplied_entries = 5'000;

@@ -28,7 +28,7 @@ class AbandonedRequests {
     }
     requests_.emplace(request.number, request.bytes);
     bytes_ += request.bytes.size();
-    while (bytes_ > context_.config.max_pending_bytes / 12) {
+    while (bytes_ > context_.config.max_forwarded_bytes()) {
       bytes_ -= requests_.extract(requests_.begin()).mapped().size();
     }
     timer_.arm(context_.clock.now() + context_.config.request_timeout);
