@@ -14,6 +14,8 @@ import pytest
 
 from etcd_client import Client, pb
 from processes import BINARY, Cluster, consensus, wait_for
+from ranges import RangeCluster
+from raw_client import decode, encode
 
 FOR_EVERY_PROTOCOL = False
 
@@ -402,6 +404,30 @@ def test_a_member_that_catches_up_gives_strangers_nothing(cluster):
     wait_for(lambda: code_of(lambda: root.call("Cluster", "MemberAdd", add, pb.MemberAddResponse))[0] == "OK", 60,
              "the links are old enough for a new member")
     assert strangers_successes(new, voter) == []
+
+
+def test_a_member_that_has_missed_auth_enable_runs_no_command_of_a_stranger(tmp_path):
+    """Without a quorum it cannot learn that the caller is not root."""
+    def result_of(method, call):
+        try:
+            response = decode(Client(stale.endpoint).channel.unary_unary(f"/quorate.v1.Operator/{method}")(encode([(1, call)]), timeout=60))
+        except grpc.RpcError as error:
+            return error.code()
+        return b"".join(response[3]).decode()
+
+    commands = [b"ranges/read-set-aside", b"ranges/delete-set-aside", b"ranges/dump", b"ranges/order", b"ranges/plan", b"ranges/hot-keys", b"replicas/compare"]
+    with RangeCluster(tmp_path / "c", 3, ["--bcrypt-cost=4"]) as cluster, concurrent.futures.ThreadPoolExecutor(len(commands)) as pool:
+        first, stale = Client(cluster.start().nodes[0].endpoint), cluster.nodes[2]
+        wait_for(lambda: all(node.cluster_version() >= 1 for node in cluster.nodes), 20, "the cluster has a version")
+        stale.stop()
+        add_user(first, "root", "root")
+        auth(first, "AuthEnable")
+        cluster.kill_all()
+        stale.start()
+        wait_for(lambda: result_of("Inspect", b"ranges/set-aside") == "", 60, "it lets a stranger inspect it")
+        for call in commands:
+            assert "needs the method" in result_of("Inspect", call)
+        assert set(pool.map(lambda call: result_of("Command", call), commands)) == {grpc.StatusCode.UNAVAILABLE}
 
 
 def test_a_watch_outlives_its_token(tmp_path):
