@@ -24,7 +24,7 @@ ResourceMonitor::ResourceMonitor(const ServerOptions& options, posix::EventLoop&
 void ResourceMonitor::measure_memory(std::uint64_t) {
   const node::MemoryReading reading{.data_bytes = host_.conditions().data_memory().used,
                                     .client_bytes = memory_.bytes(),
-                                    .kept_bytes = memory_.bytes(rpc::ClientMemory::Account::kept),
+                                    .kept_bytes = memory_.lasting_bytes(),
                                     .client_limit_bytes = memory_.limit_bytes(),
                                     .resident_bytes = posix::anonymous_memory_bytes(),
                                     .machine_bytes = posix::machine_memory_bytes()};

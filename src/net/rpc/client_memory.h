@@ -1,9 +1,11 @@
 #pragma once
-// The memory accounts of a server's clients, together with the responses that its connections share. Several threads
-// write these, so they are no part of the pure MemoryAccounts.
+// The memory accounts of a server's clients, together with what its connections count in common: shared responses, and
+// transient requests. Several threads write these, so they are no part of the pure MemoryAccounts.
 //
 // Owned by the daemon, on the loop. It outlives the listeners.
 
+#include <algorithm>
+#include <atomic>
 #include <cstddef>
 
 #include "net/rpc/memory/memory_accounts.h"
@@ -17,11 +19,20 @@ class ClientMemory final : public MemoryAccounts {
 
   /// The large parts of responses. They count in the account `responses`. Also for client threads.
   [[nodiscard]] SharedBytes& shared() { return shared_; }
+  /// The part of the account `kept` that is HTTP/2 requests which will soon be served. It may be a second old. Also for
+  /// client threads.
+  [[nodiscard]] std::atomic<std::size_t>& transient_bytes() { return transient_bytes_; }
+  /// The rest of that account.
+  [[nodiscard]] std::size_t lasting_bytes() const {
+    const std::size_t kept = bytes(Account::kept);
+    return kept - std::min(kept, transient_bytes_.load(std::memory_order_relaxed));
+  }
 
  private:
   [[nodiscard]] std::size_t shared_bytes() const override { return shared_.bytes(); }
 
   SharedBytes shared_;
+  std::atomic<std::size_t> transient_bytes_ = 0;
 };
 
 }  // namespace quorate::rpc

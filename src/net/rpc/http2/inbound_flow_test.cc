@@ -230,6 +230,23 @@ TEST_F(InboundFlowTest, AStreamKeepsNoReservationBetweenItsMessages) {
   EXPECT_EQ(session->memory_use().reserved, 0U);
 }
 
+TEST_F(InboundFlowTest, RequestsAreTransientButOpenStreamsLast) {
+  connect();
+  const std::int32_t stream = client.open(kChatPath);
+  run();
+  EXPECT_EQ(memory.transient_bytes(), 0U);
+  const std::size_t lasting = session->memory_use().kept;
+  client.unary(kHoldPath, std::string(10'000, 'x'));
+  client.send_raw(stream, testing::framed(std::string(20'000, 'x')).substr(0, 10'000));
+  run();
+  ClientMemory::Charge counted(&memory, ClientMemory::Account::kept);
+  EXPECT_EQ(memory.lasting_bytes(), 0U);
+  counted.set(session->memory_use().kept);
+  EXPECT_EQ(memory.lasting_bytes(), lasting);
+  session.reset();
+  EXPECT_EQ(memory.transient_bytes(), 0U);
+}
+
 TEST_F(InboundFlowTest, BesideManyWatchesOnlyAModestHostOpensStreams) {
   socket.address = "10.0.0.1:1";
   connect();

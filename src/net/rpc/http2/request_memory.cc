@@ -49,10 +49,14 @@ void RequestMemory::forget(const ServerCall& call) {
 void RequestMemory::survey(std::span<const std::unique_ptr<ServerCall>> calls) {
   std::size_t buffered = 0;
   std::size_t reserved = 0;
+  std::size_t transient = 0;
   incomplete_bytes_ = 0;
   for (const std::unique_ptr<ServerCall>& call : calls) {
     buffered += call->buffered_bytes_;
     reserved += call->reserved_bytes_;
+    const bool lasts = call->method_ != nullptr && !call->is_short_lived();
+    const std::size_t lasting = lasts ? kCallBytes + call->header_bytes_ + call->kept_bytes_ : 0;
+    transient += call->buffered_bytes_ - std::min(call->buffered_bytes_, lasting);
     QUORATE_ASSERT((call->wanted_bytes_ > 0) == unreserved_.contains(call->stream_),
                    "a call with a closed window waits for its reservation", call->stream_, call->wanted_bytes_);
     if (call->waits_for_client()) {
@@ -63,6 +67,14 @@ void RequestMemory::survey(std::span<const std::unique_ptr<ServerCall>> calls) {
   }
   QUORATE_ASSERT(buffered == buffered_bytes_ && reserved == reserved_bytes_, "the totals are the sums over the calls",
                  buffered, buffered_bytes_, reserved, reserved_bytes_);
+  set_transient_bytes(transient);
+}
+
+void RequestMemory::set_transient_bytes(std::size_t bytes) {
+  const std::size_t change = bytes - std::exchange(transient_bytes_, bytes);  // may wrap around
+  if (memory_ != nullptr && change != 0) {
+    memory_->transient_bytes().fetch_add(change, std::memory_order_relaxed);
+  }
 }
 
 // ---- reservations

@@ -25,6 +25,9 @@ class RequestMemory {
  public:
   RequestMemory(Framing& framing, const ServerLimits& limits, Output& output)
       : framing_(framing), limits_(limits), output_(output), memory_(output.memory()) {}
+  ~RequestMemory() { set_transient_bytes(0); }
+  RequestMemory(const RequestMemory&) = delete;
+  RequestMemory& operator=(const RequestMemory&) = delete;
 
   /// Call it after the call's headers or request have changed.
   void recount(ServerCall& call);
@@ -44,6 +47,7 @@ class RequestMemory {
   [[nodiscard]] MemoryUse memory_use() const;
 
  private:
+  void set_transient_bytes(std::size_t bytes);
   void request_reservations();
   void grant_first_reservation();
 
@@ -54,6 +58,7 @@ class RequestMemory {
   std::size_t buffered_bytes_ = 0;     ///< the memory of the calls, their headers, and requests without a reservation
   std::size_t reserved_bytes_ = 0;     ///< sum of ServerCall::reserved_bytes_ over all calls
   std::size_t incomplete_bytes_ = 0;   ///< MemoryUse::incomplete, at the last survey()
+  std::size_t transient_bytes_ = 0;    ///< its part of ClientMemory::transient_bytes(), at the last survey()
   std::set<std::int32_t> unreserved_;  ///< streams that wait for a reservation
   bool awaits_reservation_ = false;    ///< Output::reserve() has returned false, and on_reserved() is due
 };
