@@ -100,7 +100,7 @@ std::size_t MemoryAccounts::bytes() const {
 //                                     F
 //
 // The total can still pass the limit: `kept` may grow after the others have filled, each share is at least a sixteenth
-// of the limit, and some responses cannot wait. margin_of() bounds that.
+// of the limit, and some responses cannot wait. margin_of() bounds that, and stop_flood() bounds the modest hosts.
 std::size_t MemoryAccounts::share_bytes(Account account) const {
   if (account == Account::writes) {
     return max_write_bytes_;

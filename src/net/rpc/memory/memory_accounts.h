@@ -9,7 +9,7 @@
 //      hosts, the hosts take turns.
 //   3. A connection is closed only if it is too slow while memory is short, if refusals have not stopped a flood,
 //      or if its host keeps the most while modest hosts need room.
-//   4. The total exceeds the limit by at most 16 MiB, and the last item of each account. share_bytes() has the sum.
+//   4. The shares and their overdrafts fit into what `kept` leaves. share_bytes() has the sum, and its exceptions.
 // Pure; a server uses it as rpc::ClientMemory. On the loop. Client threads may call the methods that say so.
 
 #include <array>
