@@ -19,17 +19,18 @@ class ClientMemory final : public MemoryAccounts {
 
   /// The large parts of responses. They count in the account `responses`. Also for client threads.
   [[nodiscard]] SharedBytes& shared() { return shared_; }
-  /// The part of the account `kept` that is HTTP/2 requests which will soon be served. It may be a second old. Also for
-  /// client threads.
+  /// The part of the account `kept` that is HTTP/2 requests which will soon be served. A new stream counts for a
+  /// second. Also for client threads.
   [[nodiscard]] std::atomic<std::size_t>& transient_bytes() { return transient_bytes_; }
   /// The rest of that account.
   [[nodiscard]] std::size_t lasting_bytes() const {
     const std::size_t kept = bytes(Account::kept);
-    return kept - std::min(kept, transient_bytes_.load(std::memory_order_relaxed));
+    return kept - std::min(kept, request_bytes());
   }
 
  private:
   [[nodiscard]] std::size_t shared_bytes() const override { return shared_.bytes(); }
+  [[nodiscard]] std::size_t request_bytes() const override { return transient_bytes_.load(std::memory_order_relaxed); }
 
   SharedBytes shared_;
   std::atomic<std::size_t> transient_bytes_ = 0;

@@ -134,13 +134,13 @@ TEST_F(ClientMemoryTest, AConnectionIsRefusedEvenBeforeTheLoopHasCountedItsBytes
   EXPECT_FALSE(memory_.may_buffer(kLimitBytes / 100 * 83, "a"));
 }
 
-TEST_F(ClientMemoryTest, WithoutRoomOnlyAHostWithAnEighthOfTheLargestGetsIn) {
+TEST_F(ClientMemoryTest, WithoutRoomOnlyAHostWithAQuarterOfTheLargestGetsIn) {
   const Keeper first(memory_, "a:1", 700'000), second(memory_, "a:2", 700'000);
-  Keeper other(memory_, "b:1", 174'999);
-  EXPECT_TRUE(memory_.may_keep(0, "b") && memory_.may_buffer(174'999, "b"));
-  EXPECT_FALSE(memory_.may_buffer(175'000, "b"));
+  Keeper other(memory_, "b:1", 349'999);
+  EXPECT_TRUE(memory_.may_keep(0, "b") && memory_.may_buffer(349'999, "b"));
+  EXPECT_FALSE(memory_.may_buffer(350'000, "b"));
   EXPECT_FALSE(memory_.may_keep(0, "a") || memory_.may_buffer(0, "a") || memory_.may_keep(0));
-  other.charge.set(175'000);
+  other.charge.set(350'000);
   EXPECT_FALSE(memory_.may_keep(0, "b"));
   other.charge.set(1);
   EXPECT_TRUE(memory_.may_keep(0, "b"));
@@ -156,8 +156,32 @@ TEST_F(ClientMemoryTest, AboveTheLimitTheLargestConnectionsOfTheLargestHostsGive
   EXPECT_EQ(memory_.cut_off_count(), 0U);
   last.charge.set(2);
   memory_.update();
-  EXPECT_TRUE(large.is_closed() && single.is_closed()) << "after its first loss, a is smaller than b";
-  EXPECT_EQ(memory_.cut_off_count(), 2U);
+  EXPECT_TRUE(large.is_closed());
+  EXPECT_EQ(memory_.cut_off_count(), 1U);
+}
+
+TEST_F(ClientMemoryTest, SmallHostsGiveWayToEachOtherAndEvictNoLargeOne) {
+  const Keeper largest(memory_, "a:1", 800'000), large(memory_, "b:1", 400'000), tiny(memory_, "c:1", 2);
+  const Keeper small(memory_, "d:1", 399'999);
+  memory_.update();
+  EXPECT_TRUE(small.is_closed());
+  EXPECT_EQ(memory_.cut_off_count(), 1U);
+}
+
+TEST_F(ClientMemoryTest, RequestsGetTwoThirdsAndLeaveRoomForWatches) {
+  Keeper requests(memory_, "a:1", kLimitBytes / 3 * 2);
+  memory_.transient_bytes() = requests.charge.bytes() - 1;
+  EXPECT_TRUE(memory_.may_buffer(0, "a"));
+  ++memory_.transient_bytes();
+  EXPECT_FALSE(memory_.may_buffer(0, "a"));
+  Keeper watches(memory_, "b:1", kLimitBytes / 16 * 15 - requests.charge.bytes() - 1);
+  EXPECT_TRUE(memory_.may_keep(0, "b"));
+  watches.charge.set(watches.charge.bytes() + 1);
+  EXPECT_FALSE(memory_.may_keep(0, "b"));
+  EXPECT_TRUE(memory_.may_keep(0, "c"));
+  ClientMemory::Charge reserved(&memory_, Account::reserved);
+  reserved.set(2 * kLimitBytes - memory_.bytes());
+  EXPECT_FALSE(memory_.may_keep(0, "c")) << "the total bounds modest hosts too";
 }
 
 TEST_F(ClientMemoryTest, AModestHostKeepsItsMemoryWhileEverMoreHostsFlood) {
@@ -165,7 +189,7 @@ TEST_F(ClientMemoryTest, AModestHostKeepsItsMemoryWhileEverMoreHostsFlood) {
   std::deque<Keeper> flood;
   for (int host = 0; host < 100; ++host) {
     const std::string name = std::to_string(host);
-    while (memory_.may_buffer(0, name)) {
+    for (int i = 0; i < (host == 0 ? 300 : 20) && memory_.may_buffer(0, name); ++i) {
       flood.emplace_back(memory_, name + ":" + std::to_string(flood.size()), 5000);
       memory_.update();
       ASSERT_LE(memory_.bytes(), kLimitBytes + 1000);

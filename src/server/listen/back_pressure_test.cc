@@ -146,17 +146,17 @@ TEST_P(BackPressure, TheWaitingCallsOfOneHostFillTheMemoryAndThenGiveWayToOthers
     }
   }
   pass_seconds(1);
-  EXPECT_GT(memory_.bytes(), memory_.limit_bytes() / 6 * 5);
-  EXPECT_FALSE(memory_.may_keep(0, "10.0.0.1"));
+  EXPECT_GT(memory_.bytes(), memory_.limit_bytes() / 8 * 5);
+  EXPECT_FALSE(memory_.may_buffer(kMemoryBytes / 4, "10.0.0.1"));
   Remote& other = open(/*speaks_http2=*/true, "10.0.0.2:1");
   const auto call = other.client.unary(kEcho, large_);
   settle();
   EXPECT_EQ(other.client.response(call).status(), "0");
   EXPECT_EQ(memory_.cut_off_count(), 0U);
-  rpc::ClientMemory::Charge third_host(&memory_, "10.0.0.3:1");
+  rpc::ClientMemory::Charge third_host(&memory_, "10.0.0.3:1");  // it has no connection that could be closed
   third_host.set(memory_.limit_bytes() - memory_.bytes());
   for (int i = 0; i < 5; ++i) {
-    other.client.open(kChat, {{"padding", std::string(15'000, 'p')}});
+    other.client.open(kChat, {{"padding", std::string(5000, 'p')}});
   }
   settle();
   EXPECT_EQ(handler_.streams.size(), 5U);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "env/address.h"
 
 namespace quorate::server {
 namespace {
@@ -102,6 +103,13 @@ void CallAdmission::on_call(rpc::Call& call) {
 void CallAdmission::on_message(rpc::Call& call, Buffer message) {
   if (Grant grant = admission_.try_admit(sender_of(call), step_of(call))) {
     serve(call, std::move(message), std::move(grant));
+    return;
+  }
+  // Nothing else has checked the memory of a stream's message.
+  if (call.method().client_streams && message.size() > rpc::kSmallMessageBytes && memory_ != nullptr &&
+      !memory_->may_buffer(message.size(), env::host_of(call.remote()))) {
+    on_call_gone(call);
+    call.finish(rpc::Code::resource_exhausted, rpc::kNoMemoryForRequest);
     return;
   }
   const auto [waiting, is_new] = waiting_.try_emplace(&call, *this, call, std::move(message));

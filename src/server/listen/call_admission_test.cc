@@ -94,6 +94,16 @@ TEST_F(CallAdmissionTest, AStreamsMessageOfAnySizeWaitsAndCountsAsMemory) {
   EXPECT_EQ(memory.bytes(), 0U);
 }
 
+TEST_F(CallAdmissionTest, WithoutMemoryOnlyASmallMessageMayWait) {
+  rpc::ClientMemory::Charge others(&memory, rpc::ClientMemory::Account::kept);
+  others.set(memory.limit_bytes());
+  EXPECT_FALSE(stream_that_waits_with(std::string(rpc::kSmallMessageBytes, 'x')).code);
+  RecordedCall& large = open(true);
+  send(large, std::string(rpc::kSmallMessageBytes + 1, 'x'));
+  EXPECT_EQ(large.code, rpc::Code::resource_exhausted);
+  EXPECT_EQ(events, std::vector{seen});
+}
+
 TEST_F(CallAdmissionTest, AStreamDoesNotWaitBehindTheCallsOfItsConnection) {
   send(open(false), "call");
   RecordedCall& waiting = open(false);

@@ -31,7 +31,9 @@ void ConnectionLimit::update(int descriptor_limit, std::size_t open_descriptors,
 
 bool ConnectionLimit::make_room(const Source& source, Instant now) {
   if (connections_ < max_connections_ && has_memory_(source.host)) {
-    spares_.clear();  // all connections are within the limit
+    if (has_memory_({})) {  // otherwise only this host has room, and the others must not get new spare slots
+      spares_.clear();
+    }
     return true;
   }
   if (spares_.size() >= max_spares_) {
@@ -49,7 +51,7 @@ bool ConnectionLimit::make_room(const Source& source, Instant now) {
 void ConnectionLimit::admit(Slot& slot) {
   slot.limit_ = this;
   ++connections_;
-  if (!spares_.empty()) {
+  if (!spares_.empty() && spares_.back().slot == nullptr) {
     spares_.back().slot = &slot;
   }
 }

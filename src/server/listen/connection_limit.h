@@ -53,7 +53,8 @@ class ConnectionLimit {
     ConnectionLimit* limit_ = nullptr;
   };
 
-  /// `has_memory` returns true if the client memory has room for another connection from a host.
+  /// `has_memory` returns true if the client memory has room for another connection from a host. The empty one stands
+  /// for any.
   explicit ConnectionLimit(std::function<bool(std::string_view)> has_memory);
 
   /// `open_descriptors` includes those of the connections.

@@ -26,7 +26,7 @@ class ConnectionLimitTest : public ::testing::Test {
 
   bool has_memory = true;
   Instant now{};
-  ConnectionLimit limit{[this](std::string_view) { return has_memory; }};
+  ConnectionLimit limit{[this](std::string_view host) { return has_memory || host == "modest"; }};
   std::deque<ConnectionLimit::Slot> slots;
   std::vector<std::uint64_t> displaced;
 };
@@ -39,6 +39,18 @@ TEST_F(ConnectionLimitTest, FollowsTheDescriptors) {
   EXPECT_GT(limit.max_connections(), 17'000U);
   slots.clear();
   EXPECT_EQ(limit.connections(), 0U);
+}
+
+TEST_F(ConnectionLimitTest, AModestHostNeitherTakesNorRenewsTheSpareSlots) {
+  has_memory = false;
+  flood();
+  const std::uint64_t spares = slots.size();
+  EXPECT_TRUE(connect("modest"));
+  EXPECT_FALSE(connect("flood"));
+  now += ConnectionLimit::kMinStay;
+  flood();
+  ASSERT_EQ(displaced.size(), spares);
+  EXPECT_EQ(displaced.back(), spares - 1);
 }
 
 TEST_F(ConnectionLimitTest, AnotherHostGetsInAtOnceAndOutlastsAFlood) {

@@ -242,7 +242,8 @@ TEST_F(InboundFlowTest, RequestsAreTransientButOpenStreamsLast) {
   ClientMemory::Charge counted(&memory, ClientMemory::Account::kept);
   EXPECT_EQ(memory.lasting_bytes(), 0U);
   counted.set(session->memory_use().kept);
-  EXPECT_EQ(memory.lasting_bytes(), lasting);
+  EXPECT_NEAR(memory.lasting_bytes(), lasting, kGuaranteedBytes);
+  EXPECT_GT(memory.transient_bytes(), 0U);
   session.reset();
   EXPECT_EQ(memory.transient_bytes(), 0U);
 }
@@ -260,7 +261,7 @@ TEST_F(InboundFlowTest, BesideManyWatchesOnlyAModestHostOpensStreams) {
     run();
     return std::string(client.response(call).status()) + "," + std::string(client.response(stream).status());
   };
-  EXPECT_EQ(statuses_beside("10.0.0.1:2", kMemoryBytes / 4 * 3), "0,8");
+  EXPECT_EQ(statuses_beside("10.0.0.1:2", kMemoryBytes / 5 * 4), "0,8");
   EXPECT_EQ(statuses_beside("10.0.0.1:2", kMemoryBytes), "8,8");
   EXPECT_EQ(statuses_beside("10.0.0.2:1", kMemoryBytes), "0,");
 }

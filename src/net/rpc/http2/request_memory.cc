@@ -24,6 +24,7 @@ void RequestMemory::recount(ServerCall& call) {
   const std::size_t unreserved = std::max(call.request_bytes(), call.reserved_bytes_) - call.reserved_bytes_;
   const std::size_t bytes = kCallBytes + call.header_bytes_ + unreserved;
   buffered_bytes_ += bytes - std::exchange(call.buffered_bytes_, bytes);
+  count_transient();
 }
 
 std::string RequestMemory::memory_refusal(bool lasts) const {
@@ -35,7 +36,7 @@ std::string RequestMemory::memory_refusal(bool lasts) const {
     return {};
   }
   const std::string_view host = env::host_of(output_.remote());
-  const bool fits = lasts ? memory_->may_keep(buffered_bytes_, host) : memory_->may_buffer(buffered_bytes_, host);
+  const bool fits = memory_->may_buffer(buffered_bytes_, host) && (!lasts || memory_->may_keep(buffered_bytes_, host));
   return fits ? std::string() : std::string(kNoMemoryForRequest);
 }
 
@@ -44,19 +45,19 @@ void RequestMemory::forget(const ServerCall& call) {
                  "an ended call holds only its own bytes", call.wanted_bytes_, call.reserved_bytes_,
                  call.buffered_bytes_);
   buffered_bytes_ -= call.buffered_bytes_;
+  count_transient();
 }
 
 void RequestMemory::survey(std::span<const std::unique_ptr<ServerCall>> calls) {
   std::size_t buffered = 0;
   std::size_t reserved = 0;
-  std::size_t transient = 0;
+  lasting_bytes_ = 0;
   incomplete_bytes_ = 0;
   for (const std::unique_ptr<ServerCall>& call : calls) {
     buffered += call->buffered_bytes_;
     reserved += call->reserved_bytes_;
     const bool lasts = call->method_ != nullptr && !call->is_short_lived();
-    const std::size_t lasting = lasts ? kCallBytes + call->header_bytes_ + call->kept_bytes_ : 0;
-    transient += call->buffered_bytes_ - std::min(call->buffered_bytes_, lasting);
+    lasting_bytes_ += lasts ? kCallBytes + call->header_bytes_ + call->kept_bytes_ : 0;
     QUORATE_ASSERT((call->wanted_bytes_ > 0) == unreserved_.contains(call->stream_),
                    "a call with a closed window waits for its reservation", call->stream_, call->wanted_bytes_);
     if (call->waits_for_client()) {
@@ -67,7 +68,13 @@ void RequestMemory::survey(std::span<const std::unique_ptr<ServerCall>> calls) {
   }
   QUORATE_ASSERT(buffered == buffered_bytes_ && reserved == reserved_bytes_, "the totals are the sums over the calls",
                  buffered, buffered_bytes_, reserved, reserved_bytes_);
-  set_transient_bytes(transient);
+  count_transient();
+}
+
+// The common counter changes in steps, so that threads rarely write to it.
+void RequestMemory::count_transient() {
+  const std::size_t bytes = buffered_bytes_ - std::min(buffered_bytes_, lasting_bytes_);
+  set_transient_bytes(bytes / kGuaranteedBytes * kGuaranteedBytes);
 }
 
 void RequestMemory::set_transient_bytes(std::size_t bytes) {

@@ -48,6 +48,7 @@ class RequestMemory {
 
  private:
   void set_transient_bytes(std::size_t bytes);
+  void count_transient();
   void request_reservations();
   void grant_first_reservation();
 
@@ -58,7 +59,8 @@ class RequestMemory {
   std::size_t buffered_bytes_ = 0;     ///< the memory of the calls, their headers, and requests without a reservation
   std::size_t reserved_bytes_ = 0;     ///< sum of ServerCall::reserved_bytes_ over all calls
   std::size_t incomplete_bytes_ = 0;   ///< MemoryUse::incomplete, at the last survey()
-  std::size_t transient_bytes_ = 0;    ///< its part of ClientMemory::transient_bytes(), at the last survey()
+  std::size_t transient_bytes_ = 0;    ///< its part of ClientMemory::transient_bytes()
+  std::size_t lasting_bytes_ = 0;      ///< the part of buffered_bytes_ that long-lived calls keep, at the last survey()
   std::set<std::int32_t> unreserved_;  ///< streams that wait for a reservation
   bool awaits_reservation_ = false;    ///< Output::reserve() has returned false, and on_reserved() is due
 };

@@ -14,7 +14,7 @@ constexpr Duration kStallCheckInterval = std::chrono::seconds(1);
 /// Resumed waiters per account and loop iteration.
 constexpr std::size_t kWaitersAtATime = 256;
 /// A host is modest if the largest keeps this many times as much. Hosts of similar size do not push each other out.
-constexpr std::size_t kModestRatio = 8;
+constexpr std::size_t kModestRatio = 4;
 
 /// The accounts that have waiters, in the order in which these are resumed.
 constexpr std::array kWaitingAccounts = {MemoryAccounts::Account::responses, MemoryAccounts::Account::reserved,
@@ -223,25 +223,33 @@ void MemoryAccounts::resume_waiters(std::uint64_t) {
 
 // A connection may hold a multiple of what is still free, so a greedy one leaves room for others (Choudhury and Hahne,
 // "Dynamic Queue Length Thresholds for Shared-Memory Packet Switches", section II).
-bool MemoryAccounts::is_below_threshold(std::size_t own_bytes, std::size_t threshold_bytes) const {
+bool MemoryAccounts::is_below_threshold(std::size_t own_bytes, std::size_t free_bytes) const {
   const std::size_t limit = admitting_limit_bytes();
-  const std::size_t kept = std::max(bytes(Account::kept), own_bytes);  // the loop counts a connection's bytes later
-  return own_bytes / 16 < std::min(excess_of(threshold_bytes, kept), excess_of(limit + margin_of(limit), bytes()));
+  return own_bytes / 16 < std::min(free_bytes, excess_of(limit + margin_of(limit), bytes()));
 }
 
 bool MemoryAccounts::is_modest(std::size_t own_bytes, std::string_view host) const {
   const auto load = [](const std::atomic<std::size_t>& counter) { return counter.load(std::memory_order_relaxed); };
   const std::size_t of_host = std::max(load(kept_by_host_[counter_of(host)]), own_bytes);
   const auto is_much_larger = [&](const auto& other) { return load(other) / kModestRatio > of_host; };
-  return !host.empty() && std::ranges::any_of(kept_by_host_, is_much_larger);
+  const std::size_t limit = admitting_limit_bytes();
+  return !host.empty() && bytes() < limit + 2 * margin_of(limit) && std::ranges::any_of(kept_by_host_, is_much_larger);
 }
 
 bool MemoryAccounts::may_keep(std::size_t own_bytes, std::string_view host) const {
-  return is_below_threshold(own_bytes, share_bytes(Account::kept)) || is_modest(own_bytes, host);
+  const std::size_t kept = bytes(Account::kept);
+  const std::size_t lasting = excess_of(kept, request_bytes());
+  const std::size_t free_bytes =
+      std::min(excess_of(share_bytes(Account::kept), lasting), excess_of(limit_bytes() / 16 * 15, kept));
+  return is_below_threshold(own_bytes, free_bytes) || is_modest(own_bytes, host);
 }
 
 bool MemoryAccounts::may_buffer(std::size_t own_bytes, std::string_view host) const {
-  return is_below_threshold(own_bytes, limit_bytes() / 8 * 7) || is_modest(own_bytes, host);
+  const std::size_t kept = std::max(bytes(Account::kept), own_bytes);  // the loop counts a connection's bytes later
+  // Buffers that come and go fragment the heap, so requests cost about half as much again as they count.
+  const std::size_t free_bytes =
+      std::min(excess_of(limit_bytes() / 8 * 7, kept), excess_of(limit_bytes() / 3 * 2, request_bytes()));
+  return is_below_threshold(own_bytes, free_bytes) || is_modest(own_bytes, host);
 }
 
 // ---- closing
@@ -303,7 +311,7 @@ void MemoryAccounts::stop_flood() {
     return;
   }
   if (kept_excess > 0) {
-    push_out(kept_excess + limit / 8);
+    push_out(limit);
   }
   if (response_excess > 0) {
     close_largest(&Holder::response_bytes, response_excess + limit / 8, kGuaranteedBytes);
@@ -329,7 +337,7 @@ void MemoryAccounts::close_largest(std::size_t (Holder::*size)() const, std::siz
   }
 }
 
-void MemoryAccounts::push_out(std::size_t wanted_bytes) {
+void MemoryAccounts::push_out(std::size_t limit) {
   std::map<std::string_view, std::size_t> kept_by_handlers;
   for (const HandlerCharge* each : handler_charges_) {
     kept_by_handlers[each->remote_] += each->bytes();
@@ -351,6 +359,20 @@ void MemoryAccounts::push_out(std::size_t wanted_bytes) {
     each.of_host = by_host[env::host_of(each.holder->remote())] += each.held;
   }
   std::ranges::stable_sort(candidates, std::greater<>(), &Candidate::of_host);
+  // Large hosts were admitted within the thresholds. Otherwise strangers with a few addresses could evict the
+  // biggest honest client. So small hosts give way to each other, unless they hold too little to be the cause.
+  const std::size_t largest = candidates.empty() ? 0 : candidates.front().of_host;
+  const auto is_of_large_host = [&](const Candidate& each) {
+    return by_host.at(env::host_of(each.holder->remote())) >= largest / kModestRatio * 2;
+  };
+  std::size_t of_small_hosts = 0;
+  for (const Candidate& each : candidates) {
+    of_small_hosts += is_of_large_host(each) ? 0 : each.held;
+  }
+  std::size_t wanted_bytes = excess_of(bytes(Account::kept), limit) + limit / 64;
+  if (of_small_hosts >= wanted_bytes + limit / 64) {
+    std::erase_if(candidates, is_of_large_host);
+  }
   for (auto next = candidates.begin(); next != candidates.end() && wanted_bytes > 0; ++next) {
     wanted_bytes = excess_of(wanted_bytes, next->held);
     close(*next->holder, next->held);

@@ -8,7 +8,7 @@
 //   2. The waiters of an account are resumed in order, and never from inside a call of their owner. If they name their
 //      hosts, the hosts take turns.
 //   3. A connection is closed only if it is too slow while memory is short, if refusals have not stopped a flood,
-//      or if its host keeps the most while modest hosts need room.
+//      or if its host keeps the most of the small hosts, and these have used up their room.
 //   4. The shares and their overdrafts fit into what `kept` leaves. share_bytes() has the sum, and its exceptions.
 // Pure; a server uses it as rpc::ClientMemory. On the loop. Client threads may call the methods that say so.
 
@@ -185,7 +185,7 @@ class MemoryAccounts {
   // ---- also for client threads
   /// True if a client that keeps `own_bytes` may add something that lasts, such as a watcher. A client that has little
   /// is still admitted when one that has much is refused. If it names its host, and that is modest, it is admitted even
-  /// without room: the largest host then gives way.
+  /// without room: a larger host then gives way.
   [[nodiscard]] bool may_keep(std::size_t own_bytes, std::string_view host = {}) const;
   /// The same for a connection that buffers `own_bytes` of requests. These may take more than lasting things.
   [[nodiscard]] bool may_buffer(std::size_t own_bytes, std::string_view host = {}) const;
@@ -214,7 +214,9 @@ class MemoryAccounts {
   [[nodiscard]] virtual std::size_t shared_bytes() const { return 0; }
   /// The limit under which the current total was admitted. A limit that falls does not turn that into a flood.
   [[nodiscard]] std::size_t admitting_limit_bytes() const;
-  [[nodiscard]] bool is_below_threshold(std::size_t own_bytes, std::size_t threshold_bytes) const;
+  /// The part of the account `kept` that is requests which will soon be served. It may be ahead of the account.
+  [[nodiscard]] virtual std::size_t request_bytes() const { return 0; }
+  [[nodiscard]] bool is_below_threshold(std::size_t own_bytes, std::size_t free_bytes) const;
   [[nodiscard]] bool is_modest(std::size_t own_bytes, std::string_view host) const;
   [[nodiscard]] std::uint16_t counter_of(std::string_view host) const;
   void change(const Charge& charge, std::size_t new_bytes);
@@ -229,8 +231,8 @@ class MemoryAccounts {
   void stop_flood();
   /// Closes the largest holders by `size` until they add up to `wanted_bytes`, but none of at most `exempt_bytes`.
   void close_largest(std::size_t (Holder::*size)() const, std::size_t wanted_bytes, std::size_t exempt_bytes);
-  /// Closes the largest connection of the host that keeps the most, until `wanted_bytes` are free.
-  void push_out(std::size_t wanted_bytes);
+  /// Closes the largest connections of the hosts that have taken `kept` beyond `limit`.
+  void push_out(std::size_t limit);
   void close(Holder& holder, std::size_t held_bytes);
 
   std::atomic<std::size_t> limit_bytes_;
