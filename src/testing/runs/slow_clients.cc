@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "node/memory_plan.h"
+#include "service/service_config.h"
 #include "testing/runs/slow_connection.h"
 
 namespace quorate::sim {
@@ -28,7 +29,8 @@ std::string in_kib(std::uint64_t bytes) { return std::to_string(bytes >> 10) + "
 class SlowClients {
  public:
   explicit SlowClients(Random random) : random_(random) {
-    memory_.set_max_write_bytes(static_cast<std::size_t>(plan_.request_bytes / 12));
+    const service::ServiceConfig service{.max_pending_bytes = static_cast<std::size_t>(plan_.request_bytes)};
+    memory_.set_max_write_bytes(service.max_forwarded_bytes());
     divide_pool();
   }
 
