@@ -4,7 +4,6 @@
 #include <chrono>
 #include <future>
 #include <optional>
-#include <span>
 
 #include "base/text.h"
 #include "cluster/wrong_port.h"
@@ -32,18 +31,38 @@ Result<MembershipView> describe(const std::string& endpoint, const client::Secur
   return std::move(*view);
 }
 
-/// The nodes omit what the best of the `earlier` responses has.
-std::vector<NodeResponse> query_in_parallel(std::span<const std::string> endpoints, const ClusterClient& cluster,
-                                            v1::DescribeRequest wanted, const std::vector<NodeResponse>& earlier) {
-  const MembershipView* const reference = best_view(earlier);
-  if (reference != nullptr && reference->health) {
-    wanted.set_known_digest(health::digest_of_common_part(*reference->health));
+using PendingView = std::shared_future<Result<MembershipView>>;
+
+/// The first view that arrives. Null if all queries fail, or take longer than kMaxResponseAge.
+const MembershipView* await_any_view(const std::vector<PendingView>& queries) {
+  const auto deadline = std::chrono::steady_clock::now() + kMaxResponseAge;
+  for (bool is_pending = true; is_pending && std::chrono::steady_clock::now() < deadline;) {
+    is_pending = false;
+    for (const PendingView& query : queries) {
+      if (query.wait_for(std::chrono::milliseconds(1)) != std::future_status::ready) {
+        is_pending = true;
+      } else if (query.get()) {
+        return &*query.get();
+      }
+    }
   }
-  const std::string request = wanted.SerializeAsString();
-  std::vector<std::future<Result<MembershipView>>> waiting;
+  return nullptr;
+}
+
+/// The nodes omit what the best of the `earlier` responses has, or else the first response to arrive.
+std::vector<NodeResponse> query_in_parallel(const std::vector<std::string>& endpoints, const ClusterClient& cluster,
+                                            v1::DescribeRequest wanted, const std::vector<NodeResponse>& earlier) {
+  const MembershipView* reference = best_view(earlier);
+  std::vector<PendingView> waiting;
   for (const std::string& endpoint : endpoints) {
+    if (reference == nullptr && waiting.size() == kMaxFirstEndpoints) {
+      reference = await_any_view(waiting);
+    }
+    if (reference != nullptr && reference->health && wanted.known_digest() == 0) {
+      wanted.set_known_digest(health::digest_of_common_part(*reference->health));
+    }
     waiting.push_back(std::async(std::launch::async, describe, endpoint, cluster.security(), cluster.timeout_ms(),
-                                 request, reference));
+                                 wanted.SerializeAsString(), reference));
   }
   std::vector<NodeResponse> responses;
   for (std::size_t i = 0; i < endpoints.size(); ++i) {
@@ -122,12 +141,7 @@ void ClusterClient::add_endpoint(const std::string& endpoint) {
 
 std::vector<NodeResponse> ClusterClient::query_all(const v1::DescribeRequest& wanted) {
   const auto began = std::chrono::steady_clock::now();
-  std::vector<NodeResponse> responses;
-  const auto query = [&](std::span<const std::string> endpoints) {
-    std::ranges::move(query_in_parallel(endpoints, *this, wanted, responses), std::back_inserter(responses));
-  };
-  query(std::span(endpoints_).first(std::min(endpoints_.size(), kMaxFirstEndpoints)));
-  query(std::span(endpoints_).subspan(responses.size()));
+  std::vector<NodeResponse> responses = query_in_parallel(endpoints_, *this, wanted, {});
   // Probe for a wrong port only if the queries failed quickly. After a timeout, the node may be frozen, and the probes
   // would time out too.
   if (best_view(responses) == nullptr &&
@@ -136,7 +150,8 @@ std::vector<NodeResponse> ClusterClient::query_all(const v1::DescribeRequest& wa
       response.view = std::unexpected(explain_wrong_port(response.endpoint, security_, response.view.error()));
     }
   }
-  query(remaining_endpoints(responses));
+  std::vector<NodeResponse> more = query_in_parallel(remaining_endpoints(responses), *this, wanted, responses);
+  std::ranges::move(more, std::back_inserter(responses));
   if (std::chrono::steady_clock::now() - began > kMaxResponseAge) {
     // A frozen node delayed us, so query again: the early responses are stale, and may name that node as the leader.
     std::vector<NodeResponse*> stale;
