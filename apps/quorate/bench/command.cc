@@ -116,7 +116,11 @@ sigset_t interrupting_signals() {
   sigset_t signals;
   ::sigemptyset(&signals);
   for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
-    ::sigaddset(&signals, signal);
+    // A blocked signal is queued even if it is ignored, as SIGHUP is under nohup.
+    struct sigaction action{};
+    if (::sigaction(signal, nullptr, &action) == 0 && action.sa_handler != SIG_IGN) {
+      ::sigaddset(&signals, signal);
+    }
   }
   return signals;
 }
