@@ -58,6 +58,7 @@ int propose(const RegisterOptions& options) {
   }
   print_line(decision->value);
   if (!decision->is_yours) {
+    std::fflush(stdout);
     std::fprintf(stderr, "quorate paxos: `%s` was already decided; its value, printed above, never changes\n",
                  options.key.c_str());
   }
