@@ -1,6 +1,7 @@
 #include "etcd/api/recipes/recipe.h"
 
 #include <optional>
+#include <utility>
 
 #include "etcd/api/recipes/recipe_service.h"
 
@@ -47,12 +48,17 @@ pb::TxnRequest if_created_at(const std::string& key, std::int64_t create_revisio
 }
 
 Recipe::Recipe(RecipeService& service, rpc::Call& call)
-    : service_(service), deadline_(call.deadline()), call_(&call), caller_(call) {
+    : service_(service),
+      deadline_(call.deadline()),
+      call_(&call),
+      caller_(call),
+      inner_charge_(service.api().config.client_memory, call.remote()) {
   call.owner = this;
 }
 
 void Recipe::on_call_gone(rpc::Call&) {
   call_ = nullptr;
+  inner_charge_.set(2 * inner_charge_.bytes());  // no connection counts the fields any more
   if (on_client_gone()) {
     on_inner(0);  // process any response that was held back because the client was reading too slowly
   } else {
@@ -62,8 +68,10 @@ void Recipe::on_call_gone(rpc::Call&) {
 
 void Recipe::send_request(std::string_view path, const google::protobuf::Message& request) {
   inner_.reset();
+  Buffer bytes = encode(request);
+  inner_charge_.set(bytes.size());
   inner_ =
-      std::make_unique<InnerCall>(service_.api(), service_.server(), caller_, path, encode(request),
+      std::make_unique<InnerCall>(service_.api(), service_.server(), caller_, path, std::move(bytes),
                                   has_deadline_ ? deadline_ : Instant::max(), Callback<>::to<&Recipe::on_inner>(this));
 }
 

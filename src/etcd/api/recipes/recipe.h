@@ -15,6 +15,7 @@
 #include "etcd/api/protobuf_arena.h"
 #include "etcd/api/recipes/inner_call.h"
 #include "etcd/rpc.pb.h"
+#include "net/rpc/client_memory.h"
 
 namespace quorate::etcd {
 
@@ -74,6 +75,8 @@ class Recipe : public rpc::CallOwner {
   rpc::Call* call_;
   const Caller caller_;
   std::unique_ptr<InnerCall> inner_;
+  /// The request of `inner_`. It copies the client's fields, and the connection counts those only once.
+  rpc::ClientMemory::Charge inner_charge_;
 };
 
 /// Decodes the response to a call that this server made to itself. Such a response is always well-formed.

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "etcd/api/server/api.h"
+#include "etcd/election.pb.h"
 #include "etcd/rpc.pb.h"
 #include "etcd/service/cluster_for_test.h"
 #include "etcd/service/cost/memory_estimate.h"
@@ -144,6 +145,21 @@ TEST_F(BackPressureTest, AnOperatorsCallKeepsItsGrantAfterItsClientHasLeft) {
   }
   EXPECT_GT(checks.size(), 100U);
   EXPECT_LT(checks.size(), 1000U);
+}
+
+TEST_F(BackPressureTest, TheCopiesOfACampaignCountEvenAfterItsClientHasLeft) {
+  v3electionpb::CampaignRequest request;
+  request.set_name("election");
+  request.set_lease(1);
+  request.set_value(std::string(kLarge, 'v'));
+  CountingCall& campaign = calls.emplace_back(*api.find("/v3electionpb.Election/Campaign"));
+  api.on_call(campaign);
+  api.on_message(campaign, Buffer::adopt(request.SerializeAsString()));
+  EXPECT_GT(memory.bytes(Account::kept), kLarge);
+  api.on_call_gone(campaign);
+  EXPECT_GT(memory.bytes(Account::kept), 2 * kLarge);
+  run();
+  EXPECT_LT(memory.bytes(Account::kept), kLarge);
 }
 
 TEST_F(BackPressureTest, ABurstOfWritesWaitsForTheService) {
