@@ -758,9 +758,9 @@ Result<bool> Daemon::finish(std::unique_ptr<Daemon> daemon) {
     const ServerOptions& options = daemon->options_;
     const NodeId member = daemon->identity_.self;
     EventLog& log = daemon->log_;
-    std::set<NodeId> old_ids = daemon->node_->member_sync().members().all_ids();
+    service::StoredUrls known = daemon->node_->member_sync().members().stored_urls();
     daemon.reset();
-    QUORATE_TRY(wait_until_added_again(options, member, std::move(old_ids), log));
+    QUORATE_TRY(wait_until_added_again(options, member, std::move(known), log));
   }
   return next_action != NextAction::exit;
 }

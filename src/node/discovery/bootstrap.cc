@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "consensus/contract/membership_codec.h"
 #include "net/peer/handshake.h"
 #include "net/peer/member_certificate_check.h"
 
@@ -25,11 +26,11 @@ constexpr int kRoundsPerElectionTimeout = 4;
 
 }  // namespace
 
-Bootstrap::Bootstrap(NodeContext context, std::string name, ServerList servers, std::set<NodeId> old_ids,
+Bootstrap::Bootstrap(NodeContext context, std::string name, ServerList servers, service::StoredUrls known,
                      env::Transport& transport, std::function<void(BootstrapResult)> ended)
     : context_(std::move(context)),
       name_(std::move(name)),
-      old_ids_(std::move(old_ids)),
+      known_(std::move(known)),
       transport_(transport),
       ended_(std::move(ended)),
       began_(context_.clock.now()),
@@ -222,8 +223,15 @@ bool Bootstrap::has_lost_quorum(const std::vector<PeerResponse>& responses) cons
 }
 
 std::optional<BootstrapResult> Bootstrap::decide_as_removed(const std::vector<PeerResponse>& responses) const {
-  const auto added = std::ranges::find_if(responses, [this](const PeerResponse& reported) {
-    return !reported.member.is_none() && reported.member != context_.self && !old_ids_.contains(reported.member);
+  // A lagging server may report an earlier member at our URLs. But a member that we have stored with these URLs is our
+  // successor: we have applied its addition together with our removal.
+  const auto is_earlier = [this](NodeId member) {
+    const auto stored = known_.find(member);
+    return stored != known_.end() &&
+           !has_common_url(consensus::member_urls_from_text(member, stored->second.view()).urls, own_urls_);
+  };
+  const auto added = std::ranges::find_if(responses, [&](const PeerResponse& reported) {
+    return !reported.member.is_none() && reported.member != context_.self && !is_earlier(reported.member);
   });
   return added == responses.end() ? std::nullopt : std::optional(BootstrapResult{own_urls_, *added->outcome});
 }

@@ -36,6 +36,7 @@
 #include "net/peer/members_query.h"
 #include "node/context/node_context.h"
 #include "node/discovery/server_list.h"
+#include "service/cluster_members.h"
 
 namespace quorate::node {
 
@@ -53,10 +54,9 @@ class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner 
  public:
   /// `name`: this server's name, which also appears in `servers`.
   /// `context.self`: this server's former id if its member was removed; none if this server has no data.
-  /// `old_ids`: the member ids that this server knew before its removal. A lagging server may still report one of them
-  /// for this server, which does not mean that it was added again.
+  /// `known`: the members that this server has stored if it was removed.
   /// `ended` is called once, on the loop. The caller must pass incoming peer connections to this object.
-  Bootstrap(NodeContext context, std::string name, ServerList servers, std::set<NodeId> old_ids,
+  Bootstrap(NodeContext context, std::string name, ServerList servers, service::StoredUrls known,
             env::Transport& transport, std::function<void(BootstrapResult)> ended);
   Bootstrap(const Bootstrap&) = delete;
   Bootstrap& operator=(const Bootstrap&) = delete;
@@ -115,6 +115,7 @@ class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner 
   ServerList servers_;
   std::function<ServerList()> read_list_;  ///< null unless the list is authoritative
   Instant may_bootstrap_until_ = Instant::min();
+  const service::StoredUrls known_;
   std::set<NodeId> old_ids_;  ///< member ids that may predate this bootstrap attempt
   /// True once a majority has responded in one round of queries. Any id that is not in `old_ids_` is then new.
   bool knows_old_ids_ = false;

@@ -28,14 +28,14 @@ class EmptyServer : public testing::Test {
   enum class As : std::uint8_t { learner, promoted, initial_member };
   using Servers = std::initializer_list<std::uint64_t>;
 
-  EmptyServer() {
+  explicit EmptyServer(NodeId removed = NodeId(), const service::StoredUrls& known = {}) {
     ServerList servers{{"own", kOwnUrls}};
     for (std::uint64_t number = 1; number <= kOthers; ++number) {
       servers.push_back({std::to_string(number), "http://" + address_of_server(number)});
     }
     const Notify notify = [this](const Notice& notice) { advice_ = notice.fields.back().second; };
-    bootstrap_.emplace(NodeContext{NodeId(), kElectionTimeout, loop_, loop_, notify}, "own", servers,
-                       std::set<NodeId>(), network_, [this](const BootstrapResult& result) {
+    bootstrap_.emplace(NodeContext{removed, kElectionTimeout, loop_, loop_, notify}, "own", servers, known, network_,
+                       [this](const BootstrapResult& result) {
                          has_joined_ = true;
                          starts_new_cluster_ = !result.reported;
                        });
@@ -75,6 +75,22 @@ class EmptyServer : public testing::Test {
   std::optional<Bootstrap> bootstrap_;
   bool has_joined_ = false;
 };
+
+/// It has applied the removals of kOldId and of itself, and the addition of kNewId at its URLs.
+class RemovedServer : public EmptyServer {
+ protected:
+  static constexpr NodeId kOwnId{9};
+  RemovedServer()
+      : EmptyServer(kOwnId, {{kOwnId, Buffer()}, {kOldId, Buffer()}, {kNewId, Buffer::copy_of(kOwnUrls)}}) {}
+};
+
+TEST_F(RemovedServer, ReturnsAsItsSuccessorButNotAsAnEarlierMember) {
+  respond({1}, JoinStatus::member, kOwnId);
+  respond({2}, JoinStatus::member, kOldId);
+  EXPECT_FALSE(joins());
+  respond({3}, JoinStatus::member, kNewId);
+  EXPECT_TRUE(joins());
+}
 
 TEST_F(EmptyServer, StartsANewClusterWhenAllOthersAreEmptyToo) {
   respond({1, 2, 3}, JoinStatus::no_data, NodeId());

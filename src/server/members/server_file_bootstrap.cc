@@ -26,8 +26,8 @@ constexpr std::string_view kRemovedSuffix = ".removed-";  // followed by the mem
 constexpr char kRefusedOrdersFile[] = "/refused_orders";
 
 /// Runs a node::Bootstrap on its own loop until it has a result. If this server was removed from the cluster, `removed`
-/// is its former id, and `old_ids` are the member ids that it knew then.
-Result<node::BootstrapResult> query_other_servers(const ServerOptions& own, NodeId removed, std::set<NodeId> old_ids,
+/// is its former id, and `known` are the members that it had stored then.
+Result<node::BootstrapResult> query_other_servers(const ServerOptions& own, NodeId removed, service::StoredUrls known,
                                                   EventLog& log) {
   const MemberOptions& options = own.member;
   Result<std::unique_ptr<posix::EventLoop>> made = posix::EventLoop::make();
@@ -45,7 +45,7 @@ Result<node::BootstrapResult> query_other_servers(const ServerOptions& own, Node
   node::BootstrapResult bootstrap_result;
   node::Bootstrap bootstrap({removed, std::chrono::milliseconds(own.replication.election_ms), loop, loop,
                              [&log](const node::Notice& notice) { log.log_notice(notice); }},
-                            options.name, std::move(servers), std::move(old_ids), **tls,
+                            options.name, std::move(servers), std::move(known), **tls,
                             [&](node::BootstrapResult found) {
                               bootstrap_result = std::move(found);
                               loop.stop();
@@ -203,7 +203,7 @@ Result<bool> is_forced_by_file(const ServerOptions& server, const node::Node& no
   return objection.empty();
 }
 
-Status wait_until_added_again(const ServerOptions& server, NodeId removed, std::set<NodeId> old_ids, EventLog& log) {
+Status wait_until_added_again(const ServerOptions& server, NodeId removed, service::StoredUrls known, EventLog& log) {
   const MemberOptions& options = server.member;
   if (!options.server_file->is_authoritative) {
     log.warn("this server was removed from the cluster: it serves no clients and waits until it is added again",
@@ -211,7 +211,7 @@ Status wait_until_added_again(const ServerOptions& server, NodeId removed, std::
               {"next", "stop it; or add it with reconfig; or, if the other servers still list it, stop it, move '" +
                            options.data_dir + (options.wal_dir.empty() ? "" : "' and '" + options.wal_dir) +
                            "' aside, and start it again"}});
-    QUORATE_TRY(query_other_servers(server, removed, std::move(old_ids), log));
+    QUORATE_TRY(query_other_servers(server, removed, std::move(known), log));
   }
   const std::string suffix = std::string(kRemovedSuffix) + hex(removed.value());
   QUORATE_TRY(set_aside(options.data_dir, suffix));

@@ -3,7 +3,6 @@
 // functions that query other servers block.
 
 #include <optional>
-#include <set>
 
 #include "consensus/contract/protocol.h"
 #include "node/discovery/server_list.h"
@@ -37,8 +36,8 @@ namespace quorate::server {
 
 /// For a server whose member `removed` was removed from the cluster. Waits indefinitely until the server is added
 /// again, unless it has a members file. Then moves the former member's data aside, so that the server restarts empty.
-/// `old_ids`: see node::Bootstrap.
-[[nodiscard]] Status wait_until_added_again(const ServerOptions& server, NodeId removed, std::set<NodeId> old_ids,
+/// `known`: see node::Bootstrap.
+[[nodiscard]] Status wait_until_added_again(const ServerOptions& server, NodeId removed, service::StoredUrls known,
                                             EventLog& log);
 
 }  // namespace quorate::server

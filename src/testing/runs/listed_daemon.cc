@@ -101,7 +101,7 @@ void ListedDaemon::restart(std::uint64_t reason) {
 
 void ListedDaemon::on_removed(std::string_view reason) {
   removed_ = id();
-  old_ids_ = node().member_sync().members().all_ids();
+  known_members_ = node().member_sync().members().stored_urls();
   cluster_.log_event(name() + " was removed: " + std::string(reason));
   // First it responds to its last requests.
   restart_after(cluster_.election_timeout() / 20, file_.is_authoritative ? Start::as_new_member : Start::to_ask_again);
@@ -120,7 +120,7 @@ void ListedDaemon::query_others() {
   bootstrap_ =
       std::make_unique<node::Bootstrap>(node::NodeContext{removed_, cluster_.election_timeout(), *env_, *env_,
                                                           [this](const node::Notice& notice) { on_notice(notice); }},
-                                        listed_name_, servers, old_ids_, *transport_,
+                                        listed_name_, servers, known_members_, *transport_,
                                         [this](const node::BootstrapResult& result) { on_bootstrapped(result); });
   if (file_.is_authoritative) {
     bootstrap_->use_authoritative_list([this] { return read_list(); });

@@ -70,8 +70,8 @@ class ListedDaemon final : public Daemon {
   node::ServerList stale_list_;
   Instant is_stale_until_ = Instant::min();
   Start next_start_ = Start::by_operator;
-  NodeId removed_;            ///< this server's former id, once it has learned of its removal
-  std::set<NodeId> old_ids_;  ///< the ids of the members that this server knew when it was removed
+  NodeId removed_;                     ///< this server's former id, once it has learned of its removal
+  service::StoredUrls known_members_;  ///< those that this server had stored when it was removed
   std::unique_ptr<node::Bootstrap> bootstrap_;
 };
 
