@@ -195,16 +195,16 @@ TEST_F(TikvAdmissionTest, ALargeReadWaitsForMemoryAndASmallOnePasses) {
   const FakeCall& large = store("RawGet", get_request());
   const FakeCall& small = store("RawGet", get_request());
   EXPECT_EQ(allowed_bytes(), rpc::kSmallMessageBytes);
-  ranges.reply({.code = ReplyCode::busy, .needed_bytes = 400'001});
+  ranges.reply({.code = ReplyCode::busy, .needed_bytes = 300'001});
   ranges.reply(found("v"));
   loop.pass(std::chrono::seconds(10));
   EXPECT_TRUE(small.code && !large.code && ranges.requested.empty());
   others.set(0);
   loop.pass(std::chrono::milliseconds(1));
   ASSERT_EQ(ranges.requested.size(), 1U);
-  EXPECT_EQ(allowed_bytes(), 400'001U);
-  EXPECT_EQ(memory.bytes(), 400'001U);
-  ranges.reply(found(std::string(400'000, 'x')));
+  EXPECT_EQ(allowed_bytes(), 300'001U);
+  EXPECT_EQ(memory.bytes(), 300'001U);
+  ranges.reply(found(std::string(300'000, 'x')));
   EXPECT_EQ(large.code, rpc::Code::ok);
   EXPECT_EQ(memory.bytes(), 0U);
 }
