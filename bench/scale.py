@@ -18,7 +18,7 @@ import time
 
 from pairs import ROOT
 
-sys.path.insert(0, str(ROOT / "tests" / "harness"))  # first, because bench/ranges.py has the name of its module
+sys.path.insert(0, str(ROOT / "tests" / "harness"))
 
 import chart  # noqa: E402
 from idle_groups import exact_cpu_seconds  # noqa: E402

@@ -17,7 +17,7 @@ import time
 
 from pairs import ROOT, counted, cpu_seconds, field_of, print_heading, save
 
-sys.path.insert(0, str(ROOT / "tests" / "harness"))  # first, because its module has the name of this file
+sys.path.insert(0, str(ROOT / "tests" / "harness"))
 
 import idle_groups  # noqa: E402
 from beside_etcd import EtcdNode  # noqa: E402
