@@ -117,12 +117,12 @@ struct HostContext {
   const QuorumRecovery* quorum_recovery = nullptr;  ///< null unless one has set the cluster id
   bool may_be_lost = false;                         ///< no replica campaigns; see lost_node_guard.h
 
-  // Shared by the ranges (range_groups.h).
+  // Shared by the groups whose traits ask for it (group_traits.h).
   std::vector<std::vector<consensus::Effect>> spare_effects;  ///< pool of empty vectors, each lent for one core step
   ApplyTimeBudget* slices = nullptr;
   SnapshotSlots* sending_slots = nullptr;
   SnapshotSlots* receiving_slots = nullptr;
-  std::uint64_t snapshot_sessions = 0;  ///< node-wide counter, so that a re-added range never reuses a session number
+  std::uint64_t snapshot_sessions = 0;  ///< node-wide counter, so that a re-added group never reuses a session number
 };
 
 }  // namespace quorate::group

@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 #include "consensus/quorum/quorum.h"
-#include "group/range_groups.h"
+#include "group/group_traits.h"
 
 namespace quorate::group {
 namespace {
@@ -14,8 +14,10 @@ constexpr std::uint64_t kCopiesOfARewrite = 4;
 /// A snapshot of at most this part of the reserve is always kept: after a deletion, it may replace a much larger state.
 constexpr std::uint64_t kSmallSnapshotsPerReserve = 8;
 
-/// A key that is the same for all ranges of a key space, and different for each other group.
-std::uint64_t service_of(GroupId group) { return is_range(group) ? group.value() >> 32 << 32 : group.value(); }
+/// A key that is the same for the groups that share a ration.
+std::uint64_t service_of(GroupId group) {
+  return traits_of(group).shares_limits ? group.value() >> 32 << 32 : group.value();
+}
 
 Decision decide_for_node(const NodeCondition& node, WriteKind kind) {
   Decision decision;
@@ -55,9 +57,9 @@ void WriteAdmission::tick() {
     if (ration == Ration::rewrite || ration == Ration::essential_rewrite) {
       used -= std::min(used, ration_bytes_);  // meanwhile the engine has freed old copies
     }
-    // A service that writes little keeps going, as overwrites need no space. Ranges have no quota, so they stay
-    // stopped.
-    const bool writes_little = ration == Ration::growth && !is_range(GroupId(service)) && used < ration_bytes_;
+    // A service that writes little keeps going, as overwrites need no space. Without a quota it stays stopped.
+    const bool writes_little =
+        ration == Ration::growth && traits_of(GroupId(service)).has_quota && used < ration_bytes_;
     if (writes_little && ticks_ % kTicksOfAGrowthRation == 0) {
       used = 0;
     }
@@ -86,7 +88,7 @@ bool WriteAdmission::has_quorum(const Group& group, const Predicate& counts) con
   const consensus::Membership& members = group.members;
   const auto counted = static_cast<std::size_t>(std::ranges::count_if(members.voters, is_counted));
   return quorum::has_quorum({members.voters, members.outgoing_voters, members.weights}, is_counted) &&
-         (is_range(group.id) || counted >= min_write_quorum_);
+         (!traits_of(group.id).is_managed_by_node || counted >= min_write_quorum_);
 }
 
 /// Then no write adds data, but deletions and elections must still be committed.
@@ -146,8 +148,8 @@ Admitted WriteAdmission::admit_write(const Group& group, WriteKind kind, std::ui
     decision = stricter(decide_for_node(*leader, kind), *decision);
   }
   if (kind == WriteKind::growth || kind == WriteKind::admitted_growth) {
-    // The ration of ranges stays, because another range of the same key space may be short of space.
-    if (kind == WriteKind::growth && decision->verdict == Verdict::admit && !is_range(group.id)) {
+    // A shared ration stays, because another of its groups may be short of space.
+    if (kind == WriteKind::growth && decision->verdict == Verdict::admit && !traits_of(group.id).shares_limits) {
       used_bytes_.erase({Ration::growth, service_of(group.id)});
     }
     return charge(*decision, {Ration::growth, service_of(group.id)}, bytes + kOverheadOfAWriteBytes);

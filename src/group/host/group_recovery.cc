@@ -6,10 +6,10 @@
 
 #include "base/assert.h"
 #include "consensus/contract/membership_codec.h"
+#include "group/group_traits.h"
 #include "group/host/force_new_cluster.h"
 #include "group/host/recovered_state.h"
 #include "group/lineage/log_lineage.h"
-#include "group/range_groups.h"
 #include "group/restored_log.h"
 #include "group/snapshot/receiver.h"
 #include "group/state_machine/file_state_machine.h"
@@ -245,7 +245,7 @@ Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, St
     QUORATE_TRY(applied);
     QUORATE_ASSERT(*applied == records.applied, "the records end where the new log begins", config.group, *applied);
   }
-  if (config_.force_new_cluster && !is_range(config.group)) {
+  if (config_.force_new_cluster && traits_of(config.group).is_managed_by_node) {
     QUORATE_TRY(keep_only_self(config, recovered, repair, records, !lost.empty()));
   } else if (node_.quorum_recovery != nullptr && lost.empty() && repair.loss.kind == consensus::Loss::Kind::none) {
     force_as_source(*node_.quorum_recovery, config.core.self, recovered, repair);
@@ -260,7 +260,7 @@ Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, St
   if (start && !lost.empty() && !begins_anew) {
     forget_commands(whole);
     payload_repair_.lacks(config.group, std::move(lost), config.factory.ids_identify_prefix,
-                          is_range(config.group) ? members_in(*start) : std::vector<NodeId>());
+                          traits_of(config.group).is_managed_by_node ? std::vector<NodeId>() : members_in(*start));
     repairing_.insert_or_assign(config.group, Repairing{config, std::move(whole), records});
   }
   return start;
@@ -489,12 +489,12 @@ Status GroupRecovery::check_tombstones() {
   return {};
 }
 
-/// Resumes the group removals that a restart interrupted. For a range with no records left, the removal ends here,
-/// without waiting for a flush, because this node may need a new replica of that range immediately.
+/// Resumes the group removals that a restart interrupted. A group with no records left does not wait for a shared
+/// flush, because this node may need a new replica of it immediately.
 void GroupRecovery::resume_removals() {
   for (const GroupId group : std::set(logged_.half_removed())) {
     logged_.note_removed(group);
-    if (is_range(group) && !has_records(node_.records, group)) {
+    if (traits_of(group).shares_flushes && !has_records(node_.records, group)) {
       node_.log.append(group, WriteSeq(0), {{.kind = wal::LogOp::Kind::remove_group}});
     } else {
       removals_.resume(group);

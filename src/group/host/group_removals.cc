@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "group/engine_writer.h"
-#include "group/range_groups.h"
+#include "group/group_traits.h"
 #include "group/state_machine/record_space.h"
 
 namespace quorate::group {
@@ -53,7 +53,7 @@ void GroupRemovals::delete_records(GroupId group) {
     return;
   }
   const auto deleted = Callback<Status>::to<&GroupRemovals::on_deleted>(this, group.value());
-  if (is_range(group)) {
+  if (traits_of(group).shares_flushes) {
     node_.engine->flush_soon(deleted);
   } else {
     node_.records.flush(deleted);

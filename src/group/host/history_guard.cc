@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "consensus/contract/membership_codec.h"
 #include "consensus/quorum/quorum.h"
+#include "group/group_traits.h"
 
 namespace quorate::group {
 namespace {
@@ -132,7 +133,7 @@ void HistoryGuard::on_save_timer(std::uint64_t) {
   disk_.save_progress();
   std::erase_if(node_.history.late_provers, [this](NodeId prover) { return has_settled_link(prover); });
   forget_resolved_forks();
-  for (auto at = groups_.all().begin(); at != groups_.all().end() && !is_range(at->first); ++at) {
+  for (auto at = groups_.all().begin(); at != groups_.all().end() && traits_of(at->first).is_polled; ++at) {
     if (at->second.replica != nullptr) {
       at->second.replica->write_commit_note();
     }
@@ -225,10 +226,13 @@ void HistoryGuard::on_tick(std::uint64_t) {
 }
 
 /// A prover may be a learner, or a voter that this disk does not know. It has an election timeout to report, because it
-/// may not have this group. An absent one is awaited until others have elected a leader without it. Ranges need no
-/// wait of their own: they wait for the range table.
+/// may not have this group. An absent one is awaited until others have elected a leader without it. A group that
+/// its service manages needs no wait of its own: the service waits for a managed group.
 bool HistoryGuard::awaits_prover(const ReplicaImpl& replica) const {
-  if (is_range(replica.group()) || !replica.has_untrusted_state() || !replica.status().leader.is_none()) {
+  if (!traits_of(replica.group()).is_managed_by_node) {
+    return false;
+  }
+  if (!replica.has_untrusted_state() || !replica.status().leader.is_none()) {
     return false;
   }
   const auto is_awaited = [&](NodeId prover) {

@@ -15,6 +15,7 @@
 #include "group/apply_time_budget.h"
 #include "group/concurrency_limit.h"
 #include "group/engine_writer.h"
+#include "group/group_traits.h"
 #include "group/host/defragmenter.h"
 #include "group/host/group_recovery.h"
 #include "group/host/group_removals.h"
@@ -24,7 +25,6 @@
 #include "group/host/member_links.h"
 #include "group/host/message_router.h"
 #include "group/quorum_recovery.h"
-#include "group/range_groups.h"
 #include "group/repair/scrubber.h"
 #include "group/transfer_pacer.h"
 
@@ -184,8 +184,8 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   HostEvents& events_;
   std::unique_ptr<wal::Log> log_;
   ReplicaLimits limits_;
-  ReplicaLimits range_limits_;
-  std::size_t ranges_ = 0;
+  ReplicaLimits shared_limits_;  ///< see GroupTraits::shares_limits
+  std::size_t sharing_groups_ = 0;
   std::uint64_t groups_with_entries_ = 0;  ///< the value of LogStats::groups_with_entries at the last share_limits()
   TransferPacer pacer_;
   ApplyTimeBudget slices_;
@@ -221,7 +221,7 @@ HostImpl::HostImpl(HostConfig config, Environment environment, HostEvents& event
       events_(events),
       log_(std::move(log)),
       limits_(limits_of(config_)),
-      range_limits_(limits_),
+      shared_limits_(limits_),
       pacer_(environment.clock, config_.snapshots.pacing, config_.snapshot_bytes_per_second),
       slices_(limits_.slice_time, environment.clock, environment.loop),
       sending_slots_(config_.snapshots.at_once, environment.clock, environment.loop),
@@ -333,9 +333,10 @@ Status HostImpl::add_group(GroupConfig config, StateMachine& state_machine, Grou
     return std::unexpected<Error>(std::move(start).error());
   }
   const LogIndex applied = start->applied;
-  const ReplicaLimits& limits = is_range(config.group) ? range_limits_ : limits_;
+  const GroupTraits traits = traits_of(config.group);
+  const ReplicaLimits& limits = traits.shares_limits ? shared_limits_ : limits_;
   auto replica = std::make_unique<ReplicaImpl>(std::move(*start), node_, limits, state_machine, events);
-  engine_.add(*replica, applied, /*may_park=*/is_range(config.group) || config.core.may_quiesce);
+  engine_.add(*replica, applied, /*may_park=*/!traits.is_polled || config.core.may_quiesce);
   add(config.group, {.replica = replica.get(), .runtime = std::move(replica)});
   return {};
 }
@@ -354,15 +355,15 @@ Status HostImpl::add_cells(GroupConfig config, CellStateMachine& state_machine, 
 void HostImpl::add(GroupId group, HostedGroups::Hosted hosted) {
   history_.on_replica_added(*hosted.runtime);
   groups_.add(group, std::move(hosted));
-  ranges_ += is_range(group) ? 1U : 0U;
+  sharing_groups_ += traits_of(group).shares_limits ? 1U : 0U;
   share_limits();
   if (node_.mesh != nullptr) {
     node_.loop.defer(Callback<>::to<&GroupRecovery::start_added>(&recovery_, group.value()));
   }
 }
 
-/// Divides the node's limits among the groups. All ranges together get the same budget as all other groups together.
-/// Ranges without log entries, which most idle ranges are, take no share.
+/// Divides the node's limits among the groups. Groups that share limits get the same budget as all others together.
+/// They take no share while they have no log entries, as most idle ones do.
 void HostImpl::share_limits() {
   const auto share = [this](ReplicaLimits& limits, std::uint64_t groups) {
     const std::uint64_t count = std::max<std::uint64_t>(groups, 1);
@@ -371,8 +372,8 @@ void HostImpl::share_limits() {
     limits.retention.share = {config_.log_catch_up_entries / count, config_.log_catch_up_bytes / count};
   };
   groups_with_entries_ = log_->stats().groups_with_entries;
-  share(limits_, groups_.all().size() - ranges_);
-  share(range_limits_, groups_with_entries_);
+  share(limits_, groups_.all().size() - sharing_groups_);
+  share(shared_limits_, groups_with_entries_);
 }
 
 /// Requests the removal of a group. The caller may be the group's own service, so the removal begins only in the next
@@ -423,7 +424,7 @@ void HostImpl::stop_leaving(std::uint64_t number) {
   }
   recovery_.cancel_repair(group);
   members_.remove_group(group);
-  ranges_ -= is_range(group) ? 1U : 0U;
+  sharing_groups_ -= traits_of(group).shares_limits ? 1U : 0U;
   share_limits();
   begin_removal(group, std::move(hosted.runtime), loss);
 }

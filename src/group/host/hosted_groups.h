@@ -4,7 +4,6 @@
 // Invariant: they are ordered by group, so events always reach them in the same order.
 // Owned by the host, on the node's loop.
 
-#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -12,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "group/range_groups.h"
+#include "group/group_traits.h"
 #include "group/replica/cell_replica_impl.h"
 #include "group/replica/replica_impl.h"
 
@@ -53,17 +52,21 @@ class HostedGroups {
     }
     return ids;
   }
-  /// True if `holds(group, runtime)` for at least one group that is not a range.
+  /// True if `holds(group, runtime)` for at least one group that the node manages.
   template <class Condition>
-  [[nodiscard]] bool any_but_ranges(const Condition& holds) const {
-    return std::any_of(groups_.begin(), groups_.lower_bound(kFirstRangeGroup),
-                       [&holds](const auto& one) { return holds(one.first, *one.second.runtime); });
+  [[nodiscard]] bool any_managed(const Condition& holds) const {
+    for (auto at = groups_.begin(); at != groups_.end() && traits_of(at->first).is_managed_by_node; ++at) {
+      if (holds(at->first, *at->second.runtime)) {
+        return true;
+      }
+    }
+    return false;
   }
 
-  /// The sum of StateMachine::memory_bytes(). Ranges keep their data on disk.
+  /// The sum of StateMachine::memory_bytes() of the polled groups.
   [[nodiscard]] std::uint64_t memory_bytes() const {
     std::uint64_t bytes = 0;
-    for (auto at = groups_.begin(); at != groups_.end() && !is_range(at->first); ++at) {
+    for (auto at = groups_.begin(); at != groups_.end() && traits_of(at->first).is_polled; ++at) {
       bytes += at->second.replica == nullptr ? 0 : at->second.replica->memory_bytes();
     }
     return bytes;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "group/group_traits.h"
+
 namespace quorate::group {
 
 using consensus::MemberUrls;
@@ -77,7 +79,7 @@ void MemberLinks::remove_peer(NodeId node) {
     const bool may_be_member = committed.voters.empty() || committed.contains(node);
     return status.membership.all_nodes().empty() || (status.is_changing_members && may_be_member);
   };
-  if (groups_.any_but_ranges(may_need_it)) {
+  if (groups_.any_managed(may_need_it)) {
     former_members_.push_back(node);
     return;
   }
@@ -98,7 +100,7 @@ void MemberLinks::remove_former_members() {
 }
 
 bool MemberLinks::is_member_anywhere(NodeId node) const {
-  return groups_.any_but_ranges(
+  return groups_.any_managed(
       [node](GroupId, const CoreDriver& one) { return one.core().status().membership.contains(node); });
 }
 
@@ -107,7 +109,7 @@ void MemberLinks::on_configuration_changed(GroupId group, const consensus::Confi
     set_peer(member);
   }
   note_appended(group, change.id, change.member_urls);
-  if (!change.committed || is_range(group)) {
+  if (!change.committed || !traits_of(group).is_managed_by_node) {
     return;
   }
   const std::vector<NodeId> before = std::exchange(committed_[group], change.membership).all_nodes();

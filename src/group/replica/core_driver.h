@@ -159,8 +159,8 @@ class CoreDriver {
  private:
   void begin_input();
   void end_input();
-  /// A range's replica holds effect buffers only while its core processes an input. It borrows them from a small pool
-  /// that all ranges share, so that they stay in the CPU cache.
+  /// A replica that saves memory holds effect buffers only while its core processes an input. It borrows them from a
+  /// small pool of the node, so that they stay in the CPU cache.
   void borrow(std::vector<consensus::Effect>& buffer);
   void give_back(std::vector<consensus::Effect>& buffer);
   void give_back_buffers();

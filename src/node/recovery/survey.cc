@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "codec/field_list.h"
+#include "group/group_traits.h"
 #include "group/range_groups.h"
 #include "group/replica/log_reader.h"
 #include "node/node.h"
@@ -103,7 +104,7 @@ Result<Survey> survey_of(const Node& node) {
     survey.recovery = std::move(*stored);
   }
   for (const GroupId id : node.host().groups()) {
-    if (group::is_range(id)) {
+    if (!group::traits_of(id).is_managed_by_node) {
       break;
     }
     survey.logs.push_back(survey_log(node, id));
