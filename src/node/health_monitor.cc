@@ -150,33 +150,30 @@ health::NodeReport HealthMonitor::report() {
   if (const auto stuck = std::ranges::find_if(report.services, lacks_leader); stuck != report.services.end()) {
     report.advice_to_continue = advice_to_continue(node_, stuck->first_group);
   }
-  if (!report.history.empty() && report.history.front().member == report.self && !node_.is_ready()) {
-    report.not_ready = report.history.front().headline + "; " + report.history.front().advice;
-  } else if (report.services.front().is_in_repair) {
-    report.not_ready = "its log is damaged; waiting for log repair from its peers";
-  } else if (node_.is_stopping()) {
-    report.not_ready = "it is stopping";
-  } else if (!node_.is_ready()) {
-    report.not_ready = starting_reason(report.services.front());
-  } else if (std::string lag = node_.serving().unready_reason(); !lag.empty()) {
-    report.not_ready = std::move(lag);
-  } else if (own.drops_data && own.is_exhausted()) {  // in ranges, which have no serving state
-    report.not_ready = "its " + std::string(group::shortage_text(own.shortage().resource)) + ", so it takes no entries";
-  }
+  report.not_ready = readiness_of(readiness_facts(report)).reason;
   trends_.complete(context_.clock.now(), report);
   load_.complete(report);
   return report;
 }
 
-std::string HealthMonitor::starting_reason(const health::ServiceReport& first) const {
-  if (first.leader.is_none()) {
-    return "it has started and is waiting for a majority";
+ReadinessFacts HealthMonitor::readiness_facts(const health::NodeReport& report) const {
+  const health::ServiceReport& first = report.services.front();
+  ReadinessFacts facts{.has_started = node_.is_ready(),
+                       .is_stopping = node_.is_stopping(),
+                       .is_in_repair = first.is_in_repair,
+                       .has_leader = !first.leader.is_none(),
+                       .is_joining = node_.member_sync().is_joining(),
+                       .poll_lag = [this] { return node_.serving().unready_reason(); }};
+  if (!report.history.empty() && report.history.front().member == report.self) {
+    facts.history_problem = report.history.front().headline + "; " + report.history.front().advice;
   }
-  if (node_.member_sync().is_joining()) {
-    return "it is new and is waiting to be promoted to voter";
+  if (const service::ServingState* const state = node_.serving().find(first.first_group)) {
+    facts.catch_up_reason = state->reason();
   }
-  const service::ServingState* const state = node_.serving().find(first.first_group);
-  return state == nullptr || state->is_serving() ? "it is starting" : state->reason();
+  if (const group::NodeCondition& own = node_.host().conditions().own(); own.drops_data && own.is_exhausted()) {
+    facts.shortage = group::shortage_text(own.shortage().resource);
+  }
+  return facts;
 }
 
 health::BackupStatus* HealthMonitor::find_backup(const std::string& service) {

@@ -17,6 +17,7 @@
 #include "node/health/load_meter.h"
 #include "node/health/trends.h"
 #include "node/service.h"
+#include "node/serving/readiness.h"
 
 namespace quorate::node {
 
@@ -44,7 +45,7 @@ class HealthMonitor {
   void add_backup(health::ServiceReport& report) const;
   void on_tick(std::uint64_t);
   [[nodiscard]] health::ServiceReport describe(const Service& service, const std::vector<GroupId>& groups) const;
-  [[nodiscard]] std::string starting_reason(const health::ServiceReport& first) const;
+  [[nodiscard]] ReadinessFacts readiness_facts(const health::NodeReport& report) const;
   void add_peers(health::NodeReport& report) const;
   void announce(const health::ConditionEvent& event);
 

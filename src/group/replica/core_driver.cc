@@ -122,8 +122,15 @@ void CoreDriver::give_back_buffers() {
   }
 }
 
+ParticipationFacts CoreDriver::participation_facts() const {
+  return {.is_quarantined = node_.history.is_quarantined,
+          .is_listening = node_.history.is_listening,
+          .may_be_lost = node_.may_be_lost,
+          .rollback = rollback_};
+}
+
 void CoreDriver::on_message(NodeId from, ByteView core_bytes, std::span<const Entry> entries) {
-  if (rollback_ != RollbackRecovery::isolated) {
+  if (vote_restriction(participation_facts()) == Restriction::none) {
     handle(Receive{from, core_bytes, entries, node_.conditions != nullptr && node_.conditions->has_room_for_entries()});
   }
 }

@@ -23,6 +23,7 @@
 #include "group/host_context.h"
 #include "group/lineage/lineage.h"
 #include "group/replica/core_timers.h"
+#include "group/replica/participation.h"
 
 namespace quorate::group {
 
@@ -101,12 +102,6 @@ class CoreDriver {
   [[nodiscard]] bool has_recorded_loss() const { return log_repair_.empty(); }
 
  protected:
-  enum class RollbackRecovery : std::uint8_t {
-    none,
-    isolated,     ///< the core gets no messages and does not campaign, until all voters have reported their terms
-    catching_up,  ///< the core has got consensus::RolledBack, and its tail is uncertain
-  };
-
   /// Takes ownership of `start.core` and `start.repair_log`.
   CoreDriver(ReplicaStart& start, HostContext& node);
 
@@ -121,6 +116,8 @@ class CoreDriver {
   [[nodiscard]] virtual std::optional<Term> query_highest_term() { return Term(); }
   /// True if an expired election timer must be postponed.
   [[nodiscard]] virtual bool postpones_campaign() { return false; }
+
+  [[nodiscard]] ParticipationFacts participation_facts() const;
 
   /// Steps the core and processes the resulting effects.
   void handle(const consensus::Input& input);

@@ -310,11 +310,15 @@ std::optional<Term> ReplicaImpl::query_highest_term() {
 
 bool ReplicaImpl::postpones_campaign() {
   const QuorumRecovery* const recovery = node_.quorum_recovery;
-  if (node_.may_be_lost || (recovery != nullptr && !recovery->allows_campaign(group_, last_entry()))) {
+  const CampaignFacts campaign{
+      .does_recovery_allow = recovery == nullptr || recovery->allows_campaign(group_, last_entry()),
+      .is_fenced = is_fenced(),
+      .does_service_allow = events_.may_campaign()};
+  if (campaign_restriction(participation_facts(), campaign) != Restriction::none) {
     return true;
   }
-  return node_.history.is_listening || rollback_ == RollbackRecovery::isolated || !events_.may_campaign() ||
-         is_fenced() || exchange_.must_yield(rollback_ != RollbackRecovery::none);
+  // This comes last, because it sends queries and begins a limited wait.
+  return exchange_.must_yield(rollback_ != RollbackRecovery::none);
 }
 
 void ReplicaImpl::write_commit_note() {

@@ -140,7 +140,7 @@ class ReplicaImpl final : public CoreDriver,
   [[nodiscard]] Version cluster_version() const override { return node_.cluster_version; }
   void set_cluster_version(Version version) override;
   [[nodiscard]] bool has_untrusted_state() const override {
-    return node_.history.is_quarantined || rollback_ != RollbackRecovery::none;
+    return serve_restriction(participation_facts()) != Restriction::none;
   }
   [[nodiscard]] LogIndex committed() const override { return applier_.committed(); }
   [[nodiscard]] LogIndex applied() const override { return applier_.applied(); }

@@ -572,10 +572,10 @@ TEST_F(ReplicaImplTest, APostponedTimerArmsNoOtherTimerAndFiresOnce) {
 
 TEST_F(ReplicaImplTest, AReplicaThatMustNotCampaignStillStopsTrustingASilentLeader) {
   start();
-  node_.history.is_listening = true;
   node_.history.heartbeat_interval = 1s;
   core_.status.leader = NodeId(2);
   effects([](FakeCore::Script& core) { core.emit(SetTimer{TimerKind::election, 100ms, 100ms}); });
+  node_.history.is_listening = true;
   (void)reported();
   loop_.pass(100ms);
   EXPECT_EQ(reported(), (Events{"suspected 2"}));

@@ -1,5 +1,6 @@
 #include "zookeeper/service/replicated_tree.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "service/node_groups.h"
@@ -59,20 +60,19 @@ bool ReplicatedTree::lacks_votes() const {
   return config_.node_groups != nullptr && config_.node_groups->lacks_votes();
 }
 
-bool ReplicatedTree::is_read_only() const {
-  if (context_.leadership.has_leader()) {
-    return false;
-  }
-  if (lacks_votes() || context_.replica->has_untrusted_state() || context_.sends_clients_away()) {
-    return false;
-  }
-  // A start or a short election must not make the server read-only.
-  return now() - attached_ >= config_.read_only_after &&
-         context_.leadership.time_without_leader(now()) >= config_.read_only_after;
+service::ServingMode ReplicatedTree::mode() const {
+  const Duration leaderless = std::min(now() - attached_, context_.leadership.time_without_leader(now()));
+  return service::serving_mode_of(
+      {.lacks_votes = lacks_votes(),
+       .has_leader = context_.leadership.has_leader(),
+       .is_current = context_.serving().is_serving(),
+       .sends_clients_away = context_.sends_clients_away(),
+       .has_untrusted_state = context_.replica != nullptr && context_.replica->has_untrusted_state(),
+       .is_leader_overdue = leaderless >= config_.read_only_after});
 }
 
 ZnodeStats ReplicatedTree::stats() const {
-  const bool is_serving = context_.leadership.has_leader() && context_.serving().is_serving() && !lacks_votes();
+  const service::ServingMode current = mode();
   ZnodeStats stats{.zxid = store_.zxid(),
                    .nodes = store_.tree().nodes().size() + 1,  // ZooKeeper counts the root twice
                    .ephemerals = store_.tree().ephemerals(),
@@ -80,8 +80,8 @@ ZnodeStats ReplicatedTree::stats() const {
                    .data_bytes = store_.tree().nodes().data_bytes(),
                    .is_leader = context_.leadership.is_leader(),
                    .has_leader = context_.leadership.has_leader(),
-                   .is_serving = is_serving,
-                   .is_read_only = is_read_only(),
+                   .is_serving = current == service::ServingMode::serving,
+                   .is_read_only = current == service::ServingMode::read_only,
                    .lacks_votes = lacks_votes()};
   stats.proposals = proposals_;
   stats.proposed = proposed_;

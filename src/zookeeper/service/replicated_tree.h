@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "service/engine/request_engine.h"
+#include "service/serving/serving_mode.h"
 #include "zookeeper/service/leadership_tracker.h"
 #include "zookeeper/service/znode_service.h"
 #include "zookeeper/tree/store.h"
@@ -36,7 +37,7 @@ class ReplicatedTree final : private service::ServiceState {
   /// True while this member is waiting to become a voter in some group.
   [[nodiscard]] bool lacks_votes() const;
   /// True if there has been no leader for long enough to accept read-only clients.
-  [[nodiscard]] bool is_read_only() const;
+  [[nodiscard]] bool is_read_only() const { return mode() == service::ServingMode::read_only; }
   /// The statistics, except for those of connections and watches.
   [[nodiscard]] ZnodeStats stats() const;
 
@@ -53,6 +54,8 @@ class ReplicatedTree final : private service::ServiceState {
   void on_saved(std::int64_t zxid);
 
  private:
+  [[nodiscard]] service::ServingMode mode() const;
+
   // ServiceState
   [[nodiscard]] std::int64_t revision() const override { return static_cast<std::int64_t>(store_.applied().value()); }
   void serve(service::Request& read) override;

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "library/state/marker_file.h"
 #include "node/member_group.h"
+#include "node/serving/readiness.h"
 
 namespace quorate::library {
 namespace {
@@ -235,12 +236,14 @@ v1::GroupStatus Member::status_of(v1::GroupNumber group) const {
 v1::NodeStatus Member::status() const {
   const service::ClusterMembers& members = node_.member_sync().members();
   const consensus::Membership cluster = members.status().membership;
-  const bool is_full_member =
-      node_.is_ready() && !node_.member_sync().lacks_votes() && !stopped_ && addresses_.is_own_stored();
+  const node::ReadinessFacts facts{.has_started = node_.is_ready(),
+                                   .is_stopping = stopped_.has_value(),
+                                   .lacks_votes = node_.member_sync().lacks_votes(),
+                                   .is_address_stored = addresses_.is_own_stored(),
+                                   .has_stopped_state_machine = groups_->has_stopped_state_machine(),
+                                   .poll_lag = [this] { return node_.serving().unready_reason(); }};
   v1::NodeStatus status{
-      .name = node_.options().published.name,
-      .is_ready = is_full_member && !groups_->has_stopped_state_machine() && node_.serving().unready_reason().empty(),
-      .stopped = stopped_};
+      .name = node_.options().published.name, .is_ready = node::readiness_of(facts).is_ready(), .stopped = stopped_};
   // While the local replica waits for its first snapshot, its voter list is empty. In that case, report this node as a
   // non-voter of the group, and assume that the other nodes are voters.
   const auto votes_in_all_groups = [&](NodeId node) {
