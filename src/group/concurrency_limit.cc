@@ -1,5 +1,7 @@
 #include "group/concurrency_limit.h"
 
+#include "base/assert.h"
+
 namespace quorate::group {
 
 std::unique_ptr<SnapshotSlots::Claim> SnapshotSlots::claim(Callback<> granted) {
@@ -16,6 +18,7 @@ void SnapshotSlots::give_up(std::uint64_t number) {
   if (waiting_.erase(number) > 0) {
     return;
   }
+  QUORATE_ASSERT(free_ < count_, "only a held slot is released", number, count_);
   ++free_;
   if (!waiting_.empty() && !timer_.is_armed()) {
     timer_.arm(clock_.now());

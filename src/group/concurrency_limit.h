@@ -37,7 +37,7 @@ class SnapshotSlots {
   };
 
   SnapshotSlots(std::uint32_t count, env::Clock& clock, env::Loop& loop)
-      : clock_(clock), free_(count), timer_(loop, Callback<>::to<&SnapshotSlots::grant>(this)) {}
+      : clock_(clock), count_(count), free_(count), timer_(loop, Callback<>::to<&SnapshotSlots::grant>(this)) {}
 
   /// Requests a slot. If none is free, the claim is queued, and `granted` is called when it gets one.
   [[nodiscard]] std::unique_ptr<Claim> claim(Callback<> granted);
@@ -47,6 +47,7 @@ class SnapshotSlots {
   void grant(std::uint64_t);
 
   env::Clock& clock_;
+  const std::uint32_t count_;
   std::uint32_t free_;
   std::uint64_t last_number_ = 0;
   std::map<std::uint64_t, Callback<>> waiting_;

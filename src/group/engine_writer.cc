@@ -124,6 +124,7 @@ void EngineWriter::write() {
   env::RecordBatch batch;
   std::uint64_t entries = 0;
   bool has_more = false;
+  QUORATE_ASSERT(round_.empty(), "one round at a time", round_.size());
   round_.swap(to_write_);
   for (EngineClient* client : round_) {
     const LogIndex limit = client->writable();
@@ -214,6 +215,7 @@ void EngineWriter::on_records_flushed(std::uint64_t, Status flushed) {
 }
 
 void EngineWriter::on_flushed(std::uint64_t, Status flushed) {
+  QUORATE_ASSERT(flush_runs_, "each flush completes once");
   log_bytes_flushed_ = log_bytes_at_flush_;
   flush_runs_ = false;
   if (stopped_) {
@@ -238,11 +240,13 @@ void EngineWriter::on_flushed(std::uint64_t, Status flushed) {
 }
 
 void EngineWriter::discard_logs() {
+  QUORATE_ASSERT(round_.empty(), "one round at a time", round_.size());
   round_.swap(to_flush_);
   for (EngineClient* client : round_) {
     EngineClient::WriteProgress& write_progress = client->write_progress;
     write_progress.durable =
         write_progress.flushing > write_progress.durable ? write_progress.flushing : write_progress.durable;
+    QUORATE_ASSERT(write_progress.parked_as == 0, "a parked client is not polled", write_progress.parked_as);
     const bool discarded = client->discard(write_progress.durable);
     write_progress.waits_flush =
         (!discarded && !write_progress.may_park) || write_progress.written > write_progress.durable;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/assert.h"
 #include "group/engine_writer.h"
 #include "group/group_traits.h"
 #include "group/state_machine/record_space.h"
@@ -46,6 +47,7 @@ void GroupRemovals::on_durable(GroupId group) {
 }
 
 void GroupRemovals::delete_records(GroupId group) {
+  QUORATE_ASSERT(removals_.at(group).removal_frame == 0, "the removal is durable before records are deleted", group);
   env::RecordBatch batch;
   batch.erase_range(RecordSpace::first_of(group), RecordSpace::after_all(group));
   if (const Status written = node_.records.write(std::move(batch)); !written) {

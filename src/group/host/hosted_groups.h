@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/assert.h"
 #include "group/group_traits.h"
 #include "group/replica/cell_replica_impl.h"
 #include "group/replica/replica_impl.h"
@@ -27,10 +28,12 @@ class HostedGroups {
   };
 
   void add(GroupId group, Hosted hosted) {
+    QUORATE_ASSERT(!groups_.contains(group), "a node has one replica of a group", group);
     by_id_[group.value()] = &groups_.emplace(group, std::move(hosted)).first->second;
   }
   /// Removes the group, which must exist, and returns its replica.
   [[nodiscard]] Hosted take(GroupId group) {
+    QUORATE_ASSERT(groups_.contains(group), "the group was added", group);
     by_id_.erase(group.value());
     return std::move(groups_.extract(group).mapped());
   }

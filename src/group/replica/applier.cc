@@ -211,6 +211,7 @@ void Applier::fetch() {
 }
 
 void Applier::wait_for_next_iteration() {
+  QUORATE_ASSERT(!awaits_budget_ && !next_iteration_.is_armed(), "a replica is not queued twice", group_);
   waiting_ = Waiting::next_iteration;
   node_.traces.trace({"group.execution_sliced", group_.value(), committed_.value() - applied_.value()});
   if (budget_ != nullptr) {
@@ -250,6 +251,7 @@ void Applier::on_fetched(std::uint64_t, Status fetched) {
 
 void Applier::on_next_iteration(std::uint64_t) {
   waited_ = node_.clock.now() - next_iteration_.deadline();
+  QUORATE_ASSERT(node_.postponed_appliers > 0, "the node counts each postponed applier", group_);
   --node_.postponed_appliers;
   wake(Waiting::next_iteration);
 }

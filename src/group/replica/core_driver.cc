@@ -34,6 +34,7 @@ void CoreDriver::start() {
   if (stopped_ || is_frozen) {
     return;
   }
+  QUORATE_ASSERT(!node_.history.is_quarantined, "a quarantined node runs no replica", group_);
   started_ = true;
   handling_ = true;
   core_->take_effects(effects_);
@@ -78,6 +79,7 @@ void CoreDriver::handle(const Input& input) {
 }
 
 void CoreDriver::step(const Input& input) {
+  QUORATE_ASSERT(!stopped_, "a stopped core gets no input", group_, input.index());
   core_->step(node_.clock.now(), input);
   process_effects();
 }
@@ -142,6 +144,7 @@ void CoreDriver::on_durable(WriteSeq write_seq) {
 }
 
 void CoreDriver::confirm(WriteSeq write_seq) {
+  QUORATE_ASSERT(started_ && !stopped_, "only a running replica confirms a write", group_, write_seq);
   if (traits_of(group_).saves_memory) {
     borrow(ready_);
   }

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <limits>
 
+#include "base/assert.h"
 #include "base/fifo.h"
 #include "base/ids.h"
 
@@ -20,7 +21,11 @@ namespace quorate::group {
 class DurableWatermark {
  public:
   /// Records an unconfirmed write whose lowest changed index is `lowest`. `write_seq` must increase from call to call.
-  void on_write(WriteSeq write_seq, LogIndex lowest) { unconfirmed_.push_back({write_seq, lowest}); }
+  void on_write(WriteSeq write_seq, LogIndex lowest) {
+    QUORATE_ASSERT(unconfirmed_.empty() || write_seq > unconfirmed_.back().write_seq, "writes are numbered in order",
+                   write_seq);
+    unconfirmed_.push_back({write_seq, lowest});
+  }
 
   void on_durable(WriteSeq write_seq) {
     while (!unconfirmed_.empty() && unconfirmed_.front().write_seq <= write_seq) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.h"
+
 namespace quorate::group {
 
 void ProposalQueue::add(RequestId request_id, Buffer command, NodeId origin) {
@@ -127,14 +129,18 @@ void ProposalQueue::release_buffers() {
 }
 
 void ProposalQueue::release(Outstanding& proposal) {
+  QUORATE_ASSERT(proposal.size <= bytes_ && bytes_ <= node_bytes_, "the replica and the node count each proposal",
+                 proposal.size, bytes_, node_bytes_);
   bytes_ -= proposal.size;
   node_bytes_ -= proposal.size;
   proposal.size = 0;
 }
 
 void ProposalQueue::settle(Outstanding& proposal) {
+  QUORATE_ASSERT(live_ > 0 && !proposal.request_id.is_none(), "a proposal is settled once", live_);
   release(proposal);
   --live_;
+  QUORATE_ASSERT(live_ > 0 || bytes_ == 0, "only outstanding proposals count", bytes_);
   proposal = {};
 }
 

@@ -3,6 +3,8 @@
 #include <string>
 #include <utility>
 
+#include "base/assert.h"
+
 namespace quorate::group {
 
 bool ReceiveWindow::add(Arrival chunk) {
@@ -22,6 +24,7 @@ Result<std::optional<SnapshotChunk>> ReceiveWindow::take() {
     return std::nullopt;
   }
   SnapshotChunk chunk = std::get<SnapshotChunk>(std::move(chunks_.front()));
+  QUORATE_ASSERT(chunk.number == next_, "chunks leave in order, without gaps", chunk.number, next_);
   chunks_.pop_front();
   ++next_;
   expand_first();  // runs while the caller stores this chunk

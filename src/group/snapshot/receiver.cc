@@ -119,6 +119,8 @@ bool SnapshotReceiver::receives_from_other_than(NodeId node) const {
 }
 
 void SnapshotReceiver::begin(NodeId from, const SnapshotOffer& offer) {
+  QUORATE_ASSERT(incoming_ == nullptr, "one snapshot arrives at a time", group_);
+  QUORATE_ASSERT(last_used_ >= present_, "a snapshot gets an unused generation", group_, last_used_, present_);
   last_used_ = last_used_.next();
   const Instant now = node_.clock.now();
   incoming_ = std::make_unique<Incoming>(*this, last_used_);
@@ -338,6 +340,7 @@ void SnapshotReceiver::on_durable(std::uint64_t generation, Status flushed) {
 /// Installs the snapshot once the state machine allows it. If a leader has sent the entries in the meantime, the
 /// snapshot is dropped instead.
 void SnapshotReceiver::adopt_if_allowed() {
+  QUORATE_ASSERT(incoming_->stage == Stage::settled, "only a durable snapshot is adopted", group_, incoming_->stage);
   if (state_machine_.applied() < incoming_->offer.id.index && !state_machine_.may_adopt_restored()) {
     node_.traces.trace({"group.snapshot_waits_for_machine", group_.value()});
     return;
@@ -431,6 +434,7 @@ void SnapshotReceiver::refuse(std::string_view reason) {
 void SnapshotReceiver::give_up(SnapshotEnd::Outcome outcome) {
   state_machine_.abandon_restore();
   const Generation unfinished = incoming_->generation;
+  QUORATE_ASSERT(unfinished != present_, "a failed transfer leaves the old state complete", group_, present_);
   end(outcome);
   drop(unfinished);
 }
