@@ -20,7 +20,7 @@ class Clock {
   [[nodiscard]] virtual Instant now() const = 0;
   /// The wall clock: may jump in both directions. No data may expire by it; see majority_time().
   [[nodiscard]] virtual WallTime wall() const = 0;
-  /// Only the clock in a node's environment knows other clocks (node/majority_clock.h).
+  /// Only the clock in a node's environment knows other clocks (node/context/majority_clock.h).
   [[nodiscard]] virtual MajorityTime majority_time() const {
     const WallTime own = wall();
     return {own, own};

@@ -28,7 +28,7 @@
 #include "base/ids.h"
 #include "base/time.h"
 #include "env/timer.h"
-#include "node/service.h"
+#include "node/context/service.h"
 
 namespace quorate::node {
 

@@ -12,11 +12,11 @@
 
 #include "env/timer.h"
 #include "node/context/node_context.h"
+#include "node/context/service.h"
 #include "node/health/backup_status.h"
 #include "node/health/finding_log.h"
 #include "node/health/load_meter.h"
 #include "node/health/trends.h"
-#include "node/service.h"
 #include "node/serving/readiness.h"
 
 namespace quorate::node {

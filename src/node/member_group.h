@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include "node/context/service.h"
 #include "node/member_table/member_state_machine.h"
-#include "node/service.h"
 #include "service/cluster_members.h"
 #include "service/engine/request_engine.h"
 

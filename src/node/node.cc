@@ -14,9 +14,9 @@
 #include "node/health/link_refusals.h"
 #include "node/history_report.h"
 #include "node/member_group.h"
+#include "node/membership/unlisted_members.h"
 #include "node/second_cluster_check.h"
 #include "node/server_list_transport.h"
-#include "node/unlisted_members.h"
 
 namespace quorate::node {
 namespace {

@@ -1,6 +1,6 @@
 #pragma once
-// The server's view of a service: a node::Service (node/service.h) plus a frontend with ports, metrics and web UI
-// handlers.
+// The server's view of a service: a node::Service (node/context/service.h) plus a frontend with ports, metrics and web
+// UI handlers.
 //
 // Call order: open(), listen(), start(); then begin_graceful_stop(), shut_down() and close(), which destroys the
 // frontend. Owned by the node; runs on its loop.

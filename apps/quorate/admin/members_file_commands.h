@@ -1,6 +1,7 @@
 #pragma once
 // `quorate member bootstrap` and `quorate member wait-removed`: the jobs of a cluster that has a --members-file. They
-// use the peer ports, so they need the members' certificate, but no user. The servers decide (node/unlisted_members.h).
+// use the peer ports, so they need the members' certificate, but no user. The servers decide
+// (node/membership/unlisted_members.h).
 
 #include <string>
 

@@ -12,7 +12,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "group/state_machine/record_sink.h"
-#include "node/service.h"
+#include "node/context/service.h"
 #include "server/config/options.h"
 #include "server/members/identity.h"
 

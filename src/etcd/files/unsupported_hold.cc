@@ -8,7 +8,7 @@
 #include "etcd/store/command.h"
 #include "etcd/store/records/record.h"
 #include "etcd/store/records/version_record.h"
-#include "node/service.h"
+#include "node/context/service.h"
 #include "server/data/stopped_member.h"
 
 namespace quorate::etcd {

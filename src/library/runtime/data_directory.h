@@ -9,7 +9,7 @@
 
 #include "base/result.h"
 #include "env/posix/data_directory.h"
-#include "node/identity.h"
+#include "node/membership/identity.h"
 #include "quorate/options.h"
 
 namespace quorate::library {

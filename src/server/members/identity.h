@@ -1,12 +1,12 @@
 #pragma once
-// Derives a node's identity (node/identity.h) from its flags and its data directory. As in etcd, an id is the first
-// eight bytes of a SHA-1 hash, big-endian.
+// Derives a node's identity (node/membership/identity.h) from its flags and its data directory. As in etcd, an id is
+// the first eight bytes of a SHA-1 hash, big-endian.
 
 #include <string>
 #include <vector>
 
 #include "env/posix/data_directory.h"
-#include "node/identity.h"
+#include "node/membership/identity.h"
 #include "server/config/options.h"
 
 namespace quorate::server {

@@ -2,7 +2,7 @@
 
 #include "base/hash.h"
 #include "group/restored_log.h"
-#include "node/service.h"
+#include "node/context/service.h"
 #include "server/members/new_member.h"
 #include "zookeeper/config/consensus_protocol.h"
 #include "zookeeper/tree/path.h"

@@ -20,7 +20,7 @@
 #include "env/transport.h"
 #include "library/service/group_service.h"
 #include "net/peer/members_query.h"
-#include "node/identity.h"
+#include "node/membership/identity.h"
 #include "quorate/options.h"
 
 namespace quorate::library {

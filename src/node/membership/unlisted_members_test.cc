@@ -1,8 +1,8 @@
-#include "node/unlisted_members.h"
+#include "node/membership/unlisted_members.h"
 
 #include <gtest/gtest.h>
 
-#include "node/members_for_test.h"
+#include "node/membership/members_for_test.h"
 
 namespace quorate::node::unlisted_members_test {
 namespace {

@@ -1,4 +1,4 @@
-#include "node/member_sync.h"
+#include "node/membership/member_sync.h"
 
 #include <algorithm>
 #include <utility>

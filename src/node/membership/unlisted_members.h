@@ -26,7 +26,7 @@
 #include "net/peer/members_query.h"
 #include "node/context/node_context.h"
 #include "node/discovery/server_list.h"
-#include "node/member_sync.h"
+#include "node/membership/member_sync.h"
 
 namespace quorate::node {
 

@@ -1,4 +1,4 @@
-#include "node/membership_mirror.h"
+#include "node/membership/membership_mirror.h"
 
 #include <string>
 #include <utility>

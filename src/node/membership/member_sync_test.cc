@@ -1,10 +1,10 @@
 // Tests MemberSync and its MembershipMirrors.
 
-#include "node/member_sync.h"
+#include "node/membership/member_sync.h"
 
 #include <gtest/gtest.h>
 
-#include "node/members_for_test.h"
+#include "node/membership/members_for_test.h"
 #include "service/change_safety_checks.h"
 
 namespace quorate::node::member_sync_test {

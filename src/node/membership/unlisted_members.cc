@@ -1,10 +1,10 @@
-#include "node/unlisted_members.h"
+#include "node/membership/unlisted_members.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "base/text.h"
-#include "node/auto_join.h"
+#include "node/membership/auto_join.h"
 
 namespace quorate::node {
 namespace {

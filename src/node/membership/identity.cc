@@ -1,4 +1,4 @@
-#include "node/identity.h"
+#include "node/membership/identity.h"
 
 #include <algorithm>
 #include <utility>

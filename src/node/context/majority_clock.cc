@@ -1,4 +1,4 @@
-#include "node/majority_clock.h"
+#include "node/context/majority_clock.h"
 
 #include <algorithm>
 #include <chrono>

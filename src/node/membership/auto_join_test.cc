@@ -1,9 +1,9 @@
-#include "node/auto_join.h"
+#include "node/membership/auto_join.h"
 
 #include <gtest/gtest.h>
 
 #include "group/cluster_for_test.h"
-#include "node/members_for_test.h"
+#include "node/membership/members_for_test.h"
 
 namespace quorate::node::auto_join_test {
 namespace {

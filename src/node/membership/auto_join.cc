@@ -1,4 +1,4 @@
-#include "node/auto_join.h"
+#include "node/membership/auto_join.h"
 
 #include <algorithm>
 #include <set>
@@ -6,8 +6,8 @@
 
 #include "base/text.h"
 #include "net/peer/handshake.h"
+#include "node/context/service.h"
 #include "node/discovery/forcing_order.h"
-#include "node/service.h"
 
 namespace quorate::node {
 namespace {

@@ -9,7 +9,7 @@
 #include "net/peer/fake_network_for_test.h"
 #include "node/discovery/other_server_for_test.h"
 #include "node/discovery/server_list.h"
-#include "node/member_sync.h"
+#include "node/membership/member_sync.h"
 #include "service/cluster_members_for_test.h"
 #include "testing/fakes/scripted_cluster_for_test.h"
 

@@ -22,7 +22,7 @@
 
 #include "env/timer.h"
 #include "node/context/node_context.h"
-#include "node/membership_mirror.h"
+#include "node/membership/membership_mirror.h"
 #include "service/cluster_members.h"
 #include "service/node_groups.h"
 
