@@ -7,7 +7,6 @@
 #include "codec/field_writer.h"
 #include "codec/proto_fields.h"
 #include "group/conditions/condition_monitor.h"
-#include "node/node.h"
 #include "service/change_safety_checks.h"
 
 namespace quorate::node {
@@ -20,7 +19,7 @@ constexpr std::string_view kVoterLacksData = " lacks data";
 
 }  // namespace
 
-CanStopCheck::CanStopCheck(Node& node, GroupId carrier)
+CanStopCheck::CanStopCheck(NodeAccess& node, GroupId carrier)
     : node_(node), carrier_(carrier), timer_(node.context().loop, Callback<>::to<&CanStopCheck::on_tick>(this)) {}
 
 // ---- the requesting node ------------------------------------------------------------------------------------

@@ -29,10 +29,9 @@
 #include "base/time.h"
 #include "env/timer.h"
 #include "node/context/service.h"
+#include "node/interface/node_access.h"
 
 namespace quorate::node {
-
-class Node;
 
 class CanStopCheck {
  public:
@@ -41,7 +40,7 @@ class CanStopCheck {
 
   /// The check's messages are sent on the service channel of the group `carrier`, which must have a log and run on all
   /// members.
-  CanStopCheck(Node& node, GroupId carrier);
+  CanStopCheck(NodeAccess& node, GroupId carrier);
 
   /// Checks whether `member` can safely stop, and calls `done` once, unless this node is destroyed first. A check takes
   /// three election timeouts at most, and checks of different members run one at a time. Two members may each pass
@@ -109,7 +108,7 @@ class CanStopCheck {
   void on_tick(std::uint64_t);
   void schedule_tick(Duration pause);
 
-  Node& node_;
+  NodeAccess& node_;
   const GroupId carrier_;
   std::deque<std::pair<NodeId, Done>> waiting_;
   std::optional<Check> check_;

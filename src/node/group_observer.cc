@@ -3,7 +3,6 @@
 #include <chrono>
 
 #include "node/consistency/consistency_check.h"
-#include "node/node.h"
 
 namespace quorate::node {
 namespace {

@@ -11,6 +11,7 @@
 
 #include "group/host/host.h"
 #include "node/can_stop_check.h"
+#include "node/context/node_view.h"
 #include "node/health/election_log.h"
 #include "node/history/node_history.h"
 #include "node/snapshot_counts.h"
@@ -18,7 +19,6 @@
 namespace quorate::node {
 
 class ConsistencyCheck;
-class Node;
 
 class GroupObserver final : public group::GroupEvents {
  public:
@@ -32,7 +32,7 @@ class GroupObserver final : public group::GroupEvents {
     ConsistencyCheck* consistency = nullptr;      ///< null unless this group carries that check's messages
   };
 
-  GroupObserver(const Node& node, Subject subject, const group::StateMachine& state_machine,
+  GroupObserver(const NodeView& node, Subject subject, const group::StateMachine& state_machine,
                 group::GroupEvents& service)
       : node_(node), subject_(std::move(subject)), state_machine_(state_machine), service_(service) {}
 
@@ -62,7 +62,7 @@ class GroupObserver final : public group::GroupEvents {
   void emit_notice(std::string_view message, std::vector<std::pair<std::string_view, std::string>> fields,
                    Notice::Topic topic = Notice::Topic::other) const;
 
-  const Node& node_;
+  const NodeView& node_;
   const Subject subject_;
   const group::StateMachine& state_machine_;
   group::GroupEvents& service_;

@@ -11,7 +11,6 @@
 #include "group/replica/log_reader.h"
 #include "node/consistency/consistency_check.h"
 #include "node/history_report.h"
-#include "node/node.h"
 
 namespace quorate::node {
 namespace {
@@ -49,7 +48,7 @@ std::vector<health::ResourceUsage> data_resources(const group::ConditionMonitor&
 
 }  // namespace
 
-HealthMonitor::HealthMonitor(Node& node, NodeEvents& owner)
+HealthMonitor::HealthMonitor(NodeAccess& node, NodeEvents& owner)
     : node_(node),
       owner_(owner),
       context_(node.context()),

@@ -17,16 +17,15 @@
 #include "node/health/finding_log.h"
 #include "node/health/load_meter.h"
 #include "node/health/trends.h"
+#include "node/interface/node_access.h"
+#include "node/interface/node_events.h"
 #include "node/serving/readiness.h"
 
 namespace quorate::node {
 
-class Node;
-class NodeEvents;
-
 class HealthMonitor {
  public:
-  HealthMonitor(Node& node, NodeEvents& owner);
+  HealthMonitor(NodeAccess& node, NodeEvents& owner);
 
   /// Marks the service as started. Until this call, the service fails its readiness check.
   void on_ready(const Service& service) { ready_.insert(&service); }
@@ -49,7 +48,7 @@ class HealthMonitor {
   void add_peers(health::NodeReport& report) const;
   void announce(const health::ConditionEvent& event);
 
-  Node& node_;
+  NodeAccess& node_;
   NodeEvents& owner_;
   const NodeContext& context_;
   health::Trends trends_;

@@ -5,16 +5,15 @@
 
 #include "base/text.h"
 #include "node/discovery/forcing_order.h"
-#include "node/node.h"
 
 namespace quorate::node {
 namespace {
 
-std::string point_of(const Node& node, const peer::Divergence& divergence) {
+std::string point_of(const NodeAccess& node, const peer::Divergence& divergence) {
   return "at index " + std::to_string(divergence.index.value()) + " of " + node.name_of(divergence.group);
 }
 
-health::Finding quarantine_finding(const Node& node, NodeId member, const peer::Divergence& divergence) {
+health::Finding quarantine_finding(const NodeAccess& node, NodeId member, const peer::Divergence& divergence) {
   const std::string point = point_of(node, divergence);
   const NodeOptions& options = node.options();
   const bool knows_directory = member == node.identity().self && !options.advice_to_rejoin.empty();
@@ -30,7 +29,7 @@ health::Finding quarantine_finding(const Node& node, NodeId member, const peer::
           .member = member};
 }
 
-health::Finding fork_finding(const Node& node, NodeId peer, const peer::Divergence& fork) {
+health::Finding fork_finding(const NodeAccess& node, NodeId peer, const peer::Divergence& fork) {
   const auto [one, other] = std::minmax({node.identity().self, peer});
   return {.urgency = health::Urgency::now,
           .kind = std::string(health::kForkFinding),
@@ -45,7 +44,7 @@ health::Finding fork_finding(const Node& node, NodeId peer, const peer::Divergen
           .is_server_advice = true};
 }
 
-std::vector<std::string> unlinked_peers_of(const Node& node) {
+std::vector<std::string> unlinked_peers_of(const NodeAccess& node) {
   std::vector<std::string> absent;
   for (const peer::LinkStatus& link : node.host().links()) {
     if (!link.up) {
@@ -55,7 +54,7 @@ std::vector<std::string> unlinked_peers_of(const Node& node) {
   return absent;
 }
 
-health::Finding rejoin_finding(const Node& node) {
+health::Finding rejoin_finding(const NodeAccess& node) {
   return {.urgency = unlinked_peers_of(node).empty() ? health::Urgency::soon : health::Urgency::now,
           .kind = std::string(health::kRejoinFinding),
           .headline = "member " + node.name_of(node.identity().self) + " is rejoining after a quarantine",
@@ -64,7 +63,7 @@ health::Finding rejoin_finding(const Node& node) {
           .member = node.identity().self};
 }
 
-health::Finding rollback_finding(const Node& node, NodeId prover) {
+health::Finding rollback_finding(const NodeAccess& node, NodeId prover) {
   const std::vector<std::string> absent = unlinked_peers_of(node);
   return {.urgency = absent.empty() ? health::Urgency::soon : health::Urgency::now,
           .kind = std::string(health::kRollbackFinding),
@@ -80,7 +79,7 @@ health::Finding rollback_finding(const Node& node, NodeId prover) {
 }
 
 /// True if the recovery from a damaged last write has links, but lacks one. With all links it ends at once.
-bool damaged_tail_waits(const Node& node) {
+bool damaged_tail_waits(const NodeAccess& node) {
   const group::Host& host = node.host();
   if (!host.recovery().uncertain_tail) {
     return false;
@@ -90,7 +89,7 @@ bool damaged_tail_waits(const Node& node) {
   return absent > 0 && absent < host.links().size() && std::ranges::any_of(host.groups(), is_uncertain);
 }
 
-health::Finding damaged_tail_finding(const Node& node) {
+health::Finding damaged_tail_finding(const NodeAccess& node) {
   return {
       .urgency = health::Urgency::now,
       .kind = std::string(health::kRollbackFinding),
@@ -102,7 +101,7 @@ health::Finding damaged_tail_finding(const Node& node) {
 
 }  // namespace
 
-std::vector<health::Finding> history_findings(const Node& node) {
+std::vector<health::Finding> history_findings(const NodeAccess& node) {
   const group::HistoryStatus status = node.host().history();
   std::vector<health::Finding> findings;
   if (status.quarantine) {
@@ -121,7 +120,7 @@ std::vector<health::Finding> history_findings(const Node& node) {
   return findings;
 }
 
-std::string advice_to_continue(const Node& node, GroupId leaderless) {
+std::string advice_to_continue(const NodeAccess& node, GroupId leaderless) {
   const NodeOptions& options = node.options();
   std::string advice = options.advice_to_continue;
   for (std::size_t at = 0; options.auto_join && (at = advice.find(kOrderIdPlaceholder)) != std::string::npos;) {

@@ -26,14 +26,14 @@
 
 #include "group/host/host.h"
 #include "node/cloned_disk_guard.h"
-#include "node/consistency/comparison_config.h"
 #include "node/context/majority_clock.h"
-#include "node/context/node_view.h"
 #include "node/context/service.h"
 #include "node/discovery/new_member_discovery.h"
 #include "node/group_observer.h"
 #include "node/health_monitor.h"
 #include "node/history/node_history.h"
+#include "node/interface/node_access.h"
+#include "node/interface/node_events.h"
 #include "node/membership/auto_join.h"
 #include "node/membership/identity.h"
 #include "node/membership/member_sync.h"
@@ -49,64 +49,9 @@ class RemappingStore;
 namespace quorate::node {
 
 class SecondClusterCheck;
-class ConsistencyCheck;
 class ServerListTransport;
 class MemberGroup;
 class UnlistedMembers;
-
-struct NodeOptions {
-  ClusterIdentity identity;
-  service::PublishedMember published;  ///< this member's name and the URLs for its clients
-  consensus::CoreFactory cores;        ///< the cluster's protocol
-  /// The next three configs need not set the fields that derive from `identity`: the node fills those in.
-  group::HostConfig host;
-  consensus::CoreConfig core;
-  service::ServiceConfig service;
-  std::size_t cache_bytes = 96U << 20;  ///< for the cached records of all state machines together
-  ComparisonConfig comparison{};
-  /// Set if the servers in the operator's list join automatically. Otherwise only operators add members.
-  std::optional<AutoJoinConfig> auto_join{};
-  std::string advice_after_removal{};  ///< appended to the error when a removed member is restarted
-  /// Appended to the error when a node runs on a copy of a running member's directory.
-  std::string advice_for_copy = "move it aside, or begin a separate cluster from a backup";
-  std::string advice_for_quarantine{};  ///< how to save a quarantined member's data, and how it rejoins
-  std::string advice_to_rejoin{};       ///< the same for this very member, if that is more precise
-  std::string advice_for_lost_voter{};  ///< what to do if the repair of a rollback waits for a member that is lost
-  std::string advice_to_continue{};     ///< the command that makes this member's data the cluster's
-  std::string host_label{};             ///< the operator's name for this node's machine; empty: unknown
-};
-
-/// Callbacks from a node to its owner. Called on the loop.
-class NodeEvents {
- public:
-  virtual ~NodeEvents() = default;
-
-  virtual void on_notice(const Notice& notice) = 0;
-  virtual void on_ready() {}
-  /// Called when the node has hit a fatal error. The node is still running, so destroy it only after this call returns.
-  virtual void on_failed(const Error& reason) = 0;
-  /// Like on_failed(), but the node should be opened again at once. See group::HistoryEvent::must_restart.
-  virtual void on_must_restart(const Error& reason) { on_failed(reason); }
-  /// Called for each refused handshake. `is_ours`: this node has refused the peer.
-  virtual void on_refusal(peer::RefusalCode /*code*/, bool /*is_ours*/) {}
-  /// Called once, when this node has been removed from the cluster.
-  virtual void on_removed(std::string_view reason) = 0;
-  virtual void on_link_event(NodeId /*peer*/, peer::LinkEvent /*event*/) {}
-  /// Handles an empty server's request to join; see group::HostEvents. Not called if the node has
-  /// NodeOptions::auto_join.
-  virtual group::JoinResponse on_join_request(std::string_view /*urls*/) { return {}; }
-  /// Further addresses of members, from the owner's configuration. A member's certificate may be valid for these too.
-  /// While the node has no leader, it asks there for members that it does not know (new_member_discovery.h).
-  [[nodiscard]] virtual std::vector<peer::MemberNames> configured_names() const { return {}; }
-
-  /// Statistics of the log's fsyncs. Called once a second; the node adds the other measurements.
-  [[nodiscard]] virtual history::Reading read_syncs() { return {}; }
-  /// The resources of the owner's client ports. The node adds those of its data.
-  [[nodiscard]] virtual std::vector<health::ResourceUsage> client_resources() const { return {}; }
-  /// Describes a group whose data is on this node but whose service is not running: gives the service's name and how to
-  /// start it.
-  [[nodiscard]] virtual health::ServiceReport describe_absent(GroupId group) const;
-};
 
 struct GroupSpec {
   GroupId id;
@@ -123,7 +68,7 @@ struct GroupSpec {
   bool is_seeded = false;
 };
 
-class Node final : public NodeView, private group::HostEvents {
+class Node final : public NodeAccess, private group::HostEvents {
  public:
   /// The objects of `environment` and `events` outlive the node.
   Node(NodeOptions options, const group::Environment& environment, NodeEvents& events);
@@ -137,8 +82,6 @@ class Node final : public NodeView, private group::HostEvents {
   /// After open(): true if the operator's list has only this server, and the stored membership has other members. The
   /// caller must then discard this Node and open a new one, with HostConfig::force_new_cluster and a new cluster id.
   [[nodiscard]] bool must_separate() const;
-  /// After open(): fails with ErrorCode::foreign if the node is quarantined. Once started, it only reports its health.
-  [[nodiscard]] Status check_quarantine() const;
   /// Listens for peers, and starts the groups and the services. Fails with ErrorCode::foreign if this directory was
   /// refused as a copy (cloned_disk_guard.h).
   [[nodiscard]] Status start();
@@ -174,13 +117,9 @@ class Node final : public NodeView, private group::HostEvents {
   [[nodiscard]] Status retire_group(GroupId group, Callback<> removed);
   /// Stops keeping the membership of a group from start_following_group() equal to the cluster's.
   void stop_following(GroupId group) { member_sync_.remove(group); }
-  /// Reports a fatal error that a service has detected.
-  void stop_with(const Error& reason) { events_.on_failed(reason); }
 
   // ---- for services and observers
 
-  [[nodiscard]] const NodeOptions& options() const { return options_; }
-  [[nodiscard]] const ClusterIdentity& identity() const { return options_.identity; }
   /// Identifies this process in requests and commands; see peer::DiskState::incarnation_of().
   [[nodiscard]] Incarnation incarnation() const { return incarnation_; }
   /// The node's environment. Its record store can remap the records of groups with ids of 2^32 and above
@@ -188,16 +127,9 @@ class Node final : public NodeView, private group::HostEvents {
   [[nodiscard]] const group::Environment& environment() const override { return environment_; }
   [[nodiscard]] const NodeContext& context() const override { return context_; }
   [[nodiscard]] group::Host& host() const override { return *host_; }
-  [[nodiscard]] const MemberSync& member_sync() const { return member_sync_; }
   /// The dedicated membership group, available once the services are being opened. Null if a service owns the
   /// membership, or if the membership is fixed.
   [[nodiscard]] MemberGroup* member_group() const { return member_group_; }
-  [[nodiscard]] history::NodeHistory& history() { return history_; }
-  /// The elections of the service's first group.
-  [[nodiscard]] health::ElectionLog& elections_of(const Service& service);
-  [[nodiscard]] const std::vector<std::unique_ptr<Service>>& services() const { return services_; }
-  /// The ids of the service's groups, in ascending order.
-  [[nodiscard]] std::vector<GroupId> groups_of(const Service& service) const;
   /// The groups with ids of 2^32 and above that have records in the storage engine, in ascending order. Does no I/O.
   /// May be called once the node has begun to open its services.
   [[nodiscard]] std::vector<GroupId> groups_with_records() const;
@@ -213,18 +145,25 @@ class Node final : public NodeView, private group::HostEvents {
   [[nodiscard]] bool is_unlisted(NodeId member) const;
   /// Checks whether `member` can safely stop now. Call only after start(). See CanStopCheck::start_check().
   void check_stop(NodeId member, CanStopCheck::Done done);
-  /// Null until the membership group is started, and if the protocol has no log.
-  [[nodiscard]] ConsistencyCheck* consistency() const { return consistency_.get(); }
 
-  /// True once member sync and every service have reported that they are ready, until the node stops.
-  [[nodiscard]] bool is_ready() const { return waits_for_ == 0 && !is_stopping_; }
-  [[nodiscard]] bool is_stopping() const { return is_stopping_ || is_removed_; }
-  /// Whether each group serves its clients now.
-  [[nodiscard]] const ServingMonitor& serving() const { return serving_; }
   /// The health monitor. Call only after start().
   [[nodiscard]] HealthMonitor& health() const { return *health_; }
   /// True if damaged records are the reason why open() or the node has failed.
   [[nodiscard]] bool found_damaged_records() const { return host_ != nullptr && host_->found_damaged_records(); }
+
+  // NodeAccess
+  [[nodiscard]] const NodeOptions& options() const override { return options_; }
+  [[nodiscard]] const std::vector<std::unique_ptr<Service>>& services() const override { return services_; }
+  [[nodiscard]] std::vector<GroupId> groups_of(const Service& service) const override;
+  [[nodiscard]] health::ElectionLog& elections_of(const Service& service) override;
+  [[nodiscard]] const MemberSync& member_sync() const override { return member_sync_; }
+  [[nodiscard]] const ServingMonitor& serving() const override { return serving_; }
+  [[nodiscard]] history::NodeHistory& history() override { return history_; }
+  [[nodiscard]] ConsistencyCheck* consistency() const override { return consistency_.get(); }
+  [[nodiscard]] bool is_ready() const override { return waits_for_ == 0 && !is_stopping_; }
+  [[nodiscard]] bool is_stopping() const override { return is_stopping_ || is_removed_; }
+  [[nodiscard]] Status check_quarantine() const override;
+  void stop_with(const Error& reason) override { events_.on_failed(reason); }
 
  private:
   struct Group {

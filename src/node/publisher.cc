@@ -9,7 +9,6 @@
 #include "node/damage_report.h"
 #include "node/health/cluster_summary.h"
 #include "node/health/link_refusals.h"
-#include "node/node.h"
 
 namespace quorate::node {
 namespace {
@@ -21,7 +20,7 @@ constexpr Duration kProbeTimeout = std::chrono::milliseconds(500);
 
 }  // namespace
 
-Publisher::Publisher(const Node& node, GroupId group, std::function<void()> published)
+Publisher::Publisher(const NodeAccess& node, GroupId group, std::function<void()> published)
     : node_(node),
       group_(group),
       context_(node.context()),

@@ -11,16 +11,15 @@
 #include "env/timer.h"
 #include "node/context/node_context.h"
 #include "node/discovery/peer_probes.h"
+#include "node/interface/node_access.h"
 #include "service/cluster_members.h"
 
 namespace quorate::node {
 
-class Node;
-
 class Publisher {
  public:
   /// Starts publishing to `group`, which stores the cluster's members. Calls `published` once, on success.
-  Publisher(const Node& node, GroupId group, std::function<void()> published);
+  Publisher(const NodeAccess& node, GroupId group, std::function<void()> published);
   /// Call this after NodeOptions::published has changed.
   void publish_again();
 
@@ -32,7 +31,7 @@ class Publisher {
   void explain(std::uint64_t);
   [[nodiscard]] std::string missing_majority() const;
 
-  const Node& node_;
+  const NodeAccess& node_;
   const GroupId group_;
   const NodeContext& context_;
   service::ClusterMembers& members_;

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/text.h"
-#include "node/node.h"
 
 namespace quorate::node {
 namespace {
@@ -13,7 +12,7 @@ constexpr int kTimeoutsBetweenChecks = 3;
 
 }  // namespace
 
-std::vector<std::string> listed_non_members(const Node& node) {
+std::vector<std::string> listed_non_members(const NodeAccess& node) {
   const std::optional<AutoJoinConfig>& config = node.options().auto_join;
   if (!config || config->is_authoritative || !node.options().cores.keeps_log()) {
     return {};
@@ -36,7 +35,7 @@ std::vector<std::string> listed_non_members(const Node& node) {
   return addresses;
 }
 
-Status check_no_second_cluster(const Node& node, std::span<const peer::MembersQuery::Outcome> outcomes) {
+Status check_no_second_cluster(const NodeAccess& node, std::span<const peer::MembersQuery::Outcome> outcomes) {
   const std::string own = urls_of(node.options().auto_join->read_list(), node.options().published.name);
   std::map<ClusterId, std::vector<std::string>> clusters;
   for (const peer::MembersQuery::Outcome& outcome : outcomes) {
@@ -65,7 +64,7 @@ Status check_no_second_cluster(const Node& node, std::span<const peer::MembersQu
   return {};
 }
 
-SecondClusterCheck::SecondClusterCheck(Node& node, env::Transport& transport)
+SecondClusterCheck::SecondClusterCheck(NodeAccess& node, env::Transport& transport)
     : node_(node),
       transport_(transport),
       timer_(node.context().loop, Callback<>::to<&SecondClusterCheck::on_tick>(this)) {

@@ -14,27 +14,27 @@
 
 #include "env/timer.h"
 #include "net/peer/members_query.h"
+#include "node/interface/node_access.h"
 
 namespace quorate::node {
 
-class Node;
-
 /// The addresses of the listed servers that are neither members nor initial members. `node` must be open.
-[[nodiscard]] std::vector<std::string> listed_non_members(const Node& node);
+[[nodiscard]] std::vector<std::string> listed_non_members(const NodeAccess& node);
 /// Takes their responses to a query with this server's name. Fails with ErrorCode::foreign if they are a majority of
 /// another cluster, and list this server too.
-[[nodiscard]] Status check_no_second_cluster(const Node& node, std::span<const peer::MembersQuery::Outcome> outcomes);
+[[nodiscard]] Status check_no_second_cluster(const NodeAccess& node,
+                                             std::span<const peer::MembersQuery::Outcome> outcomes);
 
 /// Repeats that check while the node runs, and stops the node if it fails.
 class SecondClusterCheck {
  public:
   /// Both arguments outlive this object.
-  SecondClusterCheck(Node& node, env::Transport& transport);
+  SecondClusterCheck(NodeAccess& node, env::Transport& transport);
 
  private:
   void on_tick(std::uint64_t);
 
-  Node& node_;
+  NodeAccess& node_;
   env::Transport& transport_;
   std::unique_ptr<peer::MembersQuery> query_;
   env::Timer timer_;

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "env/timer.h"
-#include "node/node.h"
 
 namespace quorate::node {
 namespace {

@@ -19,15 +19,14 @@
 #include "consensus/contract/entry.h"
 #include "env/transport.h"
 #include "node/discovery/server_list.h"
+#include "node/interface/node_access.h"
 
 namespace quorate::node {
-
-class Node;
 
 class ServerListTransport final : public env::Transport {
  public:
   /// `node` must have NodeOptions::auto_join set. The node may still be under construction.
-  ServerListTransport(const Node& node, env::Transport& inner) : node_(node), inner_(inner) {}
+  ServerListTransport(const NodeAccess& node, env::Transport& inner) : node_(node), inner_(inner) {}
 
   [[nodiscard]] Status listen(std::string_view address, env::AcceptEvents& events) override {
     return inner_.listen(address, events);
@@ -62,7 +61,7 @@ class ServerListTransport final : public env::Transport {
   /// The addresses that are tried in turn in place of `address`.
   [[nodiscard]] std::vector<std::string> candidates_for(std::string_view address);
 
-  const Node& node_;
+  const NodeAccess& node_;
   env::Transport& inner_;
   ServerList others_;
   Instant read_again_at_ = Instant::min();
