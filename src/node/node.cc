@@ -10,13 +10,13 @@
 #include "group/host/force_new_cluster.h"
 #include "group/range_groups.h"
 #include "node/consistency/consistency_check.h"
-#include "node/damage_report.h"
+#include "node/copied_disks/second_cluster_check.h"
+#include "node/copied_disks/server_list_transport.h"
 #include "node/health/link_refusals.h"
-#include "node/history_report.h"
 #include "node/member_group.h"
 #include "node/membership/unlisted_members.h"
-#include "node/second_cluster_check.h"
-#include "node/server_list_transport.h"
+#include "node/monitoring/history_report.h"
+#include "node/startup/damage_report.h"
 
 namespace quorate::node {
 namespace {

@@ -8,7 +8,7 @@
 #include "etcd/http/http_endpoints.h"
 #include "etcd/service/kv_service.h"
 #include "group/replica/put_latency_stages.h"
-#include "node/snapshot_counts.h"
+#include "node/monitoring/snapshot_counts.h"
 #include "server/metrics/load_report.h"
 #include "server/metrics/metrics.h"
 

@@ -1,4 +1,4 @@
-#include "node/server_list_transport.h"
+#include "node/copied_disks/server_list_transport.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "node/publisher.h"
+#include "node/startup/publisher.h"
 
 #include <algorithm>
 #include <utility>
@@ -6,9 +6,9 @@
 
 #include "base/release.h"
 #include "base/text.h"
-#include "node/damage_report.h"
 #include "node/health/cluster_summary.h"
 #include "node/health/link_refusals.h"
+#include "node/startup/damage_report.h"
 
 namespace quorate::node {
 namespace {

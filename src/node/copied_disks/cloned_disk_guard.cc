@@ -1,4 +1,4 @@
-#include "node/cloned_disk_guard.h"
+#include "node/copied_disks/cloned_disk_guard.h"
 
 #include <memory>
 

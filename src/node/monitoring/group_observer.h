@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "group/host/host.h"
-#include "node/can_stop_check.h"
+#include "node/can_stop/can_stop_check.h"
 #include "node/context/node_view.h"
 #include "node/health/election_log.h"
 #include "node/history/node_history.h"
-#include "node/snapshot_counts.h"
+#include "node/monitoring/snapshot_counts.h"
 
 namespace quorate::node {
 

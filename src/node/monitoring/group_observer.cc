@@ -1,4 +1,4 @@
-#include "node/group_observer.h"
+#include "node/monitoring/group_observer.h"
 
 #include <chrono>
 

@@ -1,6 +1,6 @@
 // Tests the stop check on three real nodes, whose cores report what the test says.
 
-#include "node/can_stop_check.h"
+#include "node/can_stop/can_stop_check.h"
 
 #include <algorithm>
 #include <deque>

@@ -1,4 +1,4 @@
-#include "node/health_monitor.h"
+#include "node/monitoring/health_monitor.h"
 
 #include <algorithm>
 #include <chrono>
@@ -10,7 +10,7 @@
 #include "group/group_traits.h"
 #include "group/replica/log_reader.h"
 #include "node/consistency/consistency_check.h"
-#include "node/history_report.h"
+#include "node/monitoring/history_report.h"
 
 namespace quorate::node {
 namespace {

@@ -1,4 +1,4 @@
-#include "node/second_cluster_check.h"
+#include "node/copied_disks/second_cluster_check.h"
 
 #include <map>
 #include <utility>

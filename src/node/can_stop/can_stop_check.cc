@@ -1,4 +1,4 @@
-#include "node/can_stop_check.h"
+#include "node/can_stop/can_stop_check.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "node/damage_report.h"
+#include "node/startup/damage_report.h"
 
 #include <algorithm>
 #include <string>

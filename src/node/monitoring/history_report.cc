@@ -1,4 +1,4 @@
-#include "node/history_report.h"
+#include "node/monitoring/history_report.h"
 
 #include <algorithm>
 #include <string>
