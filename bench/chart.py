@@ -7,14 +7,14 @@ import itertools
 import math
 import statistics
 
-#: `series` has a list of values for each name. The first name is highlighted.
+#: `series` has a list of values for each name.
 #: `settings` is a line below the bars, for the conditions of the runs. It must name a setting that differs and affects the result.
 Panel = collections.namedtuple("Panel", "title note unit series settings", defaults=("",))
 #: An interval of a timeline. With a label it is a phase, whose start is marked. Without one it is shaded.
 Mark = collections.namedtuple("Mark", "start end label")
 
 MARGIN, COLUMNS, PANEL_WIDTH, HEADING_HEIGHT = 20, 2, 420, 42
-NAME_WIDTH, BAR_WIDTH, BAR_HEIGHT, BAR_PITCH, SETTINGS_HEIGHT = 100, 190, 18, 24, 18
+NAME_WIDTH, VALUE_WIDTH, BAR_WIDTH, BAR_HEIGHT, BAR_PITCH, SETTINGS_HEIGHT = 104, 104, 182, 18, 24, 18
 AXIS_WIDTH, PLOT_WIDTH, PLOT_HEIGHT, LETTER_WIDTH = 50, 280, 140, 10
 COLORS = ("#2f81d6", "#e08a1e", "#2fa36b", "#8b95a5", "#b565c9")
 
@@ -39,16 +39,17 @@ def text(x, y, content, style=""):
     return f'<text x="{x:.0f}" y="{y:.0f}"' + (f' class="{style}"' if style else "") + f">{html.escape(content)}</text>"
 
 
-def draw_bars(panel, x, y):
-    left, scale = x + NAME_WIDTH, BAR_WIDTH / (max(map(max, panel.series.values())) or 1)
+def draw_bars(ours, panel, x, y):
+    """The medians have a column of their own. After the bars, they would seem to label the end of the range."""
+    left, scale = x + NAME_WIDTH + VALUE_WIDTH, BAR_WIDTH / (max(map(max, panel.series.values())) or 1)
     for index, (name, values) in enumerate(panel.series.items()):
         top, median = y + index * BAR_PITCH, statistics.median(values)
         low, high, middle = left + scale * min(values), left + scale * max(values), top + BAR_HEIGHT // 2
         yield text(x, top + 14, name)
-        yield f'<rect class="bar{min(index, 1)}" x="{left}" y="{top}" width="{scale * median:.1f}" height="{BAR_HEIGHT}"/>'
+        yield text(left - 8, top + 14, f"{number(median)} {panel.unit}", "end")
+        yield f'<rect class="bar{0 if name in ours else 1}" x="{left}" y="{top}" width="{scale * median:.1f}" height="{BAR_HEIGHT}"/>'
         if len(values) > 1:
             yield f'<path class="spread" d="M{low:.1f} {middle - 4}v8m0 -4H{high:.1f}m0 -4v8" fill="none"/>'
-        yield text(high + 8, top + 14, f"{number(median)} {panel.unit}")
     if panel.settings:
         yield text(x, y + len(panel.series) * BAR_PITCH + 11, panel.settings, "note")
 
@@ -139,12 +140,12 @@ def draw(panels, caption, draw_body, body_height):
     return "\n".join([*parts, "</svg>\n"])
 
 
-def bars(panels, caption):
-    """A chart with a bar for the median of each series, and its range."""
+def bars(panels, caption, ours):
+    """A chart with a bar for the median of each series, and its range. The series that `ours` names are highlighted."""
     height = BAR_PITCH * max(len(panel.series) or 1 for panel in panels)
     if any(panel.settings for panel in panels):
         height += SETTINGS_HEIGHT
-    return draw(panels, f"{caption} Median and range; a bar without a range is one run.", draw_bars, height)
+    return draw(panels, f"{caption} Median and range; a bar without a range is one run.", functools.partial(draw_bars, ours), height)
 
 
 def timelines(panels, caption, marks):

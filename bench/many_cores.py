@@ -35,7 +35,7 @@ def main():
     panels = [chart.Panel(row.what, "throughput; higher is better", "per second",
                           {system: [run["rate"] for run in runs] for system, runs in results[row.name].items() if runs})
               for row in chosen if row.name in results]
-    arguments.svg.write_text(chart.bars(panels, f"{arguments.pairs} runs on {cores} cores; etcd {beside_etcd.peer_version()}."))
+    arguments.svg.write_text(chart.bars(panels, f"{arguments.pairs} runs on {cores} cores; etcd {beside_etcd.peer_version()}.", ours=["quorate"]))
 
 
 if __name__ == "__main__":

@@ -11,6 +11,7 @@ Metric = collections.namedtuple("Metric", "title figure unit factor is_higher_be
 Comparison = collections.namedtuple("Comparison", "source title metric settings", defaults=("",))
 
 NAMES = {"quorate": "Quorate", "quorate on the loop": "apply_on_loop", "zookeeper": "ZooKeeper"}
+OURS = ("Quorate", "apply_on_loop")
 NOT_SUSTAINED = "load not sustained"
 MAX_SLOWDOWN = 2  # the goal for p99 during background work
 
@@ -80,7 +81,7 @@ class Report:
                 self.losses.append(f"- {what}: {NOT_SUSTAINED}.")
             for metric in metrics:
                 series = self.series(source, metric)
-                others = {name: statistics.median(values) for name, values in series.items() if name not in ("Quorate", "apply_on_loop")}
+                others = {name: statistics.median(values) for name, values in series.items() if name not in OURS}
                 name = baseline or (max if metric.is_higher_better else min)(others, key=others.get, default="")
                 ours, theirs, ratio = self.compared(what, metric, series.get("Quorate"), series.get(name), f"for {name}")
                 if "Quorate" in self.fallen_behind(source):
@@ -112,5 +113,5 @@ class Report:
                 continue  # The systems did different work. The table says which one fell behind.
             better = "higher" if metric.is_higher_better else "lower"
             panels.append(chart.Panel(title, f"{metric.title}; {better} is better", metric.unit, self.series(source, metric), settings))
-        self.files[f"pictures/{name}.svg"] = chart.bars(panels, self.caption)
+        self.files[f"pictures/{name}.svg"] = chart.bars(panels, self.caption, OURS)
         return f"![{description}](../pictures/{name}.svg)"
