@@ -2,6 +2,7 @@
 
 import collections
 import re
+import string
 
 import pytest
 from browser import findings_of_axe, set_screen
@@ -68,6 +69,20 @@ def test_a_lesson_is_solved_by_what_happens(page, name):
     page.tab.locator(".option").first.click()
     assert page.text("lesson-count") == "completed"
     check_one_screen(page)
+
+
+def test_the_table_shows_the_majority_that_has_chosen_the_value(page):
+    finish_tasks(page.open("learn/paxos"), "paxos")
+    assert page.tab.locator("#cluster .rows td:nth-child(3) b").all_text_contents() == ["a"] * 3
+
+
+def test_the_splits_have_finished_when_their_task_is_solved(page):
+    page.open("learn/ranges")
+    for presses in SOLUTIONS["ranges"][:2]:
+        attempt(page, presses)
+    keys = "".join(page.tab.locator("#cluster .rows .entry b").all_text_contents())
+    assert sorted(keys) == sorted(3 * string.ascii_lowercase)
+    assert page.tab.locator("#cluster .rows").evaluate("(rows) => rows.scrollWidth <= rows.clientWidth")
 
 
 @pytest.mark.parametrize(("option", "is_right"), [("4 acceptors", True), ("2 acceptors", False)])

@@ -22,7 +22,7 @@ const phases = {
       text: "The proposer is therefore free to propose its own value. Get that value chosen in phase 2. How many acceptors does it take?",
       hint: "Press *Run* and watch the “accepted” column. The proposer is also an acceptor, and counts itself.",
       done: ({ step }) => chosenIn(step),
-      learned: "The proposer sent Accept. A value is chosen once a majority has accepted it in the same ballot: here, three of five, including the proposer. The proposer then notifies the others.",
+      learned: "The proposer sent Accept. A value is chosen once a majority has accepted it in the same ballot. Three of five are enough, and the proposer counts too. It then notifies the others.",
     },
   ],
   question: {

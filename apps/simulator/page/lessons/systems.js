@@ -56,7 +56,7 @@ const ranges = {
       text: "Do the same three nodes keep doing all the work? Grow the data until every node leads at least one range.",
       hint: "Press *Put all keys*, then *Run*. All five nodes must be up. The speed menu makes the run faster.",
       done: ({ step }) => !step.scene.client.waiting && rangesOf(step).every((one) => isWhole(one) && one.keys.length < 7) && up(step).filter(ledBy).length === 5,
-      learned: "Replicas and leaders were rebalanced, and every node now leads a range. This is Multi-Raft: adding nodes increases write throughput.",
+      learned: "Replicas and leaders spread over the nodes, and every node now leads a range. This is Multi-Raft: adding nodes increases write throughput.",
     },
     {
       text: "Take one node out of service, and get every range back to three replicas. Which ranges are affected?",

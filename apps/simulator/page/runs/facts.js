@@ -26,9 +26,9 @@ export function stateOfLink(step, a, b) {
 
 /// A Basic Paxos acceptor's state for one key (by default, its last key). Any field may be undefined.
 export function cellOf(side, key) {
-  const [name, text = ""] = side?.cells.findLast(([one]) => !key || one === key) ?? [];
-  const [, accepted, ballot] = /accepted (.+) in (\S+)/.exec(text) ?? [];
-  return { key: name, promised: /promised ([^\s,]+)/.exec(text)?.[1], accepted, ballot, chosen: /decided (.+)/.exec(text)?.[1] };
+  const [name, text = "", votes = text] = side?.cells.findLast(([one]) => !key || one === key) ?? [];
+  const [, accepted, ballot] = /accepted (.+) in (\S+)/.exec(votes) ?? [];
+  return { key: name, promised: /promised ([^\s,]+)/.exec(votes)?.[1], accepted, ballot, chosen: /decided (.+)/.exec(text)?.[1] };
 }
 
 /// The contents of a node's state machine, such as "x=1 y=2".

@@ -161,6 +161,15 @@ export class ServiceRun extends Run {
 const snapshotsOf = ({ step, at, nodeEvents }) =>
   nodeEvents.filter((one) => one.kind === "sent" && one.text.startsWith("a snapshot")).map((one) => [-10 * step - one.other, one.node, one.other, at, at + SNAPSHOT_MS, one.text]);
 
+/// A Basic Paxos node drops its promise and its accepted value when it learns the chosen value. The page keeps them as a
+/// third field of the cell, because they show which majority has chosen the value.
+function keepVotes(cells, earlier) {
+  for (const cell of cells) {
+    const [key, text] = cell;
+    cell[2] = text.startsWith(`${key}: decided`) ? earlier.find(([one]) => one === key)?.[2] : text;
+  }
+}
+
 /// A step omits memory or disk state that has not changed. Equal entries are shared between steps, because thousands of
 /// copies would put pressure on the garbage collector.
 function completeNode(node, before) {
@@ -169,6 +178,7 @@ function completeNode(node, before) {
   node.commit ??= before?.commit ?? 0; // a crash does not undo a commit
   node.disk ??= before.disk;
   for (const side of ["memory", "disk"]) {
+    if (node[side]?.cells) keepVotes(node[side].cells, (before?.[side] ?? before?.disk)?.cells ?? []);
     const [log, known] = [node[side]?.log, before?.[side]?.log];
     if (log === known || !log?.length || !known?.length) continue;
     const shift = log[0][0] - known[0][0];

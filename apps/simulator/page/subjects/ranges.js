@@ -6,17 +6,26 @@ import { entry, headRow, nodeRow } from "../views/table.js";
 
 const KEYS = [..."mdtgwaqjyboevhrkxcnfuislzp"]; // insertion order, chosen so that all ranges grow
 const KEYS_AT_ONCE = 7;
+const END = "{"; // the character after z
 const MARKS = { leader: "leader", follower: "voter", learner: "learner" };
 
 const replicasOf = (step) => idsOf(step).flatMap((node) => step.nodes[node].replicas.map((replica) => ({ node, ...replica })));
+const byStart = (a, b) => a.start.localeCompare(b.start);
 const nameOf = ({ start, end }) => `${start[0] ?? "a"}–${end ? String.fromCharCode(end.charCodeAt(0) - 1) : "z"}`;
 export const ledBy = (node) => node.replicas.filter((one) => one.role === "leader").length;
 
-/// The latest state of each range, in key order, with its replicas on the running nodes.
+/// The intervals between `ranges`, which are in key order.
+function gapsBetween(ranges) {
+  const ends = ["", ...ranges.map((one) => one.end || END)];
+  return ends.map((start, i) => ({ start, end: ranges[i]?.start ?? END, keys: "" })).filter(({ start, end }) => start < end);
+}
+
+/// The latest state of each range, in key order, with its replicas on the running nodes. The ranges always cover all keys:
+/// an interval has no replicas if a split has not started them yet, or if their nodes are down.
 export function rangesOf(step) {
   const replicas = replicasOf(step).sort((a, b) => a.version - b.version);
-  const latest = [...new Map(replicas.map((one) => [one.range, one])).values()];
-  return latest.sort((a, b) => a.start.localeCompare(b.start)).map((one) => ({ ...one, replicas: replicas.filter(({ range }) => range === one.range) }));
+  const latest = [...new Map(replicas.map((one) => [one.range, one])).values()].sort(byStart);
+  return [...latest, ...gapsBetween(latest)].sort(byStart).map((one) => ({ ...one, replicas: replicas.filter(({ range }) => range === one.range) }));
 }
 
 const ACTIONS = {
@@ -28,7 +37,7 @@ const ACTIONS = {
 function newsOfReplica(replica, old) {
   const [node, range] = [`n${replica.node}`, `range ${nameOf(replica)}`];
   if (!old) return `${node} now has a replica of ${range}.`;
-  if (replica.end !== old.end) return `Range ${nameOf(old)} is too large. ${node} applies the split, which is an entry in the range's log.`;
+  if (replica.end !== old.end) return `Range ${nameOf(old)} is too large. ${node} applies the split, which is an entry in the range's log, and then starts the new ranges.`;
   if (replica.role === "leader" && old.role !== "leader") return `${node} becomes leader of ${range} in term ${replica.term}.`;
   if (old.role === "learner" && replica.role !== "learner") return `${node} has caught up and becomes a voter in ${range}.`;
   if (replica.role !== old.role) return `${node} becomes ${replica.role} in ${range}.`;
@@ -51,7 +60,7 @@ function rowsOf(step) {
   const ranges = rangesOf(step);
   const cellOf = (id, { range, replicas }) => {
     const { role, keys, term } = replicas.find(({ node }) => node === id) ?? {};
-    return make("td", {}, role ? entry(MARKS[role] ?? "candidate", keys || "–", { color: `t${1 + ((range - 1) % 7)}`, isOpen: role !== "leader", title: `term ${term}` }) : "");
+    return make("td", { class: "narrow" }, role ? entry(MARKS[role] ?? "candidate", keys || "–", { color: `t${1 + ((range - 1) % 7)}`, isOpen: role !== "leader", title: `term ${term}` }) : "");
   };
   return [headRow("range", ranges.map(nameOf)), ...idsOf(step).map((id) => nodeRow(id, step.nodes[id], "", ranges.map((range) => cellOf(id, range))))];
 }
