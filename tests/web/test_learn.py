@@ -118,9 +118,19 @@ def test_the_first_lesson_starts_with_one_node_and_hides_the_protocol(page):
 def test_on_a_phone_the_nodes_logs_and_controls_share_a_screen(page, name):
     set_screen(page.tab, 360, 700)
     page.open(f"learn/{name}").choose(1)
+    page.tab.locator("#cluster .ring").evaluate("(ring) => ring.scrollIntoView()")
     ring, logs, controls = (page.tab.locator(part).bounding_box() for part in ("#cluster .ring", "#cluster .rows", "#controls"))
     assert logs["y"] + logs["height"] <= controls["y"]
     assert controls["y"] + controls["height"] - ring["y"] <= 700
+
+
+def test_on_a_phone_each_lesson_begins_with_its_task_and_run_on_the_screen(page):
+    set_screen(page.tab, 390, 740)
+    for name in SOLUTIONS:
+        page.open(f"learn/{name}")
+        lesson, controls, run = (page.tab.locator(part).bounding_box() for part in ("#lesson", "#controls", "#play"))
+        assert lesson["y"] + lesson["height"] <= controls["y"], name
+        assert run["y"] + run["height"] <= 740, name
 
 
 def test_each_link_of_the_document_opens_on_one_screen(page):
