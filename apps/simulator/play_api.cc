@@ -11,7 +11,6 @@
 #include "simulated_protocols.h"
 #include "step_writer.h"
 #include "testing/play/playground.h"
-#include "testing/scenarios/catalogue.h"
 #include "zookeeper/sim/lock_play.h"
 
 namespace quorate {
@@ -34,21 +33,11 @@ std::uint64_t number_in(std::string_view query, std::string_view name, std::uint
   return value;
 }
 
-/// Returns a JSON list of all protocols and their scenarios.
-std::string list_all() {
+/// Returns a JSON list of all protocols.
+std::string list_protocols() {
   std::vector<std::string> protocols;
   for (const consensus::Protocol* protocol : simulated_protocols()) {
-    std::vector<std::string> found;
-    for (const EmbeddedText& scenario : scenarios::scenario_texts()) {
-      if (scenario.folder == protocol->name()) {
-        found.push_back(json::texts({std::string(scenario.name), scenarios::title_of(scenario)}));
-      }
-    }
-    protocols.push_back(json::Object()
-                            .text("name", protocol->name())
-                            .flag("log", protocol->keeps_log())
-                            .add("scenarios", json::list(found))
-                            .done());
+    protocols.push_back(json::Object().text("name", protocol->name()).flag("log", protocol->keeps_log()).done());
   }
   return json::list(protocols);
 }
@@ -121,8 +110,8 @@ PlayHandler::~PlayHandler() = default;
 std::optional<std::string> PlayHandler::respond(std::string_view question) {
   constexpr std::string_view kPlay = "play/";
   const std::string_view path = question.substr(0, question.find('?'));
-  if (path == "scenarios") {
-    return list_all();
+  if (path == "protocols") {
+    return list_protocols();
   }
   std::optional<PlayLink> link = path.starts_with(kPlay) ? parse_play_link(path.substr(kPlay.size())) : std::nullopt;
   if (!link) {

@@ -19,7 +19,7 @@ class PlayHandler {
   PlayHandler(const PlayHandler&) = delete;
   PlayHandler& operator=(const PlayHandler&) = delete;
 
-  /// The request "scenarios" lists all protocols with their scenarios. "play/LINK?from=N&count=N" returns at most
+  /// The request "protocols" lists the simulated protocols. "play/LINK?from=N&count=N" returns at most
   /// `count` steps: the first has the full state, the others only the changes. Returns nullopt if there is no such run.
   [[nodiscard]] std::optional<std::string> respond(std::string_view question);
 

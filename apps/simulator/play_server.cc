@@ -39,7 +39,7 @@ rpc::HttpResponse PlayServer::make_response(const rpc::HttpRequest& request) {
   const std::string_view target = request.target;
   const std::string_view path = target.substr(0, target.find('?'));
   const bool is_narration = path.starts_with(kNarrationPath);
-  if (path == "/scenarios" || path.starts_with("/play/") || is_narration) {
+  if (path == "/protocols" || path.starts_with("/play/") || is_narration) {
     const std::string_view site = request.header("sec-fetch-site");
     if (!site.empty() && site != "same-origin" && site != "none") {
       return refusal(403, "Cross-site requests are not allowed.");

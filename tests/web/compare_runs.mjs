@@ -28,7 +28,7 @@ function difference(one, other) {
 }
 
 const total = { seeds: 0, different: 0, native: 0, wasm: 0 };
-for (const protocol of chosen.length ? chosen : JSON.parse(simulator.ask("scenarios")).map((one) => one.name)) {
+for (const protocol of chosen.length ? chosen : JSON.parse(simulator.ask("protocols")).map((one) => one.name)) {
   const began = cpuSeconds();
   let different = 0;
   for (let seed = 1; seed <= seeds; ++seed) {

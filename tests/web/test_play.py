@@ -160,13 +160,27 @@ def test_each_protocol_is_shown_in_its_own_words(page, link, words):
     assert ("term" in shown) == link.startswith("raft")
 
 
-def test_the_classic_examples_come_first_and_no_title_has_a_code(page):
+def test_the_menu_is_short_and_each_entry_opens(page):
     page.open("raft/1")
-    assert [title for title in page.tab.locator("#begin option").all_text_contents() if re.search(r"[A-Z]-\d\d", title)] == []
-    for index, (name, nodes) in enumerate([("five_acceptors", 5), ("timeline", 5), ("replication", 5), ("divergent_log", 3)]):
-        page.tab.locator("#begin").select_option(index=index)
-        page.tab.wait_for_url(re.compile(name))
-        assert page.tab.locator(".node").count() == nodes
+    links = page.tab.locator("#begin option").evaluate_all("(options) => options.map((one) => one.value)")
+    assert len(links) <= 20
+    for link in (one for one in links if "/" in one):
+        page.tab.locator("#begin").select_option(link)
+        page.tab.wait_for_url(re.compile(f"#{link.split('@')[0]}(@|$)"))
+        assert page.tab.locator("#begin").input_value() == link
+        assert re.findall(r"[A-Z]-\d\d", page.text("comment")) == []
+
+
+def test_a_scenario_outside_the_menu_opens_by_its_link(page):
+    page.open("raft/torn_writes")
+    assert page.tab.locator("#begin option:checked").text_content() == "Scenario raft/torn_writes"
+
+
+def test_scenarios_call_nodes_by_the_names_that_the_page_shows():
+    """Papers and articles call them A to E, A1 to A5, or S1 to S5."""
+    comments = [line for file in ROOT.glob("src/consensus/*/testdata/*.txt") for line in re.findall(r"^#.*", file.read_text(), re.M)]
+    assert comments
+    assert [line for line in comments if re.search(r"(?<![-\w])([B-E]|[AS][1-5])(?![-\w])", line)] == []
 
 
 @pytest.mark.parametrize("width", [360, 820, 1280])

@@ -135,7 +135,7 @@ function connect(view) {
 }
 
 async function start() {
-  choice = new Choice(await (await ask("scenarios")).json(), open);
+  choice = new Choice(await (await ask("protocols")).json(), open);
   connectTime(player);
   [cluster, beside].forEach(connect);
   $("group").addEventListener("change", openGroup);

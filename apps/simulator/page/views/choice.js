@@ -7,33 +7,32 @@ import { $ } from "./controls.js";
 
 const FREE = "free";
 const RECORDED = "simulator";
-const MAX_TITLE = 100;
 
-const EXAMPLES = [
-  ["Paxos: five acceptors choose value_X", "paxos/five_acceptors"],
-  ["Raft: five nodes replace their leader", "raft/article_timeline"],
-  ["Raft: five nodes replicate z←5", "raft/article_replication@44"],
-  ["Raft: repairing a divergent log", "raft/divergent_log"],
-];
-const PLAYGROUNDS = [["Free play", FREE], ["A ZooKeeper lock", "zab/lock"], ["Range splits and rebalancing", "raft/ranges"], ["A run with random faults", RECORDED]];
+/// The examples are scenarios from the protocols' tests. Any other scenario opens by its link.
+const MENU = {
+  "Playgrounds": [["Free play", FREE], ["A ZooKeeper lock", "zab/lock"], ["Range splits and rebalancing", "raft/ranges"], ["A run with random faults", RECORDED]],
+  "Paxos": [
+    ["Five acceptors choose a value", "paxos/five_acceptors"],
+    ["Two proposers duel", "paxos/duel"],
+    ["Multi-Paxos runs phase 1 once", "multipaxos/election"],
+    ["Multi-Paxos fills a gap", "multipaxos/slot_5_chosen_slot_4_open"],
+  ],
+  "Raft": [
+    ["Five nodes replace their leader", "raft/article_timeline"],
+    ["A split vote", "raft/split_vote"],
+    ["Five nodes replicate z←5", "raft/article_replication@44"],
+    ["A divergent log is repaired", "raft/divergent_log"],
+    ["A network partition", "raft/minority_halts"],
+    ["Figure 8 of the Raft paper", "raft/figure_8"],
+    ["A read on a follower", "raft/follower_read"],
+    ["Joint consensus", "raft/membership_joint"],
+    ["A follower gets a snapshot", "raft/snapshot"],
+  ],
+  "ZAB": [["The four phases of ZAB", "zab/phases"]],
+  "Without consensus": [["Asynchronous replication loses a write", "async_copy/lost_write"]],
+};
 
-/// Test scenarios are grouped by name. The last matching pattern wins.
-const TOPICS = [
-  ["writes and messages", /./], ["elections", /vote|elect|campaign|leader|transfer|epoch|histor|promise|duel|phases|first_start/],
-  ["network faults", /quorum_los|check_quorum|chained|mesh|hub|minority|link|peer_down/], ["reads", /(^|_)read/], ["snapshots", /snapshot|discard/],
-  ["membership", /member|observer|weights/], ["quiescing", /^rest(_|$)|quiesc/],
-  ["disk corruption", /damaged|uncertain|lost_disk|memor|impossible|committed_conflict|disputed|torn/],
-];
-
-const group = (label, choices) => make("optgroup", { label }, ...choices.map(([title, value]) => new Option(title, value)));
-const pathIn = (value) => value.split("@")[0];
-
-/// A scenario's first sentence, without its references to ids and thesis sections.
-function titleOf(sentence) {
-  const plain = sentence.replace(/ \([^)]*\d[^)]*\)/g, "").replace(/^(([A-Z]-\d+|Thesis [\d.]+)(,| and|:) )+/, "").replace(/\.$/, "");
-  const short = plain.length > MAX_TITLE ? `${plain.slice(0, plain.lastIndexOf(" ", MAX_TITLE))}…` : plain;
-  return /^n\d/.test(short) ? short : short[0].toUpperCase() + short.slice(1);
-}
+const group = ([label, choices]) => make("optgroup", { label }, ...choices.map(([title, value]) => new Option(title, value)));
 
 export class Choice {
   /// `protocols` is the simulator's list of protocols. `onChoose` receives a link.
@@ -66,20 +65,17 @@ export class Choice {
     return `${protocol}/${free}${beside && `&${beside}/${free}`}`;
   }
 
-  groupsOfTests(protocol) {
-    const tests = (this.find(protocol)?.scenarios ?? []).filter(([name]) => !EXAMPLES.some(([, value]) => pathIn(value) === `${protocol}/${name}`));
-    return TOPICS.flatMap((topic) => {
-      const own = tests.filter(([name]) => TOPICS.findLast(([, pattern]) => pattern.test(name)) === topic);
-      return own.length ? group(`Tests: ${topic[0]}`, own.map(([name, sentence]) => [titleOf(sentence), `${protocol}/${name}`])) : [];
-    });
+  /// A scenario that is not in the menu gets an entry while it is open.
+  showInMenu(path) {
+    $("begin").replaceChildren(...Object.entries(MENU).map(group));
+    const listed = [...$("begin").options].find((one) => one.value.split("@")[0] === path);
+    (listed ?? $("begin").appendChild(new Option(`Scenario ${path}`, path))).selected = true;
   }
 
   show(link) {
     const { protocol, begin, beside } = link;
     const isFree = /^\d/.test(begin);
-    $("begin").replaceChildren(group("Classic examples", EXAMPLES), group("Playgrounds", PLAYGROUNDS), ...this.groupsOfTests(protocol));
-    const wanted = isFree ? FREE : isRecorded(link) ? RECORDED : `${protocol}/${begin}`;
-    $("begin").selectedIndex = [...$("begin").options].findIndex((one) => pathIn(one.value) === wanted);
+    this.showInMenu(isFree ? FREE : isRecorded(link) ? RECORDED : `${protocol}/${begin}`);
     $("protocol").value = protocol;
     $("beside-choice").value = beside?.protocol ?? "";
     $("seed-label").hidden = !isFree && !isRecorded(link);

@@ -18,6 +18,9 @@ function lineOf(protocol, { kind, node, other, text }) {
   return node ? `n${node} ${text.replace(/\bterm\b/g, protocol.term)}` : text;
 }
 
+/// Removes ids such as R-01, which refer to docs/internals/scenarios.md.
+const withoutIds = (comment) => comment.replace(/ \([A-Z]-\d+(, [A-Z]-\d+)*\)/g, "").replace(/^[A-Z]-\d+[,:] (.)/, (_, first) => first.toUpperCase());
+
 /// `beginning` is set only in lessons: the step at which the user takes control.
 export function drawWords({ run, step, beside, besideStep, isAtEnd }, beginning) {
   const isLesson = beginning !== undefined;
@@ -27,7 +30,7 @@ export function drawWords({ run, step, beside, besideStep, isAtEnd }, beginning)
   $("why").classList.toggle("broken", step.nodeEvents.some((one) => one.text.startsWith("VIOLATION")));
   change($("beside-why"), {}, beside && !isSetUp ? `Second cluster: ${sentenceOf(beside, besideStep)}` : "");
   const isScripted = !step.free && !isLesson && !run.isRecorded;
-  change($("comment"), {}, (isScripted && run.steps.findLast((one) => one.number <= step.number && one.comment)?.comment) || "");
+  change($("comment"), {}, withoutIds((isScripted && run.steps.findLast((one) => one.number <= step.number && one.comment)?.comment) || ""));
   show($("node-events"), step.nodeEvents.map((one) => make("li", {}, lineOf(subjectOf(run).protocol, one))));
   $("details").hidden = isLesson || !step.nodeEvents.length;
 }
