@@ -4,6 +4,7 @@
 No binaries and no large files (except recorded data directories and small pictures), no absolute paths of a machine, no marks of unfinished
 work, no conflict markers. Text ends in one newline and has no trailing blanks. No code searches the text of an error.
 No C++ file has `_and_` in its name. Advice is a separate argument of `fail()`. QUORATE_TRY contains no conditional operator.
+The web UI's screenshot shows the current version.
 """
 
 import pathlib
@@ -13,7 +14,7 @@ import sys
 
 MAX_BYTES = 400_000
 MAX_PICTURE_BYTES = 100_000
-PICTURE = re.compile(r"docs/pictures/[\w-]+\.webp")  # tests/web/take_pictures.py makes them
+PICTURE = re.compile(r"docs/pictures/[\w-]+\.webp")  # ./dev screenshots makes them
 RECORDED = re.compile(r"(^|/)(testdata|seeds|recorded)/")  # inputs of tests: any bytes
 # The words are cut in two, so that this file passes its own rule.
 UNFINISHED = re.compile(r"\b(TO" r"DO|FIX" r"ME|XX" r"X|HA" r"CK)\b")
@@ -114,11 +115,17 @@ def check_public_names(root):
     return [f"proto/quorate: {name} is also a type of the library" for name in sorted(both)]
 
 
+def check_screenshot(root):
+    version = re.search(r"^project\(quorate VERSION (\S+)", (root / "CMakeLists.txt").read_text(), re.M)[1]
+    name = "docs/pictures/operate.svg"
+    return [] if f">{version}<" in (root / name).read_text() else [f"{name}: does not show version {version}; run ./dev screenshots"]
+
+
 def main():
     root = pathlib.Path(__file__).resolve().parent.parent
     listing = subprocess.run(["git", "ls-files", "-z"], cwd=root, check=True, capture_output=True).stdout
     names = [name for name in listing.decode().split("\0") if name]
-    violations = [violation for name in names for violation in check_file(root, name)] + check_public_names(root)
+    violations = [violation for name in names for violation in check_file(root, name)] + check_public_names(root) + check_screenshot(root)
     print("\n".join(violations) if violations else f"tree: {len(names)} files in order")
     return 1 if violations else 0
 

@@ -1,8 +1,10 @@
 #!/usr/bin/python3
-"""Makes docs/pictures/operate.svg: the page of a real cluster whose leader was killed some minutes ago.
+"""Makes docs/pictures/operate.svg: the page of a real cluster whose leader was killed and restarted. `./dev screenshots` runs it.
 
 The picture is the page itself as SVG, so it is text, follows the reader's dark or light mode, and changes only where the page
 does. With --png DIRECTORY it also takes photographs at 1,280 and 360 pixels, to look at.
+
+The picture shows real latencies, so run this on an idle machine.
 """
 
 import argparse
@@ -28,6 +30,7 @@ from ranges import RangeCluster, RawAndTxnNode  # noqa: E402
 from raw_client import RawClient, TxnClient  # noqa: E402
 
 WIDTH = 1280
+WATCH_SECONDS = 40  # the lines beside the rates begin when the page is opened
 VALUE = b"x" * 200
 
 SERIALIZE = """() => {
@@ -70,11 +73,23 @@ def work(write, pause, is_over):
         write(b"/orders/%03d" % min(999, abs(int(random.gauss(400, 60)))))
 
 
+def kill_and_restart_leader(cluster, seconds):
+    """Takes about that long."""
+    time.sleep(0.5 * seconds)
+    leader = cluster.leader()
+    leader.kill()
+    time.sleep(0.15 * seconds)
+    leader.start()
+    cluster.wait_healthy().wait_linked()
+    time.sleep(0.35 * seconds)
+
+
 def picture(tab, url):
     set_screen(tab, WIDTH, 1600)
     tab.goto(url)
     wait_for(lambda: "leads in term" in tab.content(), 60, "the page shows events")
-    time.sleep(40)  # for the lines beside the rates
+    time.sleep(WATCH_SECONDS)
+    print("the slowest sync in the picture:", tab.locator("#plots .peak").first.text_content())
     body = re.sub(r' tabindex="[-0-9]+"|[ \t]+$', "", tab.evaluate(SERIALIZE), flags=re.M)
     height = tab.evaluate(HEIGHT)
     return (f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{height}" viewBox="0 0 {WIDTH} {height}">\n'
@@ -92,7 +107,7 @@ def photographs(tab, url, folder):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.partition("\n")[0])
-    parser.add_argument("--minutes", type=float, default=6, help="how long the cluster has run")
+    parser.add_argument("--minutes", type=float, default=4, help="how long the cluster runs; at least 1 (4)")
     parser.add_argument("--png", help="a folder for photographs")
     options = parser.parse_args()
     is_over = threading.Event()
@@ -108,13 +123,7 @@ def main():
         for thread in threads:
             thread.start()
         try:
-            time.sleep(options.minutes * 40)
-            leader = cluster.leader()
-            leader.kill()
-            time.sleep(options.minutes * 10)
-            leader.start()
-            cluster.wait_healthy().wait_linked()
-            time.sleep(options.minutes * 10)
+            kill_and_restart_leader(cluster, 60 * options.minutes - WATCH_SECONDS)
             url = f"http://{cluster.nodes[1].endpoint}/ui"
             with start_chromium() as chromium, open_tab(chromium, url) as tab:
                 (ROOT / "docs/pictures/operate.svg").write_text(picture(tab, url))

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Takes the pictures of docs/pictures again: build quorate, then run this with Debian's python3."""
+"""Takes the screenshots of the lessons and the playground in docs/pictures. `./dev screenshots` runs it."""
 
 import base64
 import pathlib
