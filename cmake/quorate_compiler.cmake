@@ -12,6 +12,8 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG")
 if(QUORATE_INJECTED_BUGS)
   set(CMAKE_CXX_FLAGS_RELEASE "-O1 -DNDEBUG") # compiled more often than it runs long
+elseif(CMAKE_SYSTEM_NAME STREQUAL "WASI")
+  set(CMAKE_CXX_FLAGS_RELEASE "-Os -DNDEBUG") # every visitor of the lessons downloads it
 endif()
 if(QUORATE_LINE_TABLES)
   string(APPEND CMAKE_CXX_FLAGS_RELEASE " -g1")
