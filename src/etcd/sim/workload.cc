@@ -253,6 +253,9 @@ class EtcdWorkload final : public Workload, private StoreEvents {
       options.store.max_events = random_.between(1, 4);
       options.store.max_unwritten_bytes = 200 * (options.store.max_events - 1);
       options.store.large_deletion_bytes = options.store.max_read_keys > 2 ? 0 : 1;
+      options.store.erasure = {.segment_revisions = static_cast<std::int64_t>(options.store.max_events),
+                               .min_range_records = 2,
+                               .max_bytes = 400 * options.store.max_read_keys};
       options.service.read_burst_bytes = options.store.max_read_bytes;
       options.service.watch_slice_bytes = options.store.max_read_bytes / 4;
     }

@@ -165,6 +165,13 @@ struct SavedIndexOptions {
   Callback<const Error&> on_failed_save{};  ///< optional error callback; it must not call back into the store
 };
 
+/// See mvcc/obsolete_records.h.
+struct ErasureOptions {
+  std::int64_t segment_revisions = 64;   ///< a range consists of whole segments of this many main revisions; 1 to 64
+  std::size_t min_range_records = 1024;  ///< each erased range slows the engine's reads until its next compaction
+  std::size_t max_bytes = 24U << 20;     ///< the memory for records that wait for their erasure
+};
+
 /// Settings of one replica. They may differ between replicas, because they do not affect the replicated state. The
 /// exception is min_lease_ttl, for log entries written before cluster version 1.
 struct StoreOptions {
@@ -187,6 +194,7 @@ struct StoreOptions {
   std::size_t large_deletion_bytes = 256U << 10;
   /// The memory for LastCompaction::removed.
   std::size_t last_compaction_bytes = 24U << 20;
+  ErasureOptions erasure{};
 };
 
 struct HistoryQuery {

@@ -159,7 +159,10 @@ class Trial {
                                .bytes_per_row = 10 * (seed % 5),
                                .page_rows = static_cast<std::size_t>(2 + seed)},
                .max_unwritten_bytes = 150 * (seed % 5),
-               .large_deletion_bytes = 20 * (seed % 3)}) {
+               .large_deletion_bytes = 20 * (seed % 3),
+               .erasure = {.segment_revisions = static_cast<std::int64_t>(1 + seed % 4),
+                           .min_range_records = static_cast<std::size_t>(1 + seed % 3),
+                           .max_bytes = static_cast<std::size_t>(seed % 2 == 0 ? 300 : 30'000)}}) {
     poor_.records.pending_percent = 60;
     poor_.records.random.seed(seed);
   }

@@ -281,6 +281,26 @@ TEST(StoreScenario, a_deletion_at_the_compacted_revision_is_still_in_the_history
   EXPECT_EQ(world.records.record_count(), 3U);  // b, c and meta
 }
 
+TEST(StoreScenario, a_compaction_erases_overwritten_history_as_ranges) {
+  World world;
+  for (int i = 0; i < 6000; ++i) {
+    world.put(i == 3000 ? "written once" : "lease" + std::to_string(i % 10), "v");
+  }
+  world.collect_all();
+  world.records.batches.clear();
+  world.compact(world.store->revision());
+  while (world.store->compact_step(100)) {
+  }
+  world.collect_all();
+  EXPECT_EQ(world.records.record_count(), 12U);  // with meta
+  std::size_t erasures = 0;
+  for (const env::RecordBatch& batch : world.records.batches) {
+    erasures +=
+        batch.ops.size() - std::ranges::count(batch.ops, env::RecordBatch::Op::Kind::put, &env::RecordBatch::Op::kind);
+  }
+  EXPECT_LT(erasures, 200U);
+}
+
 // K-03: a transaction reads at an explicit revision, which may be compacted. It has the same result on every replica,
 // whatever is in memory or in the engine, and however far the compaction got.
 TEST(StoreScenario, a_read_at_a_revision_inside_a_transaction_is_the_same_on_all_replicas) {

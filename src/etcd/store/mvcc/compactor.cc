@@ -23,7 +23,7 @@ group::WorkStatus Compactor::compact(ApplyTask& task) {
 void Compactor::restart() {
   is_active_ = mvcc_.compact_revision() > 0;
   command_index_ = LogIndex();
-  pass_key_.clear();
+  obsolete_.reset();
   last_ = LastCompaction{};
 }
 
@@ -41,22 +41,31 @@ void Compactor::remember_removed(const KeyEntry& entry, std::size_t count) {
 }
 
 /// The number of the key's oldest versions that may leave the index.
-std::size_t Compactor::removable_at(const KeyEntry& entry, std::int64_t revision) const {
-  const std::size_t obsolete = entry.obsolete_at(revision);
-  if (obsolete == entry.version_count() || revision != mvcc_.compact_revision()) {
+std::size_t Compactor::removable_of(const KeyEntry& entry) const {
+  const std::size_t obsolete = entry.obsolete_at(pass_revision_);
+  if (obsolete == entry.version_count() || pass_revision_ != mvcc_.compact_revision()) {
     return obsolete;
   }
   const Version kept = entry.version_at(obsolete);
-  return kept.main == revision && is_of_large_deletion(kept, options_.large_deletion_bytes) ? obsolete + 1 : obsolete;
+  const bool leaves_early = kept.main == pass_revision_ && is_of_large_deletion(kept, options_.large_deletion_bytes);
+  return leaves_early ? obsolete + 1 : obsolete;
 }
 
 /// Removes about `max_records` versions of the key at most, and returns their number. It may destroy the entry.
 std::size_t Compactor::compact_entry(KeyEntry& entry, std::size_t removable, std::size_t max_records) {
+  const auto is_last_tombstone = [&](std::size_t i) {
+    return entry.version_at(i).tombstone && entry.version_at(i).main == pass_revision_;
+  };
+  // Recovery takes such a tombstone for a kept one if nothing precedes it. So it goes together with its put, and
+  // the records of that key do not wait for the others.
   std::size_t count = std::min(removable, max_records);
-  // Recovery takes such a tombstone for a kept one if nothing precedes it. So it goes together with its put.
-  if (count < removable && entry.version_at(count).tombstone &&
-      entry.version_at(count).main == mvcc_.compact_revision()) {
+  if (count < removable && is_last_tombstone(count)) {
     ++count;
+  }
+  const std::size_t obsolete = entry.obsolete_at(pass_revision_);
+  bool erases_now = false;
+  for (std::size_t i = obsolete; i > 0 && entry.version_at(i - 1).main == pass_revision_; --i) {
+    erases_now = erases_now || is_last_tombstone(i - 1);
   }
   remember_removed(entry, count);
   for (const auto& weak : compared_) {
@@ -64,42 +73,64 @@ std::size_t Compactor::compact_entry(KeyEntry& entry, std::size_t removable, std
       compared->before_removal(entry, count);
     }
   }
-  mvcc_.remove_oldest(entry, count, command_index_);
+  for (std::size_t i = 0; i < std::min(count, obsolete); ++i) {
+    const Revision at = entry.version_at(i).revision();
+    erases_now ? mvcc_.erase_records({at}, command_index_) : obsolete_->add(at);
+  }
+  mvcc_.remove_oldest(entry, count);
   return count;
 }
 
-void Compactor::step(std::size_t max_records, std::int64_t max_revision) {
-  const std::int64_t revision = std::min(mvcc_.compact_revision(), max_revision);
-  if (pass_key_.empty()) {
-    pass_revision_ = revision;
-  }
-  mvcc_.remove_unindexed(revision, command_index_);
+/// Continues the pass over the index. Returns how many of `max_records` it has not used.
+std::size_t Compactor::scan(std::size_t max_records) {
   // Limit the visited keys too. Visiting a key costs much less than removing a record, but it is not free.
   std::size_t keys_left = 8 * max_records;
   std::size_t records_left = max_records;
   KeyIndex::Cursor at = mvcc_.index().lower_bound(pass_key_);
+  const auto pass_over_key = [&] {
+    obsolete_->keep(at.entry().version_at(0).main);  // all other versions are after the pass's revision
+    at.next();
+  };
   while (at.valid() && keys_left > 0 && records_left > 0) {
     --keys_left;
     KeyEntry& entry = at.entry();
-    const std::size_t removable = removable_at(entry, revision);
+    const std::size_t removable = removable_of(entry);
     if (removable == 0) {
-      at.next();
+      pass_over_key();
       continue;
     }
     pass_key_.assign(entry.key());
     records_left -= std::min(records_left, compact_entry(entry, removable, records_left));
     at = mvcc_.index().lower_bound(pass_key_);
-    if (at.valid() && at.entry().key() == ByteView(pass_key_) && removable_at(at.entry(), revision) == 0) {
-      at.next();
+    if (at.valid() && at.entry().key() == ByteView(pass_key_) && removable_of(at.entry()) == 0) {
+      pass_over_key();
     }
   }
   if (at.valid()) {
     pass_key_.assign(at.entry().key());
-    return;
+  } else {
+    obsolete_->end_scan();
   }
-  pass_key_.clear();
-  // If another Compact was applied during the pass, start again from the first key.
-  is_active_ = pass_revision_ < mvcc_.compact_revision();
+  return records_left;
+}
+
+void Compactor::step(std::size_t max_records, std::int64_t max_revision) {
+  if (!is_in_pass()) {
+    pass_revision_ = std::min(mvcc_.compact_revision(), max_revision);
+    pass_key_.clear();
+    obsolete_.emplace(options_.erasure, pass_revision_);
+    mvcc_.remove_unindexed(pass_revision_, command_index_);
+  }
+  const auto must_erase = [this] { return obsolete_->is_scanned() || obsolete_->is_full(); };
+  std::size_t records_left = must_erase() ? max_records : scan(max_records);
+  for (; records_left > 0 && must_erase() && !obsolete_->empty(); --records_left) {
+    mvcc_.erase_records(obsolete_->take(), command_index_);
+  }
+  if (obsolete_->is_scanned() && obsolete_->empty()) {
+    obsolete_.reset();
+    // If another Compact was applied during the pass, start again from the first key.
+    is_active_ = pass_revision_ < mvcc_.compact_revision();
+  }
 }
 
 }  // namespace quorate::etcd::store

@@ -1,12 +1,13 @@
 #pragma once
 // The Compact command. It takes effect immediately; the old versions are then removed in slices, by passes over the
-// index.
+// index. A pass removes them from the index, and then erases their records (obsolete_records.h).
 //
 // Owned by the store, on the loop.
 
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,9 +33,9 @@ class Compactor {
   /// Resets the compactor's progress. Call it after recovery or a snapshot has replaced the store's keys.
   void restart();
   [[nodiscard]] bool is_active() const { return is_active_; }
-  [[nodiscard]] bool is_in_pass() const { return !pass_key_.empty(); }
-  /// Removes about `max_records` obsolete records. Compacts up to the store's compact revision or `max_revision`,
-  /// whichever is lower.
+  [[nodiscard]] bool is_in_pass() const { return obsolete_.has_value(); }
+  /// Removes about `max_records` obsolete records. A pass compacts up to the store's compact revision or
+  /// `max_revision` at its start, whichever is lower.
   void step(std::size_t max_records, std::int64_t max_revision);
   /// The revision to which the current or last pass over the key index compacts. Once that pass has finished, every
   /// version that is obsolete at this revision has been removed.
@@ -46,16 +47,18 @@ class Compactor {
   }
 
  private:
-  [[nodiscard]] std::size_t removable_at(const KeyEntry& entry, std::int64_t revision) const;
+  [[nodiscard]] std::size_t removable_of(const KeyEntry& entry) const;
+  [[nodiscard]] std::size_t scan(std::size_t max_records);
   std::size_t compact_entry(KeyEntry& entry, std::size_t removable, std::size_t max_records);
   void remember_removed(const KeyEntry& entry, std::size_t count);
 
   Mvcc& mvcc_;
   const StoreOptions& options_;
   bool is_active_ = false;
-  LogIndex command_index_;           ///< log index of the last Compact command
-  std::int64_t pass_revision_ = -1;  ///< the revision with which the current pass began
-  std::string pass_key_;             ///< the key at which the pass resumes
+  LogIndex command_index_;  ///< log index of the last Compact command
+  std::int64_t pass_revision_ = -1;
+  std::string pass_key_;                     ///< the key at which the pass resumes
+  std::optional<ObsoleteRecords> obsolete_;  ///< set during a pass
   LastCompaction last_;
   std::vector<std::weak_ptr<ComparedRecords>> compared_;
 };

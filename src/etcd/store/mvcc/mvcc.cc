@@ -196,8 +196,7 @@ void Mvcc::compact(LogIndex index, std::int64_t revision) {
   observer_.on_compacted(compact_revision_);
 }
 
-/// Removes the key's `count` oldest versions, oldest first, so that a crash leaves no gap in its history.
-void Mvcc::remove_oldest(KeyEntry& entry, std::size_t count, LogIndex index) {
+void Mvcc::remove_oldest(KeyEntry& entry, std::size_t count) {
   const std::size_t erased = std::min(count, entry.obsolete_at(compact_revision_));
   if (erased < count) {
     const Version kept = entry.version_at(erased);
@@ -207,8 +206,6 @@ void Mvcc::remove_oldest(KeyEntry& entry, std::size_t count, LogIndex index) {
   stats_.compacted_records += erased;
   history_bytes_ -= entry.history_bytes();
   for (std::size_t i = 0; i < erased; ++i) {
-    const RevisionKey key = write_buffer_.keys().revision(entry.version_at(i).revision());
-    write_buffer_.erase(index, Buffer::copy_of({key.data(), key.size()}));
     size_bytes_ -= entry.version_at(i).size_bytes;
   }
   if (count == entry.version_count()) {
@@ -217,6 +214,15 @@ void Mvcc::remove_oldest(KeyEntry& entry, std::size_t count, LogIndex index) {
     entry.drop_oldest(count);
     history_bytes_ += entry.history_bytes();
   }
+}
+
+void Mvcc::erase_records(const ObsoleteRecords::Erasure& erasure, LogIndex index) {
+  if (erasure.end) {
+    write_buffer_.erase_revisions(index, erasure.first, *erasure.end);
+    return;
+  }
+  const RevisionKey key = write_buffer_.keys().revision(erasure.first);
+  write_buffer_.erase(index, Buffer::copy_of({key.data(), key.size()}));
 }
 
 void Mvcc::remove_unindexed(std::int64_t revision, LogIndex index) {

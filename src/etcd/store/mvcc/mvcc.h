@@ -16,6 +16,7 @@
 #include "etcd/store/index/key_index.h"
 #include "etcd/store/lease_table.h"
 #include "etcd/store/loaded_state.h"
+#include "etcd/store/mvcc/obsolete_records.h"
 #include "etcd/store/records/write_buffer.h"
 #include "etcd/store/store.h"
 
@@ -82,9 +83,11 @@ class Mvcc {
 
   /// Reads below `revision` are rejected from now on. The Compactor removes the old versions.
   void compact(LogIndex index, std::int64_t revision);
-  /// Removes the oldest versions of a key, and destroys the entry if none is left. `index`: the log index of the
-  /// Compact command. If the last of them is not obsolete, it keeps its record and joins unindexed().
-  void remove_oldest(KeyEntry& entry, std::size_t count, LogIndex index);
+  /// Removes the oldest versions of a key from the index, and destroys the entry if none is left. The caller must erase
+  /// their records. If the last of them is not obsolete, it keeps its record and joins unindexed().
+  void remove_oldest(KeyEntry& entry, std::size_t count);
+  /// `index`: the log index of the Compact command.
+  void erase_records(const ObsoleteRecords::Erasure& erasure, LogIndex index);
   /// Erases the records of unindexed() that are obsolete at `revision`.
   void remove_unindexed(std::int64_t revision, LogIndex index);
 

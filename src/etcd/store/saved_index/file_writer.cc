@@ -38,10 +38,14 @@ void IndexFileWriter::on_written(std::uint64_t, Status status) {
   if (!status_) {
     abandon();
   }
-  is_done_ = !head_ || is_last_page_;
-  if (is_done_) {
+  is_writing_ = false;
+}
+
+void IndexFileWriter::step() {
+  if (is_writing_ || is_done()) {
     return;
   }
+  is_writing_ = true;
   IndexPageWriter page;
   is_last_page_ = fill(page);
   const std::uint64_t offset = head_->size_bytes;

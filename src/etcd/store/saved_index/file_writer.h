@@ -4,7 +4,7 @@
 // Invariants:
 //   1. The file contains the versions up to the head's revision. Later commands do not change them. The owner must not
 //      let a compaction remove any of them before is_done().
-//   2. Until is_done(), exactly one file system call is in flight. Its callback builds the next page.
+//   2. At most one file system call is in flight, and none once is_done().
 // Owned by the IndexSaver, on the loop. It is destroyed only when it is done, or when the node shuts down.
 
 #include <memory>
@@ -26,9 +26,11 @@ class IndexFileWriter {
   IndexFileWriter(const IndexFileWriter&) = delete;
   IndexFileWriter& operator=(const IndexFileWriter&) = delete;
 
+  /// Builds and writes the next page, unless a file system call is in flight.
+  void step();
   /// Cancels the save: the index is no longer read, and head() will return nullopt.
   void abandon() { head_.reset(); }
-  [[nodiscard]] bool is_done() const { return is_done_; }
+  [[nodiscard]] bool is_done() const { return !is_writing_ && (!head_ || is_last_page_); }
   /// After is_done(), the head of the durable file, or nullopt if the save failed.
   [[nodiscard]] const std::optional<IndexHead>& head() const { return head_; }
   /// The error of the file system, if the save has failed.
@@ -49,8 +51,8 @@ class IndexFileWriter {
   Status status_;
   std::string next_key_;
   std::size_t next_version_ = 0;  ///< the next version of next_key_ to write
+  bool is_writing_ = true;        ///< a file system call is in flight
   bool is_last_page_ = false;
-  bool is_done_ = false;
   Buffer page_;  ///< the page being written; must outlive file_
   ByteView page_view_;
   std::unique_ptr<env::File> file_;

@@ -91,6 +91,9 @@ void IndexSaver::set_head(const std::optional<IndexHead>& head, LogIndex index) 
 /// index head) is written. A change stays buffered if its log entry has not been passed to the engine yet; the runtime
 /// later writes and flushes both together.
 void IndexSaver::write() {
+  if (writer_) {
+    writer_->step();
+  }
   write_buffer_.write_late_changes();
   if (is_head_new_ && write_buffer_.written_index_head() == encode_index_head(saved_)) {
     is_head_new_ = false;

@@ -40,8 +40,8 @@ class IndexSaver {
   [[nodiscard]] bool end_if_done(LogIndex index);
   /// Called when compaction has removed all records that are obsolete at `revision`.
   void on_removed(std::int64_t revision, LogIndex index);
-  /// If the store is large, writes the changes made by background work, such as compaction, to the engine. Otherwise
-  /// they would stay buffered, because the runtime never calls collect() on an idle store.
+  /// Writes the next page of a save. Also writes the changes made by background work, such as compaction, to the
+  /// engine. Otherwise they would stay buffered, because the runtime never calls collect() on an idle store.
   void write();
 
  private:

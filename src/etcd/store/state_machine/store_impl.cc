@@ -291,7 +291,9 @@ bool StoreImpl::compact_step(std::size_t max_records) {
   // trigger save after save, and nothing would be removed.
   const bool pass_needs_save =
       !has_saved && !compactor_.is_in_pass() && mvcc_.compact_revision() > saver_.removable_revision();
-  if (saver_.is_due() || pass_needs_save) {
+  // In a pass, the index lacks records that the engine still has. Only the removal of a saved index cannot wait.
+  const bool may_begin_save = !compactor_.is_in_pass() || !mvcc_.unindexed().empty();
+  if (pass_needs_save || (saver_.is_due() && may_begin_save)) {
     saver_.try_to_begin(index);
   }
   const bool must_wait = pass_needs_save || saver_.is_saving() || records_.is_saturated();
