@@ -19,6 +19,7 @@
 #include "base/bytes.h"
 #include "base/callback.h"
 #include "base/result.h"
+#include "env/pacing.h"
 
 namespace quorate::env {
 
@@ -144,6 +145,12 @@ class RecordStore {
     read_page_async(std::move(cursor), max_bytes, done);
   }
 
+  /// Like read_page_async(), but for a backup or a check: it is paced, and delays no other read.
+  virtual void read_page_in_background(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
+                                       Callback<Result<RecordPage>> done) {
+    read_page_async(std::move(cursor), max_bytes, done);
+  }
+
   /// Reads the records with these keys on another thread, then calls `done` on the loop. A store that does not block
   /// calls `done` immediately. The keys must be in ascending order, and should exist: missing keys are omitted from the
   /// result.
@@ -162,6 +169,8 @@ class RecordStore {
   /// Call it periodically. Frees the disk space of erased and replaced records in the background, if that is worth the
   /// work. The less space is free, the more work it is worth.
   virtual void reclaim_space(FreeSpace /*free*/) {}
+  /// Paces the background work of the engine's threads until the next call.
+  virtual void set_headroom(const Headroom& /*headroom*/) {}
   /// Frees that space now, and then calls `done` on the loop.
   virtual void defragment(std::function<void(const Status&)> done) { done(Status()); }
   /// True while the engine cannot keep up: callers delay new proposals.

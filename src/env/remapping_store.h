@@ -53,6 +53,11 @@ class RemappingStore final : public RecordStore {
                             Callback<Result<RecordPage>> done) override {
     base_.read_page_for_client(std::move(cursor), max_bytes, done);
   }
+  void read_page_in_background(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
+                               Callback<Result<RecordPage>> done) override {
+    base_.read_page_in_background(std::move(cursor), max_bytes, done);
+  }
+  void set_headroom(const Headroom& headroom) override { base_.set_headroom(headroom); }
   void flush(Callback<Status> done) override { base_.flush(done); }
   void verify(Callback<Status> done) override { base_.verify(done); }
   void reclaim_space(FreeSpace free) override { base_.reclaim_space(free); }

@@ -371,8 +371,9 @@ class FakeHost : public ReplicaOwner {
   FakeLog log_{events_};
   FakeMesh mesh_{events_};
   FakeRecords records_{events_};
-  TransferPacer pacer_{loop_, {}, 0};
-  HostContext node_{loop_, loop_, entropy_, traces_, log_, records_, pacer_, *this};
+  HeadroomMeter meter_{loop_, loop_, records_};
+  TransferPacer pacer_{loop_, meter_, {}, 0};
+  HostContext node_{loop_, loop_, entropy_, traces_, log_, records_, meter_, pacer_, *this};
   std::string fatal_;
   bool pushes_back_ = false;
   int applies_ = 0;

@@ -28,6 +28,7 @@ namespace quorate::group {
 
 class ConditionMonitor;
 class EngineWriter;
+class HeadroomMeter;
 class ReplicaImpl;
 class ApplyTimeBudget;
 class SnapshotSlots;
@@ -99,6 +100,7 @@ struct HostContext {
   TraceSink& traces;
   wal::Log& log;
   env::RecordStore& records;
+  HeadroomMeter& meter;
   TransferPacer& pacer;
   ReplicaOwner& owner;
   env::Compressor* compressor = nullptr;  ///< see Environment

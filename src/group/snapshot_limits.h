@@ -11,8 +11,8 @@ namespace quorate::group {
 /// See transfer_pacer.h.
 struct PacingLimits {
   std::size_t slice_bytes = 64U << 10;
-  std::uint32_t min_bytes_per_second = 32U << 20;
-  std::uint32_t usual_lag_bytes = 1U << 20;  ///< entries this close to the end of the log are never paced
+  std::uint32_t min_bytes_per_second = 32U << 20;  ///< the rate that env::kMinShare of a core allows
+  std::uint32_t usual_lag_bytes = 1U << 20;        ///< entries this close to the end of the log are never paced
 };
 
 struct SnapshotLimits {

@@ -1,17 +1,15 @@
 #include "group/transfer_pacer.h"
 
 #include <algorithm>
-#include <utility>
 
 namespace quorate::group {
 namespace {
 
-constexpr Duration kLoadPeriod = std::chrono::milliseconds(500);
-constexpr std::uint64_t kRequestsPerClockReading = 32;
-/// The cluster's own requests, such as those of moves, stay below this rate.
-constexpr double kMinPacedRequestsPerSecond = 50;
+/// A member needs full speed to catch up with this many writes.
 constexpr double kMaxPacedWrittenBytesPerSecond = 16U << 20;
 constexpr double kSentBytesPerWrittenByte = 4;
+/// A larger slice makes up for at most this much delay.
+constexpr Duration kMaxLateness = std::chrono::milliseconds(500);
 /// Transfers may make up for this much lost time. It covers an iteration of a busy loop. Otherwise the larger slice
 /// that makes up for a delay would cause a pause of the same length, and halve the rate.
 constexpr Duration kPacingSlack = std::chrono::milliseconds(10);
@@ -22,38 +20,28 @@ Duration time_to_send(std::size_t bytes, double bytes_per_second) {
 
 }  // namespace
 
-void TransferPacer::note_request(std::size_t written_bytes) {
-  written_bytes_ += written_bytes;
-  if (++requests_ % kRequestsPerClockReading == 0) {
-    measure_load();
-  }
+double TransferPacer::share_of(env::BackgroundWork work) {
+  const env::Headroom& headroom = meter_.headroom();
+  const bool is_outrun = meter_.written_bytes_per_second() > kMaxPacedWrittenBytesPerSecond;
+  return env::share_of(work, headroom, is_outrun ? 1 : 0);
 }
 
-void TransferPacer::measure_load() {
-  const Instant now = clock_.now();
-  if (now - period_began_ < kLoadPeriod) {
-    return;
-  }
-  const std::chrono::duration<double> period = now - std::exchange(period_began_, now);
-  const double request_rate = static_cast<double>(std::exchange(requests_, 0)) / period.count();
-  const double write_rate = static_cast<double>(std::exchange(written_bytes_, 0)) / period.count();
-  const bool was_idle = period > 3 * kLoadPeriod;  // steady requests would have ended the period sooner
-  is_pacing_ = !was_idle && request_rate >= kMinPacedRequestsPerSecond && write_rate <= kMaxPacedWrittenBytesPerSecond;
-  bytes_per_second_ = limits_.min_bytes_per_second + kSentBytesPerWrittenByte * write_rate;
-}
-
-bool TransferPacer::is_pacing() {
-  measure_load();
-  return is_pacing_;
-}
+bool TransferPacer::is_pacing() { return share_of(env::BackgroundWork::transfer) != env::kFullSpeed; }
 
 std::size_t TransferPacer::slice_bytes(Instant resume_at) const {
-  const std::chrono::duration<double> late = std::clamp(clock_.now() - resume_at, Duration(), kLoadPeriod);
+  const std::chrono::duration<double> late = std::clamp(clock_.now() - resume_at, Duration(), kMaxLateness);
   return limits_.slice_bytes + static_cast<std::size_t>(late.count() * bytes_per_second_);
 }
 
-Instant TransferPacer::on_slice_sent(std::size_t bytes) {
+Instant TransferPacer::on_slice_sent(std::size_t bytes, bool has_redundancy) {
   const Instant now = clock_.now();
+  const double share = share_of(has_redundancy ? env::BackgroundWork::transfer : env::BackgroundWork::repair);
+  if (share == env::kFullSpeed) {
+    return now;
+  }
+  // The CPU time of a byte is only an estimate. If it is too low, less CPU stays idle, and that lowers the share.
+  bytes_per_second_ = limits_.min_bytes_per_second * share / env::kMinShare +
+                      kSentBytesPerWrittenByte * meter_.written_bytes_per_second();
   const Instant began = std::max(next_slice_at_, now - kPacingSlack);
   next_slice_at_ = std::min(began + time_to_send(bytes, bytes_per_second_), now + kMaxPause);
   return next_slice_at_;

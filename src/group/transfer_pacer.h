@@ -1,6 +1,6 @@
 #pragma once
-// Paces the transfers with which other members catch up: snapshots, and entries far before the end of the log. While
-// the node serves clients, they are sent in small slices with pauses (docs/internals/decisions/paced-transfers.md).
+// Paces the transfers with which other members catch up: snapshots, and entries far before the end of the log. It turns
+// their share of the CPU (env/pacing.h) into a rate, at which they are sent in small slices.
 //
 // Invariants:
 // 1. All paced transfers of a node share one rate, which is several times that of the node's writes.
@@ -14,6 +14,7 @@
 #include "base/ids.h"
 #include "base/time.h"
 #include "env/clock.h"
+#include "group/headroom_meter.h"
 #include "group/snapshot_limits.h"
 
 namespace quorate::group {
@@ -28,6 +29,8 @@ class TransferOwner {
   [[nodiscard]] virtual bool is_urgent(NodeId node, LogIndex first) const = 0;
   /// True if the other voters cannot commit without `node`.
   [[nodiscard]] virtual bool is_needed_for_quorum(NodeId /*node*/) const { return true; }
+  /// True if the other voters can commit without `node`, and without any one of themselves.
+  [[nodiscard]] virtual bool has_redundancy_without(NodeId /*node*/) const { return true; }
 };
 
 class TransferPacer {
@@ -35,23 +38,18 @@ class TransferPacer {
   static constexpr Duration kMaxPause = std::chrono::milliseconds(20);
 
   /// `snapshot_bytes_per_second`: the configured rate of snapshots; 0 if there is none.
-  TransferPacer(const env::Clock& clock, PacingLimits limits, std::uint64_t snapshot_bytes_per_second)
-      : clock_(clock),
-        limits_(limits),
-        snapshot_bytes_per_second_(snapshot_bytes_per_second),
-        period_began_(clock.now()) {}
+  TransferPacer(const env::Clock& clock, HeadroomMeter& meter, PacingLimits limits,
+                std::uint64_t snapshot_bytes_per_second)
+      : clock_(clock), meter_(meter), limits_(limits), snapshot_bytes_per_second_(snapshot_bytes_per_second) {}
 
-  /// Counts a read, or a command that adds `written_bytes` to the log.
-  void note_request(std::size_t written_bytes = 0);
-
-  /// True if the recent load calls for pacing. An idle node has no latency to protect, and under heavy writes a member
-  /// needs full speed to catch up.
+  /// False if transfers run at full speed.
   [[nodiscard]] bool is_pacing();
   /// The size of the next slice of a transfer whose pause ended at `resume_at`. A transfer that is late, for example
   /// because of a long round trip, gets a larger slice.
   [[nodiscard]] std::size_t slice_bytes(Instant resume_at) const;
   /// Counts a slice of a paced transfer as sent. Returns the end of that transfer's pause, which may be in the past.
-  [[nodiscard]] Instant on_slice_sent(std::size_t bytes);
+  /// For `has_redundancy`, see TransferOwner::has_redundancy_without().
+  [[nodiscard]] Instant on_slice_sent(std::size_t bytes, bool has_redundancy);
 
   [[nodiscard]] bool has_snapshot_rate() const { return snapshot_bytes_per_second_ != 0; }
   /// The time at which the configured rate allows the next chunk of any snapshot.
@@ -60,18 +58,15 @@ class TransferPacer {
   void on_chunk_sent(std::size_t bytes);
 
  private:
-  void measure_load();
+  [[nodiscard]] double share_of(env::BackgroundWork work);
 
   const env::Clock& clock_;
+  HeadroomMeter& meter_;
   const PacingLimits limits_;
   const std::uint64_t snapshot_bytes_per_second_;
   Instant next_chunk_at_{};
 
-  Instant period_began_;
-  std::uint64_t requests_ = 0;       ///< in this period
-  std::uint64_t written_bytes_ = 0;  ///< in this period
-  bool is_pacing_ = false;
-  double bytes_per_second_ = limits_.min_bytes_per_second;
+  double bytes_per_second_ = limits_.min_bytes_per_second;  ///< of the last slice
   Instant next_slice_at_{};
 };
 

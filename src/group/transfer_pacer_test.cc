@@ -16,7 +16,7 @@ class PacedTransferTest : public testing::TestWithParam<const consensus::Protoco
  protected:
   static constexpr std::size_t kEntries = 2048;
   static constexpr std::size_t kEntryBytes = 4096;
-  static constexpr Duration kPacedTime = 250ms;  ///< of these entries, at the lowest rate
+  static constexpr Duration kPacedTime = 250ms;  ///< of these entries, at the floor of a repair
 
   /// Disconnects a follower while the entries are written.
   void leave_one_behind() {
@@ -79,7 +79,7 @@ class PacedTransferTest : public testing::TestWithParam<const consensus::Protoco
                     .factory = GetParam()->cores,
                     .core = {.max_entries_per_message = 512},
                     .log = {.segment_bytes = 8U << 20, .cache_bytes = 4U << 20},
-                    .snapshots = {}}};
+                    .snapshots = {.pacing = {.min_bytes_per_second = 8U << 20}}}};
   Duration iteration_time_ = 1ms;
   Duration passed_{};
   bool has_clients_ = true;

@@ -16,6 +16,7 @@
 
 #include "base/assert.h"
 #include "env/posix/descriptor.h"
+#include "env/posix/process_limits.h"
 #include "env/posix/read_clock.h"
 #include "env/posix/task_queue.h"
 #include "env/posix/timer_heap.h"
@@ -287,6 +288,17 @@ void EventLoop::cancel(env::TimerId timer) { state_->timers.cancel(timer); }
 void EventLoop::defer(Callback<> work) { state_->deferred.push_back(work); }
 void EventLoop::post(std::function<void()> work) { state_->task_queue->post(std::move(work)); }
 std::shared_ptr<TaskRunner> EventLoop::shared_task_runner() const { return state_->task_queue; }
+
+std::optional<env::CpuTimes> EventLoop::cpu_times() const {
+  const std::optional<Duration> idle = idle_cpu_time();
+  if (!idle) {
+    return std::nullopt;
+  }
+  return env::CpuTimes{.cores = allowed_cores(),
+                       .idle = *idle,
+                       .process = read_clock(CLOCK_PROCESS_CPUTIME_ID),
+                       .loop = read_clock(CLOCK_THREAD_CPUTIME_ID)};
+}
 
 Instant EventLoop::now() const { return monotonic_now(); }
 

@@ -72,6 +72,7 @@ class EventLoop final : public env::Loop, public env::Clock, public TaskRunner {
   env::TimerId arm(Instant deadline, Callback<> fired) override;
   void cancel(env::TimerId timer) override;
   void defer(Callback<> work) override;
+  [[nodiscard]] std::optional<env::CpuTimes> cpu_times() const override;
 
   void post(std::function<void()> work) override;
   /// A task runner that may outlive the loop. Work posted after the loop is destroyed is dropped.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <climits>
+#include <cstdio>
 #include <fstream>
 
 #include <sched.h>
@@ -11,7 +12,7 @@
 namespace quorate::posix {
 namespace {
 
-/// The quota of the cgroup in `folder`, in cores; INT64_MAX if it has none.
+/// The quota of the cgroup in `folder`, in thousandths of a core; INT64_MAX if it has none.
 std::int64_t quota_of_cgroup(const std::string& folder) {
   std::int64_t quota = 0;
   std::int64_t period = 0;
@@ -21,7 +22,7 @@ std::int64_t quota_of_cgroup(const std::string& folder) {
     std::ifstream(folder + "/cpu.cfs_quota_us") >> quota;
     std::ifstream(folder + "/cpu.cfs_period_us") >> period;
   }
-  return quota > 0 && period > 0 ? quota / period : INT64_MAX;
+  return quota > 0 && period > 0 ? std::max<std::int64_t>(quota * 1000 / period, 1) : INT64_MAX;
 }
 
 /// The memory limit of the cgroup in `folder`; INT64_MAX or nearly that if it has none.
@@ -55,12 +56,38 @@ std::int64_t cgroup_limit(const std::string& root, const std::string& controller
 
 }  // namespace
 
-std::uint32_t usable_cores(const std::string& root) {
+double allowed_cores(const std::string& root) {
   cpu_set_t mask;
   const std::int64_t cores =
       ::sched_getaffinity(0, sizeof mask, &mask) == 0 ? CPU_COUNT(&mask) : ::sysconf(_SC_NPROCESSORS_ONLN);
-  return static_cast<std::uint32_t>(
-      std::max<std::int64_t>(std::min(cores, cgroup_limit(root, "cpu", quota_of_cgroup)), 1));
+  const std::int64_t thousandths = 1000 * std::max<std::int64_t>(cores, 1);
+  return static_cast<double>(std::min(thousandths, cgroup_limit(root, "cpu", quota_of_cgroup))) / 1000;
+}
+
+std::uint32_t usable_cores(const std::string& root) {
+  return std::max(static_cast<std::uint32_t>(allowed_cores(root)), 1U);
+}
+
+std::optional<Duration> idle_cpu_time(const std::string& root) {
+  cpu_set_t mask;
+  const bool has_mask = ::sched_getaffinity(0, sizeof mask, &mask) == 0;
+  std::ifstream stat(root + "/proc/stat");
+  std::string line;
+  if (!std::getline(stat, line)) {  // the first line has the sums of all cores
+    return std::nullopt;
+  }
+  long long ticks = 0;
+  unsigned core = 0;
+  for (long long idle = 0, waiting = 0;
+       std::getline(stat, line) &&
+       std::sscanf(line.c_str(), "cpu%u %*d %*d %*d %lld %lld", &core, &idle, &waiting) == 3;) {
+    if (!has_mask || CPU_ISSET(core, &mask)) {
+      ticks += idle + waiting;
+    }
+  }
+  // It may wrap around on a large machine that has run for years. That spoils one difference.
+  const auto tick = static_cast<std::uint64_t>(Duration(std::chrono::seconds(1)).count() / ::sysconf(_SC_CLK_TCK));
+  return Duration(static_cast<Duration::rep>(static_cast<std::uint64_t>(ticks) * tick % (std::uint64_t{1} << 62)));
 }
 
 std::optional<std::uint64_t> cgroup_memory_bytes(const std::string& root) {

@@ -4,6 +4,7 @@
 #include <fstream>
 
 #include <gtest/gtest.h>
+#include <sched.h>
 #include <unistd.h>
 
 namespace quorate::posix {
@@ -23,10 +24,18 @@ TEST(ProcessLimits, TheSmallestLimitOfACgroupAndItsAncestorsCounts) {
   EXPECT_EQ(usable_cores(root), all);
   write("sys/fs/cgroup/pod/cpu.max", "150000 100000\n");
   EXPECT_EQ(usable_cores(root), 1U);
+  EXPECT_EQ(allowed_cores(root), std::min<double>(all, 1.5));
   write("sys/fs/cgroup/pod/cpu.max", "100000000 100000\n");
   EXPECT_EQ(usable_cores(root), std::min(all, 1000U));
   write("sys/fs/cgroup/cpu/old/cpu.cfs_quota_us", "10000\n");
   EXPECT_EQ(usable_cores(root), 1U);
+  EXPECT_EQ(allowed_cores(root), 0.1);
+
+  EXPECT_EQ(idle_cpu_time(root), std::nullopt);
+  const std::string own_core = "cpu" + std::to_string(::sched_getcpu());
+  write("proc/stat",
+        "cpu  9 9 9 900 900 9\n" + own_core + " 1 2 3 200 100 6\ncpu1023 1 2 3 400 500 6\nintr 1 2 3 4 5 6\n");
+  EXPECT_EQ(idle_cpu_time(root), std::chrono::seconds(3));
 
   write("sys/fs/cgroup/pod/container/memory.max", "max\n");
   write("sys/fs/cgroup/memory/old/memory.limit_in_bytes", "9223372036854771712\n");

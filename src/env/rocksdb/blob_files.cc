@@ -86,17 +86,21 @@ std::uint64_t live_file_bytes(rocksdb::DB& db) {
   return table_bytes + blob_bytes;
 }
 
+std::uint64_t blob_garbage_bytes(const rocksdb::ColumnFamilyMetaData& files) {
+  std::uint64_t bytes = 0;
+  for (const rocksdb::BlobMetaData& file : files.blob_files) {
+    bytes += file.garbage_blob_bytes;
+  }
+  return bytes;
+}
+
 rocksdb::Status collect_blob_garbage(rocksdb::DB& db, std::uint64_t max_garbage_bytes, double max_garbage_share,
                                      std::atomic<bool>& canceled) {
   const std::uint64_t full_file_bytes = db.GetOptions().blob_file_size;
   const auto is_wasteful = [&](const rocksdb::ColumnFamilyMetaData& now) {
     const std::uint64_t all_bytes = now.size + now.blob_file_size;
-    std::uint64_t garbage_bytes = 0;
-    for (const rocksdb::BlobMetaData& file : now.blob_files) {
-      garbage_bytes += file.garbage_blob_bytes;
-    }
     const auto share_bytes = static_cast<std::uint64_t>(max_garbage_share * static_cast<double>(all_bytes));
-    return garbage_bytes > max_garbage_bytes + share_bytes ||
+    return blob_garbage_bytes(now) > max_garbage_bytes + share_bytes ||
            now.blob_files.size() > max_blob_files(all_bytes / full_file_bytes);
   };
   rocksdb::CompactRangeOptions options;

@@ -17,6 +17,7 @@ namespace quorate::env {
 [[nodiscard]] rocksdb::ColumnFamilyMetaData live_files(rocksdb::DB& db);
 /// The total size of live_files().
 [[nodiscard]] std::uint64_t live_file_bytes(rocksdb::DB& db);
+[[nodiscard]] std::uint64_t blob_garbage_bytes(const rocksdb::ColumnFamilyMetaData& files);
 
 /// Moves the live values of the oldest blob files to new files, until the garbage and the number of files are small
 /// enough. The garbage may be `max_garbage_bytes` plus `max_garbage_share` of all files. One step needs the space of a

@@ -14,7 +14,9 @@
 namespace quorate::env {
 namespace {
 
-constexpr int kBacklogFiles = kBackpressureFiles / 3;  ///< with more files in level 0, compactions are not throttled
+/// Between these numbers of files in level 0, the floor of compactions rises to full speed.
+constexpr int kBacklogFiles = kBackpressureFiles / 3;
+constexpr int kFullSpeedFiles = 2 * kBacklogFiles;
 constexpr std::int64_t kCompactedBytesPerSecond = 128 << 20;
 constexpr std::int64_t kFlushedBytesPerSecond = 64 << 20;
 constexpr std::int64_t kBytesBetweenPauses = 1 << 20;
@@ -25,19 +27,25 @@ constexpr std::uint64_t kDeletedBytesAtOnce = 4 << 20;
 constexpr double kMaxTrashRatio = 0.25;
 constexpr double kMaxTrashBytes = 1 << 30;
 
-/// Throttles flushes and compactions unless they have a backlog. RocksDB's own rate limiter cannot take the backlog
-/// into account.
-class WriteLimiter final : public rocksdb::RateLimiter {
+/// RocksDB calls it before each read and write of a flush or a compaction. Reads count too, because a compaction of
+/// erased records writes almost nothing.
+class WorkLimiter final : public rocksdb::RateLimiter {
  public:
-  WriteLimiter(rocksdb::Env& env, std::function<Backlog()> backlog) : env_(env), backlog_(std::move(backlog)) {}
+  WorkLimiter(rocksdb::Env& env, std::shared_ptr<Throttle> throttle, std::function<Backlog()> backlog)
+      : RateLimiter(Mode::kAllIo), env_(env), throttle_(std::move(throttle)), backlog_(std::move(backlog)) {}
 
   using rocksdb::RateLimiter::Request;
-  void Request(std::int64_t bytes, rocksdb::Env::IOPriority priority, rocksdb::Statistics*) override {
+  void Request(std::int64_t bytes, rocksdb::Env::IOPriority priority, rocksdb::Statistics*, OpType type) override {
     const Backlog backlog = backlog_();
-    if (priority == rocksdb::Env::IO_LOW && backlog.level0_files <= kBacklogFiles) {
-      pause(bytes, kCompactedBytesPerSecond);
-    } else if (priority == rocksdb::Env::IO_HIGH && backlog.sealed_memtables <= 1) {
-      pause(bytes, kFlushedBytesPerSecond);
+    const std::int64_t written_bytes = type == OpType::kWrite ? bytes : 0;
+    if (priority == rocksdb::Env::IO_LOW) {
+      const double urgency = 1.0 * (backlog.level0_files - kBacklogFiles) / (kFullSpeedFiles - kBacklogFiles);
+      throttle_->pace(BackgroundWork::file_compaction, urgency);
+      spare_disk(urgency > 0 ? 0 : written_bytes, kCompactedBytesPerSecond);
+    } else if (priority == rocksdb::Env::IO_HIGH) {
+      const double urgency = backlog.sealed_memtables - 1;
+      throttle_->pace(BackgroundWork::flush, urgency);
+      spare_disk(urgency > 0 ? 0 : written_bytes, kFlushedBytesPerSecond);
     }
   }
   std::int64_t GetSingleBurstBytes() const override { return kBytesBetweenPauses; }
@@ -47,11 +55,14 @@ class WriteLimiter final : public rocksdb::RateLimiter {
   std::int64_t GetTotalRequests(rocksdb::Env::IOPriority) const override { return 0; }
 
  private:
-  void pause(std::int64_t bytes, std::int64_t bytes_per_second) {
-    env_.SleepForMicroseconds(static_cast<int>(bytes * 1'000'000 / bytes_per_second));
+  void spare_disk(std::int64_t bytes, std::int64_t bytes_per_second) {
+    if (bytes > 0) {
+      env_.SleepForMicroseconds(static_cast<int>(bytes * 1'000'000 / bytes_per_second));
+    }
   }
 
   rocksdb::Env& env_;
+  const std::shared_ptr<Throttle> throttle_;
   const std::function<Backlog()> backlog_;
 };
 
@@ -73,8 +84,9 @@ class TrashLimit final : public rocksdb::EventListener {
 
 }  // namespace
 
-void limit_background_work(rocksdb::Options& options, std::function<Backlog()> backlog) {
-  options.rate_limiter = std::make_shared<WriteLimiter>(*options.env, std::move(backlog));
+void limit_background_work(rocksdb::Options& options, std::shared_ptr<Throttle> throttle,
+                           std::function<Backlog()> backlog) {
+  options.rate_limiter = std::make_shared<WorkLimiter>(*options.env, std::move(throttle), std::move(backlog));
   options.sst_file_manager.reset(rocksdb::NewSstFileManager(options.env, nullptr, "", kDeletedBytesPerSecond,
                                                             /*delete_existing_trash=*/true, nullptr, kMaxTrashRatio,
                                                             kDeletedBytesAtOnce));

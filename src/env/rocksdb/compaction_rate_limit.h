@@ -1,13 +1,16 @@
 #pragma once
-// Keeps RocksDB's background work from saturating the disk, which would delay WAL syncs
-// (docs/internals/decisions/background-writes.md).
+// Paces RocksDB's flushes and compactions, and keeps them from saturating the disk, which would delay WAL syncs
+// (docs/internals/decisions/background-work.md).
 //
-// Invariant: flushes and compactions are throttled only while they have no backlog.
+// Invariant: they reach full speed before their backlog makes a writer wait.
 // Used by store.cc only.
 
 #include <functional>
+#include <memory>
 
 #include <rocksdb/options.h>
+
+#include "env/rocksdb/throttle.h"
 
 namespace quorate::env {
 
@@ -16,8 +19,9 @@ struct Backlog {
   int level0_files = 0;
 };
 
-/// Throttles the writes of flushes and compactions. Obsolete files are renamed and then truncated in steps. `backlog`
+/// Throttles flushes and compactions. Obsolete files are renamed and then truncated in steps. `backlog`
 /// is called on RocksDB's threads.
-void limit_background_work(rocksdb::Options& options, std::function<Backlog()> backlog);
+void limit_background_work(rocksdb::Options& options, std::shared_ptr<Throttle> throttle,
+                           std::function<Backlog()> backlog);
 
 }  // namespace quorate::env

@@ -1,4 +1,4 @@
-// Tests the limits on the disk load of RocksDB's background work (docs/internals/decisions/background-writes.md).
+// Tests the limits on the disk load of RocksDB's background work (docs/internals/decisions/background-work.md).
 
 #include "env/rocksdb/compaction_rate_limit.h"
 
@@ -36,7 +36,7 @@ class RocksDbBackground : public ::testing::Test {
     rocksdb::Options options = make_rocksdb_options({});
     options.env = &env_;
     options.compression = rocksdb::kNoCompression;
-    limit_background_work(options, [this] { return backlog_.load(); });
+    limit_background_work(options, throttle_, [this] { return backlog_.load(); });
     db_ = open_database(options, directory_, DatabaseAccess::read_write).value();
     flush_a_file();
     flush_a_file();
@@ -49,6 +49,7 @@ class RocksDbBackground : public ::testing::Test {
 
   const std::string directory_ = ::testing::TempDir() + "quorate_background_" + std::to_string(::getpid());
   CountedPauses env_{rocksdb::Env::Default()};
+  const std::shared_ptr<Throttle> throttle_ = std::make_shared<Throttle>();
   std::atomic<Backlog> backlog_ = Backlog{.sealed_memtables = 1, .level0_files = 4};
   std::unique_ptr<rocksdb::DB> db_;
 };
@@ -65,6 +66,18 @@ TEST_F(RocksDbBackground, PausesEndBeforeWritersMustWait) {
   flush_a_file();
   ASSERT_TRUE(db_->CompactRange({}, nullptr, nullptr).ok());
   EXPECT_EQ(env_.paused_us, 0);
+}
+
+TEST_F(RocksDbBackground, ACompactionThatWritesNothingIsPacedToo) {
+  for (int key = 0; key < 20'000; ++key) {
+    ASSERT_TRUE(db_->Put({}, "m" + std::to_string(key), "value").ok());
+  }
+  ASSERT_TRUE(db_->Flush({}).ok());
+  ASSERT_TRUE(db_->DeleteRange({}, db_->DefaultColumnFamily(), "a", "zz").ok());
+  ASSERT_TRUE(db_->Flush({}).ok());
+  throttle_->set_headroom({.has_clients = true});
+  ASSERT_TRUE(db_->CompactRange({}, nullptr, nullptr).ok());
+  EXPECT_GE(throttle_->compaction_pauses(), pause_after(std::chrono::milliseconds(1), kMinShare));
 }
 
 TEST_F(RocksDbBackground, AllFilesOfASmallStoreMayWaitForTheirDeletion) {

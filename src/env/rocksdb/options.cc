@@ -53,7 +53,8 @@ rocksdb::Options make_rocksdb_options(const EngineOptions& options) {
   out.write_buffer_size = options.memtable_bytes;
   out.max_write_buffer_number = kMaxMemtables;
   out.allow_concurrent_memtable_write = false;  // there is one writer
-  out.level0_file_num_compaction_trigger = 4;
+  // Level 0 is also compacted when it is as large as the base level. So this number counts only for small flushes.
+  out.level0_file_num_compaction_trigger = options.has_scattered_writes ? 4 : 8;
   out.level0_slowdown_writes_trigger = kSlowdownFiles;
   out.level0_stop_writes_trigger = kStopFiles;
   out.soft_pending_compaction_bytes_limit = 0;  // the number of files in level 0 shows an overload early enough

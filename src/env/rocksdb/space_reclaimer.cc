@@ -30,11 +30,12 @@ constexpr std::size_t kMaxDictionaries = 32;
 
 }  // namespace
 
-SpaceReclaimer::SpaceReclaimer(rocksdb::DB& db, ValueCodec& codec, StepwiseCompaction& steps,
+SpaceReclaimer::SpaceReclaimer(rocksdb::DB& db, ValueCodec& codec, StepwiseCompaction& steps, Throttle& throttle,
                                std::uint64_t min_garbage_bytes, Post post)
     : db_(db),
       codec_(codec),
       steps_(steps),
+      throttle_(throttle),
       min_garbage_bytes_(min_garbage_bytes),
       post_(std::move(post)),
       training_period_bytes_(kFirstTrainingPeriodBytes) {}
@@ -67,6 +68,7 @@ void SpaceReclaimer::learn_from(const RecordBatch& batch) {
   is_training_ = true;
   thread_.add([this, sample = std::exchange(sample_, {})] {
     static_cast<void>(train_dictionary(sample));  // the next period tries again
+    throttle_.pace(BackgroundWork::upkeep);
     is_training_ = false;
   });
 }
@@ -82,7 +84,11 @@ Status SpaceReclaimer::train_dictionary(const ValueSample& sample) {
 Status SpaceReclaimer::renew_dictionaries() {
   // kForceOptimized would skip the files that an automatic compaction writes meanwhile, and that converts no values.
   const auto rewrite_tables = [this] { return compact_tables(LastLevel::kForce); };
-  QUORATE_TRY(codec_.renew(db_, rewrite_tables, is_closing_));
+  const auto may_continue = [this] {
+    throttle_.pace(BackgroundWork::upkeep, kAwaited);
+    return !is_closing_;
+  };
+  QUORATE_TRY(codec_.renew(db_, rewrite_tables, may_continue));
   return compact_tables();  // drops the record with the old dictionaries
 }
 
@@ -101,22 +107,38 @@ void SpaceReclaimer::reclaim(FreeSpace free) {
   // Files that are newer than the last check do not count: under load, RocksDB soon compacts them by itself.
   const std::uint64_t before = std::exchange(checked_unix_s_, static_cast<std::uint64_t>(std::time(nullptr)));
   thread_.add([this, free, is_due, before] {
-    const auto began = std::chrono::steady_clock::now();
-    // Blob files weigh less, because compact_tables() does not rewrite them. It only reveals their garbage.
-    const rocksdb::ColumnFamilyMetaData files = live_files(db_);
-    const std::uint64_t limit =
-        min_garbage_bytes_ + (free == FreeSpace::ample ? files.size / 4 + files.blob_file_size / 8 : 0);
-    if (is_due || estimate_garbage_bytes(db_, before) > limit) {
-      static_cast<void>(compact_tables());  // a later call tries again
-    }
-    if (free != FreeSpace::ample) {
-      compact_blob_files(min_garbage_bytes_, free == FreeSpace::low ? kMinBlobGarbageShare : 0);
-    }
-    next_compaction_ = began + kReclaimPeriod * (std::chrono::steady_clock::now() - began);
-    // This work does not lengthen the pause, because it must keep up with the writes.
-    compact_blob_files(min_garbage_bytes_, kMaxBlobGarbageShare);
+    reclaim_round(free, is_due, before);
+    throttle_.set_compaction_urgency(0);
     is_reclaiming_ = false;
   });
+}
+
+void SpaceReclaimer::reclaim_round(FreeSpace free, bool is_due, std::uint64_t before_unix_s) {
+  const auto began = std::chrono::steady_clock::now();
+  const Duration pauses_before = throttle_.compaction_pauses();
+  // At twice the tolerated garbage the work runs at full speed. So garbage is bounded under any load.
+  const auto hurry_for = [&](std::uint64_t garbage_bytes, std::uint64_t tolerated_bytes) {
+    const double excess = static_cast<double>(garbage_bytes) / static_cast<double>(tolerated_bytes + 1) - 1;
+    throttle_.set_compaction_urgency(free == FreeSpace::ample ? excess : 1);
+  };
+  // Blob files weigh less, because compact_tables() does not rewrite them. It only reveals their garbage.
+  const rocksdb::ColumnFamilyMetaData files = live_files(db_);
+  const std::uint64_t limit =
+      min_garbage_bytes_ + (free == FreeSpace::ample ? files.size / 4 + files.blob_file_size / 8 : 0);
+  const std::uint64_t garbage_bytes = is_due ? UINT64_MAX : estimate_garbage_bytes(db_, before_unix_s);
+  hurry_for(garbage_bytes, limit);
+  if (garbage_bytes > limit) {
+    static_cast<void>(compact_tables());  // a later call tries again
+  }
+  if (free != FreeSpace::ample) {
+    compact_blob_files(min_garbage_bytes_, free == FreeSpace::low ? kMinBlobGarbageShare : 0);
+  }
+  const Duration pauses = throttle_.compaction_pauses() - pauses_before;
+  next_compaction_ = began + kReclaimPeriod * (std::chrono::steady_clock::now() - began - pauses);
+  // This work does not lengthen the pause, because it must keep up with the writes.
+  const std::uint64_t blob_garbage = blob_garbage_bytes(live_files(db_));
+  hurry_for(blob_garbage, std::max(live_file_bytes(db_), blob_garbage) - blob_garbage);
+  compact_blob_files(min_garbage_bytes_, kMaxBlobGarbageShare);
 }
 
 void SpaceReclaimer::take_over_compaction() {
@@ -139,6 +161,7 @@ void SpaceReclaimer::defragment(std::function<void(const Status&)> done) {
     for (int i = 0; i < 10 && has_erased_.exchange(false); ++i) {
       std::this_thread::sleep_for(kDefragmentationPoll);
     }
+    throttle_.set_compaction_urgency(kAwaited);
     Status tables = compact_tables();
     if (tables && codec_.dictionary_count() > 0) {
       tables = renew_dictionaries();
@@ -150,7 +173,9 @@ void SpaceReclaimer::defragment(std::function<void(const Status&)> done) {
 /// Each attempt is a job of its own, so that reclaim() can work while a defragmentation waits. A later defragmentation
 /// may thus finish first. It then answers the oldest call, whose work it has done too.
 void SpaceReclaimer::finish_defragmentation(const Status& tables) {
+  throttle_.set_compaction_urgency(kAwaited);
   const rocksdb::Status blobs = compact_blob_files(0, 0);
+  throttle_.set_compaction_urgency(0);
   if (blobs.IsTryAgain()) {
     std::this_thread::sleep_for(kDefragmentationPoll);
     thread_.add([this, tables] { finish_defragmentation(tables); });

@@ -18,6 +18,7 @@
 #include "env/record_store.h"
 #include "env/rocksdb/dictionary.h"
 #include "env/rocksdb/stepwise_compaction.h"
+#include "env/rocksdb/throttle.h"
 #include "env/rocksdb/value_codec.h"
 
 namespace quorate::env {
@@ -27,9 +28,9 @@ class SpaceReclaimer {
   /// Runs work on the loop. Called on any thread.
   using Post = std::function<void(std::function<void()>)>;
 
-  /// The first three must outlive this object. Less garbage than `min_garbage_bytes` is left to defragment().
-  SpaceReclaimer(rocksdb::DB& db, ValueCodec& codec, StepwiseCompaction& steps, std::uint64_t min_garbage_bytes,
-                 Post post);
+  /// The first four must outlive this object. Less garbage than `min_garbage_bytes` is left to defragment().
+  SpaceReclaimer(rocksdb::DB& db, ValueCodec& codec, StepwiseCompaction& steps, Throttle& throttle,
+                 std::uint64_t min_garbage_bytes, Post post);
   /// Cancels the work and its callbacks.
   ~SpaceReclaimer();
   SpaceReclaimer(const SpaceReclaimer&) = delete;
@@ -53,6 +54,7 @@ class SpaceReclaimer {
   using LastLevel = rocksdb::BottommostLevelCompaction;
 
   // These run on the thread.
+  void reclaim_round(FreeSpace free, bool is_due, std::uint64_t before_unix_s);
   void finish_defragmentation(const Status& tables);
   [[nodiscard]] Status train_dictionary(const ValueSample& sample);
   [[nodiscard]] Status renew_dictionaries();
@@ -63,6 +65,7 @@ class SpaceReclaimer {
   rocksdb::DB& db_;
   ValueCodec& codec_;
   StepwiseCompaction& steps_;
+  Throttle& throttle_;
   const std::uint64_t min_garbage_bytes_;
   const Post post_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< false after destruction; loop thread only

@@ -13,23 +13,6 @@ namespace {
 
 using TableFiles = std::vector<rocksdb::SstFileMetaData>;
 
-/// Begins a new file at each of the split keys.
-class SplitAtKeys final : public rocksdb::SstPartitioner {
- public:
-  explicit SplitAtKeys(std::vector<std::string> keys) : keys_(std::move(keys)) {}
-
-  [[nodiscard]] const char* Name() const override { return "SplitAtKeys"; }
-  rocksdb::PartitionerResult ShouldPartition(const rocksdb::PartitionerRequest& request) override {
-    const auto next = std::ranges::upper_bound(keys_, request.prev_user_key->ToStringView());
-    const bool passes_split_key = next != keys_.end() && *next <= request.current_user_key->ToStringView();
-    return passes_split_key ? rocksdb::kRequired : rocksdb::kNotRequired;
-  }
-  bool CanDoTrivialMove(const rocksdb::Slice&, const rocksdb::Slice&) override { return false; }
-
- private:
-  const std::vector<std::string> keys_;
-};
-
 /// The files of `level` that overlap `keys`. In level 0 the oldest is last; other levels are in key order.
 TableFiles tables_within(rocksdb::DB& db, int level, const KeySpan& keys) {
   TableFiles files = live_files(db).levels[static_cast<std::size_t>(level)].files;
@@ -120,9 +103,9 @@ rocksdb::Status StepwiseCompaction::split_if_wide(rocksdb::DB& db, int level, co
   }
   std::vector<std::string> keys;
   std::ranges::transform(overlapped, std::back_inserter(keys), &rocksdb::SstFileMetaData::smallestkey);
-  set_split_keys(std::move(keys));
+  splitter_.force_splits_at(std::move(keys));
   const rocksdb::Status status = compact_file(db, file, level);
-  set_split_keys({});
+  splitter_.force_splits_at({});
   return status;
 }
 
@@ -135,20 +118,6 @@ rocksdb::Status StepwiseCompaction::compact_file(rocksdb::DB& db, const rocksdb:
   const rocksdb::Status status = db.CompactFiles(options, {file.name}, output_level);
   on_step_();
   return status;
-}
-
-void StepwiseCompaction::set_split_keys(std::vector<std::string> keys) {
-  const std::lock_guard lock(mutex_);
-  split_keys_ = std::move(keys);
-}
-
-std::unique_ptr<rocksdb::SstPartitioner> StepwiseCompaction::CreatePartitioner(
-    const rocksdb::SstPartitioner::Context&) const {
-  const std::lock_guard lock(mutex_);
-  if (split_keys_.empty()) {
-    return nullptr;
-  }
-  return std::make_unique<SplitAtKeys>(split_keys_);
 }
 
 }  // namespace quorate::env

@@ -11,15 +11,13 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
-#include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include <rocksdb/db.h>
-#include <rocksdb/sst_partitioner.h>
+
+#include "env/rocksdb/file_splitter.h"
 
 namespace quorate::env {
 
@@ -32,30 +30,24 @@ struct KeySpan {
   std::optional<std::string> last{};
 };
 
-/// It must be the database's `sst_partitioner_factory`, through which it splits files.
-class StepwiseCompaction final : public rocksdb::SstPartitionerFactory {
+class StepwiseCompaction {
  public:
   /// `on_step` is called after each step, on the thread of run(). RocksDB tells its listeners nothing of these steps.
-  explicit StepwiseCompaction(std::function<void()> on_step) : on_step_(std::move(on_step)) {}
+  StepwiseCompaction(FileSplitter& splitter, std::function<void()> on_step)
+      : splitter_(splitter), on_step_(std::move(on_step)) {}
 
   /// Empties level 0, and moves the records of `keys` to the last level. Files that are flushed meanwhile stay.
   /// Blocking. RocksDB's automatic compactions are suspended meanwhile, and no manual one may run.
   [[nodiscard]] rocksdb::Status run(rocksdb::DB& db, const KeySpan& keys, const std::atomic<bool>& canceled);
-
-  [[nodiscard]] const char* Name() const override { return "StepwiseCompaction"; }
-  [[nodiscard]] std::unique_ptr<rocksdb::SstPartitioner> CreatePartitioner(
-      const rocksdb::SstPartitioner::Context& context) const override;
 
  private:
   rocksdb::Status run_steps(rocksdb::DB& db, const KeySpan& keys, const std::atomic<bool>& canceled);
   rocksdb::Status move_down(rocksdb::DB& db, int level, const KeySpan& keys, const std::atomic<bool>& canceled);
   rocksdb::Status split_if_wide(rocksdb::DB& db, int level, const rocksdb::SstFileMetaData& file);
   rocksdb::Status compact_file(rocksdb::DB& db, const rocksdb::SstFileMetaData& file, int output_level);
-  void set_split_keys(std::vector<std::string> keys);
 
+  FileSplitter& splitter_;
   const std::function<void()> on_step_;
-  mutable std::mutex mutex_;
-  std::vector<std::string> split_keys_;  ///< ascending; empty except while a file is being split
 };
 
 }  // namespace quorate::env

@@ -97,7 +97,7 @@ class RocksDbOnAFullDisk : public ::testing::Test {
     options.env = env_.get();
     options.write_buffer_size = 64U << 20;  // the tests decide what each flushed file has
     options.disable_auto_compactions = true;
-    options.sst_partitioner_factory = steps_;
+    options.sst_partitioner_factory = splitter_;
     options.listeners.push_back(std::make_shared<IgnoreErrors>());
     db_ = open_database(options, directory_, DatabaseAccess::read_write).value();
     for (int pass = 0; pass < 2; ++pass) {  // a single file would be moved whole
@@ -145,8 +145,9 @@ class RocksDbOnAFullDisk : public ::testing::Test {
   const std::shared_ptr<SmallDisk> disk_ = std::make_shared<SmallDisk>(directory_);
   const std::unique_ptr<rocksdb::Env> env_ = rocksdb::NewCompositeEnv(disk_);
   std::size_t flushed_files_at_last_step_ = SIZE_MAX;
-  const std::shared_ptr<StepwiseCompaction> steps_ = std::make_shared<StepwiseCompaction>(
-      [this] { flushed_files_at_last_step_ = live_files(*db_).levels.front().files.size(); });
+  const std::shared_ptr<FileSplitter> splitter_ = std::make_shared<FileSplitter>(/*has_scattered_writes=*/true);
+  StepwiseCompaction steps_{*splitter_,
+                            [this] { flushed_files_at_last_step_ = live_files(*db_).levels.front().files.size(); }};
   const std::atomic<bool> canceled_ = false;
   std::mt19937 random_{1};
   std::map<std::string, std::string> expected_;
@@ -159,7 +160,7 @@ TEST_F(RocksDbOnAFullDisk, StepsFreeTheGarbageThatRocksDbCannot) {
   fill_disk();
   ASSERT_TRUE(db_->CompactRange({}, nullptr, nullptr).IsNoSpace());
 
-  EXPECT_TRUE(steps_->run(*db_, {}, canceled_).ok());
+  EXPECT_TRUE(steps_.run(*db_, {}, canceled_).ok());
   EXPECT_TRUE(is_all_in_last_level());
   EXPECT_EQ(flushed_files_at_last_step_, 0U) << "the store would stay stalled";
   EXPECT_LT(table_bytes_in(directory_), live_bytes + kSmallMemtableBytes);
@@ -175,7 +176,7 @@ TEST_F(RocksDbOnAFullDisk, StepsKeepErasedRecordsErased) {
   flush_scattered_files(3);
   fill_disk();
 
-  EXPECT_TRUE(steps_->run(*db_, {}, canceled_).ok());
+  EXPECT_TRUE(steps_.run(*db_, {}, canceled_).ok());
   EXPECT_TRUE(is_all_in_last_level());
   EXPECT_TRUE(has_expected_records());
 }
@@ -184,7 +185,7 @@ TEST_F(RocksDbOnAFullDisk, AStepThatFailsLosesNothingAndLetsRocksDbContinue) {
   flush_scattered_files(2);
   fill_disk(/*free_bytes=*/0);
 
-  EXPECT_TRUE(steps_->run(*db_, {}, canceled_).IsNoSpace());
+  EXPECT_TRUE(steps_.run(*db_, {}, canceled_).IsNoSpace());
   EXPECT_FALSE(db_->GetOptions().disable_auto_compactions);
   EXPECT_TRUE(has_expected_records());
 }
@@ -194,7 +195,8 @@ TEST_F(RocksDbOnAFullDisk, ADefragmentationFallsBackToSteps) {
   fill_disk();
   ValueCodec codec;
   std::promise<Status> done;
-  SpaceReclaimer reclaimer(*db_, codec, *steps_, 0, [](const std::function<void()>& work) { work(); });
+  Throttle throttle;
+  SpaceReclaimer reclaimer(*db_, codec, steps_, throttle, 0, [](const std::function<void()>& work) { work(); });
 
   reclaimer.defragment([&done](const Status& status) { done.set_value(status); });
   EXPECT_TRUE(done.get_future().get().has_value());

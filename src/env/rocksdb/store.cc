@@ -30,10 +30,12 @@
 #include "env/rocksdb/blob_files.h"
 #include "env/rocksdb/compaction_rate_limit.h"
 #include "env/rocksdb/cursors.h"
+#include "env/rocksdb/file_splitter.h"
 #include "env/rocksdb/options.h"
 #include "env/rocksdb/space_guard.h"
 #include "env/rocksdb/space_reclaimer.h"
 #include "env/rocksdb/stepwise_compaction.h"
+#include "env/rocksdb/throttle.h"
 #include "env/rocksdb/value_codec.h"
 #include "env/rocksdb/write_ration.h"
 
@@ -74,7 +76,8 @@ ByteView view_of(const rocksdb::Slice& slice) { return {slice.data(), slice.size
 /// Receives the events of RocksDB's threads. The loop reads the resulting counters without a lock.
 class Watcher final : public rocksdb::EventListener {
  public:
-  explicit Watcher(std::function<void(Error)> failed) : failed_(std::move(failed)) {}
+  Watcher(std::shared_ptr<FileSplitter> splitter, std::function<void(Error)> failed)
+      : splitter_(std::move(splitter)), failed_(std::move(failed)) {}
 
   void OnMemTableSealed(const rocksdb::MemTableInfo&) override { ++sealed_; }
   void OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo&) override { look(db); }
@@ -98,6 +101,7 @@ class Watcher final : public rocksdb::EventListener {
       level0_files_ = std::atoi(text.c_str());
     }
     file_bytes_ = live_file_bytes(*db);
+    splitter_->note_files(*db);
   }
   [[nodiscard]] bool stalled(int max_files) const {
     return sealed_ >= kBackpressureMemtables || level0_files_ >= max_files;
@@ -108,6 +112,7 @@ class Watcher final : public rocksdb::EventListener {
   [[nodiscard]] bool poll_lacked_space() { return has_lacked_space_.exchange(false); }
 
  private:
+  const std::shared_ptr<FileSplitter> splitter_;
   const std::function<void(Error)> failed_;
   std::atomic<int> sealed_{0};
   std::atomic<int> level0_files_{0};
@@ -201,11 +206,13 @@ class RocksDbStore final : public RecordStore {
   ~RocksDbStore() override {
     *alive_ = false;
     is_closing_ = true;
+    throttle_->set_headroom({});
     inode_wait_.set_enabled(false);
     reclaimer_.reset();
     verifier_.reset();
     flusher_.reset();
     scanner_.reset();
+    background_scanner_.reset();
     client_readers_.clear();
     prefetchers_.clear();
     readers_.clear();
@@ -220,17 +227,18 @@ class RocksDbStore final : public RecordStore {
       space_guard_ = make_space_guard(kMemtablesKeptForFlushes * options_.memtable_bytes, inode_wait_);
       settings.env = space_guard_.get();
     }
-    watcher_ = std::make_shared<Watcher>([post = hooks_.post, failed = hooks_.failed, alive = alive_](Error error) {
-      post([failed, alive, error = std::move(error)] {
-        if (*alive && failed) {
-          failed(error);
-        }
-      });
-    });
+    watcher_ =
+        std::make_shared<Watcher>(splitter_, [post = hooks_.post, failed = hooks_.failed, alive = alive_](Error error) {
+          post([failed, alive, error = std::move(error)] {
+            if (*alive && failed) {
+              failed(error);
+            }
+          });
+        });
     settings.compaction_filter_factory = codec_;
-    settings.sst_partitioner_factory = steps_;
+    settings.sst_partitioner_factory = splitter_;
     settings.listeners.push_back(watcher_);
-    limit_background_work(settings, [watcher = watcher_] { return watcher->backlog(); });
+    limit_background_work(settings, throttle_, [watcher = watcher_] { return watcher->backlog(); });
     Result<std::unique_ptr<rocksdb::DB>> db = open_database(settings, directory, DatabaseAccess::read_write);
     QUORATE_TRY(db);
     db_ = std::move(*db);
@@ -239,9 +247,11 @@ class RocksDbStore final : public RecordStore {
     inode_wait_.set_enabled(true);  // only now, so that a start without inodes fails and gives the reason
     watcher_->look(db_.get());
     scanner_ = std::make_unique<posix::WorkerThread>("engine-scan");
+    background_scanner_ = std::make_unique<posix::WorkerThread>("engine-backup");
     flusher_ = std::make_unique<posix::WorkerThread>("engine-flush");
     verifier_ = std::make_unique<posix::WorkerThread>("engine-verify");
-    reclaimer_ = std::make_unique<SpaceReclaimer>(*db_, *codec_, *steps_, options_.memtable_bytes / 8, hooks_.post);
+    reclaimer_ =
+        std::make_unique<SpaceReclaimer>(*db_, *codec_, steps_, *throttle_, options_.memtable_bytes / 8, hooks_.post);
     wants_dictionaries_ = !options_.has_scattered_writes;
     wants_blob_files_ = !options_.has_scattered_writes && !kLeaksBlobFiles;
     if (wants_blob_files_ && !live_files(*db_).blob_files.empty()) {
@@ -257,7 +267,14 @@ class RocksDbStore final : public RecordStore {
     return codec_->scan(*db_, from, to);
   }
   void read_page_async(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
-                       Callback<Result<RecordPage>> done) override;
+                       Callback<Result<RecordPage>> done) override {
+    read_page_on(*scanner_, std::move(cursor), max_bytes, done);
+  }
+  void read_page_in_background(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
+                               Callback<Result<RecordPage>> done) override {
+    read_page_on(*background_scanner_, std::move(cursor), max_bytes, done);
+    background_scanner_->add([this] { throttle_->pace(BackgroundWork::scan); });
+  }
   [[nodiscard]] std::unique_ptr<RecordCursor> select(Selection selection) override {
     return codec_->select(*db_, std::move(selection));
   }
@@ -278,6 +295,11 @@ class RocksDbStore final : public RecordStore {
     } else {
       reclaimer_->reclaim(free);
     }
+  }
+  void set_headroom(const Headroom& headroom) override {
+    Headroom own = headroom;
+    own.lacks_space = own.lacks_space || ration_.is_used_up();
+    throttle_->set_headroom(own);
   }
   void defragment(std::function<void(const Status&)> done) override { reclaimer_->defragment(std::move(done)); }
   void drain(Callback<> done) override;
@@ -300,6 +322,8 @@ class RocksDbStore final : public RecordStore {
     std::optional<Buffer> value;
   };
 
+  void read_page_on(posix::WorkerThread& thread, std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
+                    Callback<Result<RecordPage>> done);
   void start_fetch(const std::string& key);
   void on_fetched(const std::string& key, const Result<std::optional<Buffer>>& value);
   void forget(ByteView from, ByteView to);
@@ -317,8 +341,9 @@ class RocksDbStore final : public RecordStore {
   rocksdb::ReadOptions cached_only_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< false after destruction; loop thread only
   const std::shared_ptr<ValueCodec> codec_ = std::make_shared<ValueCodec>();
-  const std::shared_ptr<StepwiseCompaction> steps_ =
-      std::make_shared<StepwiseCompaction>([this] { watcher_->look(db_.get()); });
+  const std::shared_ptr<Throttle> throttle_ = std::make_shared<Throttle>();
+  const std::shared_ptr<FileSplitter> splitter_ = std::make_shared<FileSplitter>(options_.has_scattered_writes);
+  StepwiseCompaction steps_{*splitter_, [this] { watcher_->look(db_.get()); }};
   std::shared_ptr<Watcher> watcher_;
   posix::InodeWait inode_wait_;
   std::unique_ptr<rocksdb::Env> space_guard_;  ///< may be null
@@ -328,6 +353,7 @@ class RocksDbStore final : public RecordStore {
   std::vector<std::unique_ptr<posix::WorkerThread>> readers_;  ///< for get(); started lazily
   std::size_t started_fetches_ = 0;
   std::unique_ptr<posix::WorkerThread> scanner_;
+  std::unique_ptr<posix::WorkerThread> background_scanner_;
   std::vector<std::unique_ptr<posix::WorkerThread>> client_readers_;  ///< threads for client reads; started lazily
   std::size_t client_pages_ = 0;
   std::vector<std::unique_ptr<posix::WorkerThread>> prefetchers_;  ///< started lazily
@@ -452,9 +478,9 @@ Result<std::optional<Buffer>> RocksDbStore::get_blocking(ByteView key) {
 }
 
 /// Reads the cursor's next page on a dedicated thread, so that lookups do not wait for a long scan.
-void RocksDbStore::read_page_async(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
-                                   Callback<Result<RecordPage>> done) {
-  scanner_->add([this, cursor = std::move(cursor), max_bytes, done, alive = alive_] {
+void RocksDbStore::read_page_on(posix::WorkerThread& thread, std::shared_ptr<RecordCursor> cursor,
+                                std::size_t max_bytes, Callback<Result<RecordPage>> done) {
+  thread.add([this, cursor = std::move(cursor), max_bytes, done, alive = alive_] {
     Result<RecordPage> page = read_page(*cursor, max_bytes);
     hooks_.post([done, alive, page = std::move(page)]() mutable {
       if (*alive) {
@@ -639,7 +665,7 @@ void RocksDbStore::flush(Callback<Status> done) {
 /// Adds a marker job to each worker thread. A thread posts its callbacks in order, so when the marker completes, all
 /// earlier callbacks of that thread have run.
 void RocksDbStore::drain(Callback<> done) {
-  std::vector threads = {scanner_.get(), flusher_.get()};
+  std::vector threads = {scanner_.get(), background_scanner_.get(), flusher_.get()};
   for (const auto& thread : readers_) {
     threads.push_back(thread.get());
   }
@@ -676,6 +702,7 @@ Status RocksDbStore::verify_files() const {
     if (status.IsCorruption() && !db_->GetEnv()->FileExists(db_->GetName() + name).IsNotFound()) {
       return std::unexpected(engine_error(("verify its file " + name).c_str(), status));
     }
+    throttle_->pace(BackgroundWork::upkeep);
     for (auto waited = kPauseSlice; waited <= kPauseBetweenFiles && !is_closing_; waited += kPauseSlice) {
       std::this_thread::sleep_for(kPauseSlice);
     }

@@ -56,11 +56,11 @@ class DecodingCursor final : public RecordCursor {
   mutable Result<ByteView> value_;  ///< an error ends the cursor
 };
 
-Status visit_stored_values(rocksdb::DB& db, const std::atomic<bool>& canceled,
+Status visit_stored_values(rocksdb::DB& db, const std::function<bool()>& may_continue,
                            const std::function<Status(ByteView)>& visit) {
   const std::unique_ptr<RecordCursor> cursor = open_scan(db, kFirstRecordKey, std::nullopt);
   for (; cursor->valid(); cursor->next()) {
-    if (canceled) {
+    if (!may_continue()) {
       return fail(ErrorCode::busy, "the record store is closing");
     }
     QUORATE_TRY(visit(cursor->value()));
@@ -221,7 +221,7 @@ Status ValueCodec::add_dictionary(rocksdb::DB& db, std::string content) {
 }
 
 Status ValueCodec::renew(rocksdb::DB& db, const std::function<Status()>& rewrite_tables,
-                         const std::atomic<bool>& canceled) {
+                         const std::function<bool()>& may_continue) {
   Decoder decoder(*this);
   ValueSample sample;
   const auto add_to_sample = [&](ByteView stored) -> Status {
@@ -230,7 +230,7 @@ Status ValueCodec::renew(rocksdb::DB& db, const std::function<Status()>& rewrite
     sample.offer(*value);
     return {};
   };
-  QUORATE_TRY(visit_stored_values(db, canceled, add_to_sample));
+  QUORATE_TRY(visit_stored_values(db, may_continue, add_to_sample));
   QUORATE_TRY(add_dictionary(db, sample.train({})));
   QUORATE_TRY(flush_memtables(db));  // waits for a flush that still uses the previous dictionary
 
@@ -246,7 +246,7 @@ Status ValueCodec::renew(rocksdb::DB& db, const std::function<Status()>& rewrite
     }
     return {};
   };
-  QUORATE_TRY(visit_stored_values(db, canceled, check_converted));
+  QUORATE_TRY(visit_stored_values(db, may_continue, check_converted));
   // The scan did not see erased values. No crash brings them back after this write, because their erasures precede it.
   QUORATE_TRY(save(db, nullptr, *kept));
   const std::lock_guard lock(mutex_);

@@ -55,9 +55,10 @@ class ValueCodec final : public rocksdb::CompactionFilterFactory {
   [[nodiscard]] std::string newest_dictionary() const;
   [[nodiscard]] Status add_dictionary(rocksdb::DB& db, std::string content);
   /// Replaces all dictionaries by one that is trained on the live values. `rewrite_tables` must pass every table
-  /// through a manual compaction. After an error or a crash, the old dictionaries remain.
+  /// through a manual compaction. After an error or a crash, the old dictionaries remain. `may_continue` is called
+  /// before each value is read.
   [[nodiscard]] Status renew(rocksdb::DB& db, const std::function<Status()>& rewrite_tables,
-                             const std::atomic<bool>& canceled);
+                             const std::function<bool()>& may_continue);
   /// Decides from which size on values go to blob files. Call it after load() if `db` is writable.
   void set_min_blob_size(rocksdb::DB& db) const;
 

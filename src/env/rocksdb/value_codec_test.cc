@@ -78,7 +78,7 @@ class TwoDictionaries : public ::testing::Test {
 
 TEST_F(TwoDictionaries, RemainIfARenewalMissesAValue) {
   const auto rewrite_nothing = [] { return Status(); };
-  EXPECT_FALSE(codec_->renew(*db_, rewrite_nothing, false).has_value());
+  EXPECT_FALSE(codec_->renew(*db_, rewrite_nothing, [] { return true; }).has_value());
   reopen();
   EXPECT_EQ(codec_->dictionary_count(), 2U);
   EXPECT_TRUE(read_all().value().bytes == "1" + object_of(1, 999) + "2" + object_of(2, 999));

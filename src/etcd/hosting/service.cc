@@ -60,7 +60,8 @@ store::StoreOptions store_options_of(const EtcdOptions& options, const server::C
           .saved_index = saved_index,
           .reply_budget = {clients.command_budget.work, group::StreamedReply::kMaxBytes},
           .max_unwritten_bytes = node.host.max_data_memory_bytes == 0 ? kUnwrittenBytesWithoutLimit : recent_bytes,
-          .last_compaction_bytes = node.cache_bytes / 4};
+          .last_compaction_bytes = node.cache_bytes / 4,
+          .erasure = {.max_bytes = node.cache_bytes / 4}};
 }
 
 }  // namespace
@@ -169,7 +170,9 @@ Result<ApiConfig> EtcdService::api_config() {
   config.admission = &context_.admission;
   config.report_node = [this](std::uint64_t known_digest) { return report_node(known_digest); };
   config.operator_calls = context_.operator_calls();
-  config.defragment = [this](auto done) { node_.host().defragment(std::move(done)); };
+  config.defragment = [this](auto done) {
+    service_->after_compaction([this, done = std::move(done)] { node_.host().defragment(done); });
+  };
   config.history = &node_.history();
   config.sent_messages = sent_.get();
   config.has_certificate_users = context_.clients.tls.settings.client_cert_auth;

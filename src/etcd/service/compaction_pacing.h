@@ -1,14 +1,17 @@
 #pragma once
-// Removes compacted history in slices between loop iterations. A physical compaction completes once everything is
-// removed.
+// Removes compacted history in slices between loop iterations. The pauses follow env/pacing.h. A physical
+// compaction completes once everything is removed.
 //
 // Invariant: a slice is bounded, and a loop iteration passes between two slices.
 // Owned by the group's service, on the loop.
 
+#include <algorithm>
+#include <functional>
 #include <optional>
 #include <utility>
 #include <vector>
 
+#include "env/pacing.h"
 #include "env/timer.h"
 #include "etcd/service/kv_context.h"
 
@@ -17,21 +20,25 @@ namespace quorate::etcd {
 class CompactionPacer {
  public:
   static constexpr std::size_t kSliceRecords = 1000;
-  static constexpr Duration kPause = std::chrono::milliseconds(10);
+  static constexpr Duration kFirstPause = std::chrono::milliseconds(10);
+  /// A slice may only find that it must wait for the disk.
+  static constexpr Duration kMinPause = std::chrono::milliseconds(2);
 
   explicit CompactionPacer(KvContext& context) : context_(context) {}
 
   /// Schedules a slice. Called whenever there may be background work, such as after a compaction is applied or at
   /// startup.
-  void begin() {
-    if (!timer_.is_armed() && !context_.is_stopped) {
-      timer_.arm(context_.clock.now() + kPause);
-    }
+  void begin() { schedule(kFirstPause); }
+  /// Like begin(), but for work that a client waits for. It gets a higher floor until nothing is left.
+  void hurry() {
+    urgency_ = env::kAwaited;
+    begin();
   }
   /// Called when a compaction is applied, so there is history to remove.
   void on_applied() {
+    const bool is_behind = began_.has_value();  // the previous compaction has not ended
     began_ = began_.value_or(context_.clock.now());
-    begin();
+    is_behind ? hurry() : begin();
   }
   /// Holds back the response to a physical compaction until all obsolete records are removed. The request no longer has
   /// a deadline.
@@ -39,12 +46,26 @@ class CompactionPacer {
     request.stage = service::Stage::applied;
     context_.requests.forget_deadline(request);
     request.result = std::move(response);
-    waiting_.push_back(request.number);
-    begin();
+    after_removal([this, number = request.number] {
+      if (service::Request* waiting = context_.requests.find_waiting(number); waiting != nullptr) {
+        service::Response result = std::move(waiting->result);
+        context_.finish(*waiting, std::move(result));
+      }
+    });
+  }
+  /// Calls `then` in a later loop iteration, once all obsolete records are removed.
+  void after_removal(std::function<void()> then) {
+    waiting_.push_back(std::move(then));
+    hurry();
   }
   void shut_down() { timer_.cancel(); }
 
  private:
+  void schedule(Duration pause) {
+    if (!timer_.is_armed() && !context_.is_stopped) {
+      timer_.arm(context_.clock.now() + pause);
+    }
+  }
   void measure(Instant before, bool has_more) {
     if (!began_) {
       // Record no metrics: this slice ran a HashKV, saved the index, or continued a compaction from before a restart.
@@ -64,21 +85,23 @@ class CompactionPacer {
     const bool has_more = context_.store->compact_step(kSliceRecords);
     measure(before, has_more);
     if (has_more) {
-      begin();
+      const Duration took = context_.clock.now() - before;
+      const double share =
+          env::share_of(env::BackgroundWork::history_compaction, context_.replica->headroom(), urgency_);
+      schedule(std::max(kMinPause, env::pause_after(took, share)));
       return;
     }
-    for (const Ticket number : std::exchange(waiting_, {})) {
-      if (service::Request* request = context_.requests.find_waiting(number); request != nullptr) {
-        service::Response response = std::move(request->result);
-        context_.finish(*request, std::move(response));
-      }
+    urgency_ = 0;
+    for (const std::function<void()>& then : std::exchange(waiting_, {})) {
+      then();
     }
   }
 
   KvContext& context_;
   env::Timer timer_{context_.loop, Callback<>::to<&CompactionPacer::step>(this)};
   std::optional<Instant> began_;  ///< when the compaction in progress was applied
-  std::vector<Ticket> waiting_;
+  double urgency_ = 0;
+  std::vector<std::function<void()>> waiting_;
 };
 
 }  // namespace quorate::etcd

@@ -249,7 +249,7 @@ Ticket KvServiceImpl::publish_member(Buffer member, Instant deadline, service::R
 void KvServiceImpl::serve(service::Request& request) {
   const ReadRequest read = read_of(request);
   if (read.kind == ReadKind::hash_kv) {
-    compaction_.begin();  // the compaction timer also drives the slices of a large HashKV
+    compaction_.hurry();  // the compaction timer also drives the slices of a large HashKV
   }
   if (read.kind != ReadKind::lease_list && read.kind != ReadKind::alarm_list && read.kind != ReadKind::auth) {
     reads_.serve(request);

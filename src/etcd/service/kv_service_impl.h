@@ -65,6 +65,7 @@ class KvServiceImpl final : public KvService, private service::ServiceState {
   void abandon(Ticket ticket) override;
   void shut_down() override;
 
+  void after_compaction(std::function<void()> then) override { compaction_.after_removal(std::move(then)); }
   void pin_records(Callback<group::PinnedRecords> to) override { context_.replica->pin_records(to); }
   [[nodiscard]] const service::ServingState& serving() const override { return context_.serving(); }
   void set_serving_listener(Callback<> listener) override { serving_listener_ = listener; }

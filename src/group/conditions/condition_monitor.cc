@@ -278,6 +278,12 @@ const NodeCondition* ConditionMonitor::find(NodeId node) const {
   return &found->second;
 }
 
+HeadroomMeter::Situation ConditionMonitor::situation() const {
+  return {.rank = static_cast<std::size_t>(std::distance(peers_.begin(), peers_.lower_bound(config_.mesh.self))),
+          .members = peers_.size() + 1,
+          .lacks_space = own_.pressure() != Pressure::none || !is_space_ample(own_.disk)};
+}
+
 std::int64_t ConditionMonitor::ticks_linked_to(NodeId node) const {
   const Instant now = node_.clock.now();
   return (now - node_.mesh->up_since(node).value_or(now)) / config_.mesh.silence_limit;

@@ -16,6 +16,7 @@
 #include "consensus/contract/core.h"
 #include "group/conditions/node_condition.h"
 #include "group/conditions/write_admission.h"
+#include "group/headroom_meter.h"
 #include "group/host_config.h"
 #include "group/host_context.h"
 
@@ -71,6 +72,7 @@ class ConditionMonitor {
   /// Null if there is no link to `node`, or it runs an older version. `node` may be this node.
   [[nodiscard]] const NodeCondition* find(NodeId node) const;
   [[nodiscard]] const std::map<NodeId, NodeCondition>& peers() const { return peers_; }
+  [[nodiscard]] HeadroomMeter::Situation situation() const;
   /// For how many election timeouts the link to `node` has been up.
   [[nodiscard]] std::int64_t ticks_linked_to(NodeId node) const;
   /// The highest penalty that any node has for this reason.

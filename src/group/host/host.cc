@@ -187,6 +187,7 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   ReplicaLimits shared_limits_;  ///< see GroupTraits::shares_limits
   std::size_t sharing_groups_ = 0;
   std::uint64_t groups_with_entries_ = 0;  ///< the value of LogStats::groups_with_entries at the last share_limits()
+  HeadroomMeter meter_;
   TransferPacer pacer_;
   ApplyTimeBudget slices_;
   SnapshotSlots sending_slots_;
@@ -222,7 +223,8 @@ HostImpl::HostImpl(HostConfig config, Environment environment, HostEvents& event
       log_(std::move(log)),
       limits_(limits_of(config_)),
       shared_limits_(limits_),
-      pacer_(environment.clock, config_.snapshots.pacing, config_.snapshot_bytes_per_second),
+      meter_(environment.clock, environment.loop, environment.records),
+      pacer_(environment.clock, meter_, config_.snapshots.pacing, config_.snapshot_bytes_per_second),
       slices_(limits_.slice_time, environment.clock, environment.loop),
       sending_slots_(config_.snapshots.at_once, environment.clock, environment.loop),
       receiving_slots_(config_.snapshots.at_once, environment.clock, environment.loop),
@@ -232,6 +234,7 @@ HostImpl::HostImpl(HostConfig config, Environment environment, HostEvents& event
             .traces = environment.traces,
             .log = *log_,
             .records = environment.records,
+            .meter = meter_,
             .pacer = pacer_,
             .owner = *this,
             .compressor = environment.compressor,
@@ -283,6 +286,7 @@ void HostImpl::on_tick(std::uint64_t) {
     tick_timer_.arm(node_.clock.now() + config_.mesh.silence_limit);
     measure_data_memory();
     conditions_.tick(events_.report_progress());
+    meter_.tick(conditions_.situation());
     leaders_.tick();
   }
 }

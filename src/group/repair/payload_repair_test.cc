@@ -48,7 +48,7 @@ class PayloadRepairTest : public testing::Test, public FakeHost, public PayloadR
 
   SlowLink requests_{events_, loop_, kResponder};
   SlowLink responses_{events_, loop_, kRequester};
-  HostContext other_{loop_, loop_, entropy_, traces_, log_, records_, pacer_, *this};
+  HostContext other_{loop_, loop_, entropy_, traces_, log_, records_, meter_, pacer_, *this};
   PayloadRepair requester_{{100ms, 1s}, node_, *this};
   PayloadRepair responder_{{100ms, 1s}, other_, *this};
 };

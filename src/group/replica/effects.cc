@@ -72,7 +72,7 @@ LogOp ReplicaImpl::to_log_op(PersistOp& op, LogIndex& lowest) {
               }
               throttle_.on_appended(one.entry.id.index, one.entry.payload.size());
               if (one.entry.kind == EntryKind::command) {
-                node_.pacer.note_request(one.entry.payload.size());
+                node_.meter.note_request(one.entry.payload.size());
               }
               return LogOp{
                   .kind = LogOp::Kind::put,

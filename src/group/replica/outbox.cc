@@ -145,7 +145,7 @@ Outbox::Attempt Outbox::collect_paced(PeerQueue& queue, const Attach& attach, Lo
   }
   const bool has_more_messages = slice > std::max(bytes, limits_.max_attached_bytes);
   queue.rest_of_slice = has_more_messages ? slice - bytes : 0;
-  queue.resume_at = node_.pacer.on_slice_sent(bytes);
+  queue.resume_at = node_.pacer.on_slice_sent(bytes, owner_.has_redundancy_without(queue.to));
   return Attempt::finished;
 }
 

@@ -16,6 +16,7 @@
 #include "base/time.h"
 #include "base/version.h"
 #include "consensus/contract/core.h"
+#include "env/pacing.h"
 #include "group/conditions/resource_table.h"
 #include "group/replica/record_pins.h"
 #include "group/state_machine/state_view.h"
@@ -59,6 +60,8 @@ class Replica {
   [[nodiscard]] virtual Admitted admit_write(WriteKind /*kind*/, std::uint64_t /*bytes*/) { return {}; }
   /// About the least free disk space among this node and its peers.
   [[nodiscard]] virtual std::uint64_t min_free_disk_bytes() const { return UINT64_MAX; }
+  /// For pacing the service's background work.
+  [[nodiscard]] virtual env::Headroom headroom() { return {}; }
 
   /// Leader only: requests a membership change at the end of this loop iteration. A change of several voters goes
   /// through a joint configuration. `member_urls`: the URLs of all members of `target`, or empty. The result is

@@ -349,13 +349,13 @@ bool ReplicaImpl::propose(RequestId request_id, Buffer command, NodeId origin) {
 
 void ReplicaImpl::read(RequestId request_id) {
   QUORATE_ASSERT(!request_id.is_none(), "a read has a request id", group_);
-  node_.pacer.note_request();
+  node_.meter.note_request();
   reads_.add(request_id);
   schedule_iteration_end();
 }
 
 void ReplicaImpl::note_local_read() {
-  node_.pacer.note_request();
+  node_.meter.note_request();
   was_read_ = true;
   if (!readers_timer_.is_armed() && notifies_readers_ && !stopped_) {
     on_readers_timer(0);

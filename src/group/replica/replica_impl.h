@@ -112,6 +112,7 @@ class ReplicaImpl final : public CoreDriver,
   [[nodiscard]] bool has_pressure() const override;
   [[nodiscard]] Admitted admit_write(WriteKind kind, std::uint64_t bytes) override;
   [[nodiscard]] std::uint64_t min_free_disk_bytes() const override;
+  [[nodiscard]] env::Headroom headroom() override { return node_.meter.headroom(); }
   void reconfigure(RequestId request_id, consensus::Membership target,
                    std::vector<consensus::MemberUrls> member_urls) override;
   bool send_service_message(NodeId to, Buffer message) override {
@@ -188,6 +189,9 @@ class ReplicaImpl final : public CoreDriver,
   [[nodiscard]] bool is_catch_up(LogIndex first) const override;
   [[nodiscard]] bool is_urgent(NodeId node, LogIndex first) const override;
   [[nodiscard]] bool is_needed_for_quorum(NodeId node) const override;
+  [[nodiscard]] bool has_redundancy_without(NodeId node) const override;
+  /// The members that could acknowledge an entry now, except `node`.
+  [[nodiscard]] std::vector<NodeId> up_to_date_members_without(NodeId node) const;
   void on_readers_timer(std::uint64_t);
   void resume_apply(std::uint64_t);
   void report_unsent(std::uint64_t);

@@ -107,6 +107,11 @@ void ReplicaImpl::add_follower_holds(const CoreStatus& status, std::vector<LogHo
 
 // ---- pacing -------------------------------------------------------------------------------------------------
 
+static bool is_quorum_without(NodeId left_out, const std::vector<NodeId>& nodes, const Membership& members) {
+  const auto counts = [&](NodeId voter) { return voter != left_out && std::ranges::count(nodes, voter) > 0; };
+  return quorum::has_quorum({members.voters, members.outgoing_voters, members.weights}, counts);
+}
+
 bool ReplicaImpl::is_catch_up(LogIndex first) const {
   if (first > applier_.applied()) {
     return false;
@@ -132,25 +137,31 @@ bool ReplicaImpl::is_urgent(NodeId node, LogIndex first) const {
   return is_needed_for_quorum(node);
 }
 
+std::vector<NodeId> ReplicaImpl::up_to_date_members_without(NodeId node) const {
+  const LogIndex commit = core_->status().commit;
+  std::vector<NodeId> members = {self_};
+  for (const MemberProgress& follower : core_->progress()) {
+    if (follower.node != node && follower.match >= commit && !follower.is_in_repair && linked_since(follower.node)) {
+      members.push_back(follower.node);
+    }
+  }
+  // If a member's disk hangs or is full, the commit index may have stopped at its match index.
+  std::erase_if(members, [this](NodeId member) {
+    const NodeCondition* const condition = node_.conditions == nullptr ? nullptr : node_.conditions->find(member);
+    return condition != nullptr && condition->cannot_lead();
+  });
+  return members;
+}
+
 bool ReplicaImpl::is_needed_for_quorum(NodeId node) const {
-  const CoreStatus status = core_->status();
-  const std::vector<MemberProgress> followers = core_->progress();
-  const auto is_up_to_date = [&](NodeId voter) {
-    const auto follower = std::ranges::find(followers, voter, &MemberProgress::node);
-    const NodeCondition* const condition = node_.conditions == nullptr ? nullptr : node_.conditions->find(voter);
-    if (condition != nullptr && condition->cannot_lead()) {
-      return false;  // its disk hangs or is full, so the commit index may have stopped at its match index
-    }
-    if (voter == self_) {
-      return true;
-    }
-    if (voter == node || follower == followers.end()) {
-      return false;
-    }
-    return follower->match >= status.commit && !follower->is_in_repair && linked_since(voter);
-  };
-  const Membership& members = status.membership;
-  return !quorum::has_quorum({members.voters, members.outgoing_voters, members.weights}, is_up_to_date);
+  return !is_quorum_without(NodeId(), up_to_date_members_without(node), core_->status().membership);
+}
+
+bool ReplicaImpl::has_redundancy_without(NodeId node) const {
+  const std::vector<NodeId> others = up_to_date_members_without(node);
+  const Membership membership = core_->status().membership;
+  const auto may_fail = [&](NodeId other) { return is_quorum_without(other, others, membership); };
+  return !others.empty() && std::ranges::all_of(others, may_fail);
 }
 
 // ---- sending ------------------------------------------------------------------------------------------------

@@ -238,7 +238,7 @@ void SnapshotSender::pump(Session& session) {
     node_.pacer.on_chunk_sent(chunk.plain_bytes);
     sent_bytes += chunk.plain_bytes;
     if (is_paced(session)) {
-      session.resume_at = node_.pacer.on_slice_sent(chunk.plain_bytes);
+      session.resume_at = node_.pacer.on_slice_sent(chunk.plain_bytes, owner_.has_redundancy_without(session.to));
     }
     session.sent_end = std::max(session.sent_end, ++session.next);
   }

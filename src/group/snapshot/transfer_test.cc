@@ -125,7 +125,7 @@ class SnapshotTransferTest : public testing::Test, public FakeHost, public Trans
   SnapshotLimits limits_;
   SlowLink forward_{events_, loop_, kReceiver};  ///< 20 Mbit/s, and a round trip of 30 ms
   SlowLink back_{events_, loop_, kSender};
-  HostContext other_{loop_, loop_, entropy_, traces_, log_, records_, pacer_, *this};
+  HostContext other_{loop_, loop_, entropy_, traces_, log_, records_, meter_, pacer_, *this};
   SnapshotSlots sending_slots_{1, loop_, loop_};
   SnapshotSlots receiving_slots_{1, loop_, loop_};
   FakeStateMachine machine_{events_};

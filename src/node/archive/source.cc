@@ -111,8 +111,8 @@ void Source::read_page(std::uint64_t number) {
     return;
   }
   pin->second = {clock().now(), pin->second.records, request.number + 1, true};
-  node_.environment().records.read_page_async(pin->second.records, kPageBytes,
-                                              Callback<Result<env::RecordPage>>::to<&Source::on_page>(this, number));
+  node_.environment().records.read_page_in_background(
+      pin->second.records, kPageBytes, Callback<Result<env::RecordPage>>::to<&Source::on_page>(this, number));
 }
 
 void Source::on_page(std::uint64_t number, Result<env::RecordPage> page) {

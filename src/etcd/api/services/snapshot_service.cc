@@ -70,8 +70,9 @@ void SnapshotService::resume(Stream& stream) {
   }
   const bool is_measured = stream.file->database_bytes() > 0;
   stream.is_reading = true;
-  stream.store->read_page_async(stream.file, is_measured ? kPageBytes : 1,
-                                Callback<Result<env::RecordPage>>::to<&SnapshotService::on_page>(this, stream.number));
+  stream.store->read_page_in_background(
+      stream.file, is_measured ? kPageBytes : 1,
+      Callback<Result<env::RecordPage>>::to<&SnapshotService::on_page>(this, stream.number));
 }
 
 void SnapshotService::on_page(std::uint64_t number, Result<env::RecordPage> page) {

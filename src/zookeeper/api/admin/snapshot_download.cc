@@ -35,7 +35,8 @@ void SnapshotDownload::resume() {
     return;
   }
   is_reading_ = true;
-  store_->read_page_async(file_, 1, Callback<Result<env::RecordPage>>::to<&SnapshotDownload::on_page>(this, number_));
+  store_->read_page_in_background(file_, 1,
+                                  Callback<Result<env::RecordPage>>::to<&SnapshotDownload::on_page>(this, number_));
 }
 
 void SnapshotDownload::on_page(std::uint64_t number, Result<env::RecordPage> page) {
