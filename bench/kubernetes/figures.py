@@ -104,6 +104,13 @@ class Window:
                 "server_cores": self.server_cores(), "client_cores": self.client_cores(), "idle_cores": self.idle_cores(),
                 "other_cores": self.other_cores(), "p50_ms": self.latency_ms(0.5), "get_p99_ms": self.latency_ms(0.99, ["gets"]), **self.delays()}
 
+    def spread(self):
+        """How much the worst ten seconds differ from the usual ones."""
+        p99s = [Window(self.samples[start:start + 11]).latency_ms(0.99) for start in range(max(1, len(self.samples) - 10))]
+        stored = [Window(pair).member_peak("stored_bytes") for pair in itertools.pairwise(self.samples[len(self.samples) // 2:])]
+        return {"median_p99_ms": statistics.median(p99s), "worst_p99_ms": max(p99s), "worst_over_median": max(p99s) / statistics.median(p99s),
+                "mean_stored_mb": statistics.mean(stored) / 1e6}
+
     def lists(self, spans):
         """The figures of the full lists that began in this window."""
         times = [(span["time"] - span["seconds"], span["time"]) for span in spans if span["name"] == "list"]

@@ -13,9 +13,9 @@ LEASE_SECONDS = 10
 class Load:
     objects: dict  # their number, for each watched resource. The store's name for nodes is "minions"
     rates: dict  # requests per second, by kind
-    period_seconds: float  # between two compactions, and between two full lists of one API server
+    period_seconds: float  # between two compactions
     servers: int = 3
-    has_lists: bool = True
+    list_periods: float = 1  # between two full lists of one API server; 0: there are none
     kept_history_bytes: int = 0  # by each compaction; 0: since the previous one
 
     def scaled(self, size=1, rate=1, time=1):
@@ -39,10 +39,13 @@ def cluster(nodes, pods, pod_writes, **more):
 
 MEDIUM = cluster(nodes=2000, pods=30_000, pod_writes=200, period_seconds=60)
 LARGE = cluster(nodes=5000, pods=150_000, pod_writes=700, period_seconds=150)
-IDLE_NODES = Load({"leases": 100_000}, {"leases": 100_000 / LEASE_SECONDS, "consistent_lists": 1}, period_seconds=20, servers=1, has_lists=False)
+IDLE_NODES = Load({"leases": 100_000}, {"leases": 100_000 / LEASE_SECONDS, "consistent_lists": 1}, period_seconds=20, servers=1, list_periods=0)
+# For several compactions in a run of minutes. The lists of the large cluster come as often as in LARGE.
+IDLE_NODES_COMPACTED = dataclasses.replace(IDLE_NODES.scaled(rate=0.8), period_seconds=60)
+LARGE_COMPACTED = dataclasses.replace(LARGE, period_seconds=60, list_periods=2.5)
 
 
 def huge(gigabytes):
     """The rates of the large cluster, on a store that is half pods and half history."""
     half = int(gigabytes * 1e9 / 2)
-    return cluster(nodes=5000, pods=half // OBJECT_BYTES["pods"], pod_writes=700, period_seconds=60, has_lists=False, kept_history_bytes=half)
+    return cluster(nodes=5000, pods=half // OBJECT_BYTES["pods"], pod_writes=700, period_seconds=60, list_periods=0, kept_history_bytes=half)

@@ -58,6 +58,13 @@ def large(trial, options):
     trial.settle()
 
 
+def maintenance(trial, options):
+    """Four compactions that remove history, and most of a period after the last."""
+    window = steady(trial, options.periods or 3.9)
+    trial.figures |= window.spread()
+    trial.settle()
+
+
 def size(trial, _options):
     """A shutdown writes what is only in memory and in the log."""
     member, = trial.store.nodes
@@ -130,6 +137,8 @@ def rows(gigabytes):
         "large": Row(f"5,000 nodes and 150,000 pods; then a follower is away for {AWAY_SECONDS} s", loads.LARGE, large),
         "size": Row("the large store on one member, at rest", loads.LARGE, size, members=1),
         "idle-nodes": Row("the leases of 100,000 nodes, with one watcher", loads.IDLE_NODES, idle_nodes),
+        "maintenance-idle": Row("8,000 leases a second, through four compactions", loads.IDLE_NODES_COMPACTED, maintenance),
+        "maintenance-large": Row("5,000 nodes, through four compactions", loads.LARGE_COMPACTED, maintenance),
         "search": Row("the largest sustained rate on the medium store", loads.MEDIUM, search),
         "huge": Row(f"{gigabytes:g} GB, half of it history; a killed leader and a replaced member", loads.huge(gigabytes), huge, systems=["quorate"]),
     }

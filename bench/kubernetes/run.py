@@ -21,7 +21,7 @@ import pairs  # noqa: E402
 import plots  # noqa: E402
 import templates  # noqa: E402
 from beside_etcd import peer_version  # noqa: E402
-from cgroups import MemoryCgroup  # noqa: E402
+from cgroups import MemoryCgroup, cpu_limit  # noqa: E402
 from figures import Window  # noqa: E402
 from processes import BINARY  # noqa: E402
 from report import NAMES, is_comparable  # noqa: E402
@@ -32,6 +32,7 @@ from trial import Trial  # noqa: E402
 DATA = os.environ.get("QUORATE_BENCH_DIR", tempfile.gettempdir())
 HUGE_GB = 30
 FREE_GB = 15  # what the row `huge` leaves of the disk
+KUBELET_PERIOD_US = 100_000
 LOG_GB = 3  # of a member, at most
 
 
@@ -49,9 +50,10 @@ def running_store(system, size, options, path):
         program, flags = [options.binary, "serve"], options.flag
     with contextlib.ExitStack() as stack:
         cgroups = [stack.enter_context(MemoryCgroup(options.memory_gib * 2**30)) for _ in range(size)]
+        limits = [stack.enter_context(cpu_limit(options.cores, KUBELET_PERIOD_US)) if options.cores else [] for _ in range(size)]
         store = stack.enter_context(Store(pathlib.Path(tempfile.mkdtemp(prefix="quorate-bench-", dir=DATA)), program, size, flags))
-        for member, cgroup in zip(store.nodes, cgroups):
-            member.cgroup, member.log_path = cgroup, path.with_suffix(f".{member.name}.log")
+        for member, cgroup, limit in zip(store.nodes, cgroups, limits):
+            member.cgroup, member.prefix, member.log_path = cgroup, limit, path.with_suffix(f".{member.name}.log")
             member.log_path.unlink(missing_ok=True)
         store.start()
         time.sleep(pairs.MEASURING_SECONDS)
@@ -143,6 +145,7 @@ def parse():
     parser.add_argument("--flag", action="append", default=[], help="for `quorate serve`, such as --flag=--client-threads=2")
     parser.add_argument("--incompressible", action="store_true", help="random values of the same sizes, as with encryption at rest")
     parser.add_argument("--memory-gib", type=positive, default=2, help="of each member, including its page cache (2)")
+    parser.add_argument("--cores", type=positive, help="the CPU limit of each member, as a kubelet sets it")
     parser.add_argument("--gigabytes", type=positive, help=f"of the row huge ({HUGE_GB}, or less to leave {FREE_GB} GB of disk free)")
     parser.add_argument("--list-huge", action="store_true", help="add a full list to the row huge")
     parser.add_argument("--periods", type=positive, help="length of the steady phase or of a search step, in compaction periods")

@@ -20,7 +20,7 @@ class Member(control_plane.Member):
         self.cpu_by_process = {}
 
     def arguments(self):
-        return [*self.cgroup.prefix, *super().arguments(), f"--quota-backend-bytes={1 << 40}", *self.cluster.extra_flags, *self.extra_flags]
+        return [*self.cgroup.prefix, *self.prefix, *super().arguments(), f"--quota-backend-bytes={1 << 40}", *self.cluster.extra_flags, *self.extra_flags]
 
     def stored_bytes(self):
         """On disk, without the log."""

@@ -133,7 +133,7 @@ class Trial:
             if self.now() > deadline:
                 raise RuntimeError(f"not within {seconds} s: {what}")
             if self.now() >= self.next_list:
-                self.next_list += self.load.period_seconds / self.load.servers
+                self.next_list += self.load.list_periods * self.load.period_seconds / self.load.servers
                 self.start_list()
             if self.now() >= self.next_compaction:
                 self.next_compaction += self.load.period_seconds
@@ -191,7 +191,7 @@ class Trial:
         self.send("offer", rates=rates)
         self.run_for(2)  # the client allocates its memory
         self.next_compaction = self.now() + 1 + self.load.period_seconds / 6
-        if self.load.has_lists:
+        if self.load.list_periods:
             self.next_list = self.now() + 2
 
     def start_list(self):

@@ -102,9 +102,11 @@ class MemoryCgroup:
 
 
 @contextlib.contextmanager
-def cpu_limit(cores):
-    """Yields the words before a command that limit it to this share of a core, for Node.prefix. The command must end first."""
-    period_us = 20_000  # the default of 100 ms would stop a node for as long as a heartbeat interval
+def cpu_limit(cores, period_us=20_000):
+    """Yields the words before a command that limit it to this share of a core, for Node.prefix. The command must end first.
+
+    The kernel's default period of 100 ms stops a saturated node for as long as a heartbeat interval.
+    """
     quota_us = int(cores * period_us)
     version_1 = [path for controllers, path in own_cgroups().items() if "cpu" in controllers.split(",")]
     path = (version_1[0] if version_1 else own_cgroups()[""]) / new_cgroup_name()
