@@ -129,7 +129,7 @@ def large_store(report, size):
         "etcd", ("large/store", f"Store of {size.large_gb:g} GB", *restart),
         *(("large/store", what, Metric("time", f"{name}, s", "s"), Metric("p99 of other puts", f"{name}: p99 of small puts, ms", "ms"))
           for name, what in works.items()))
-    yield "Quorate [paces a catch-up](../internals/decisions/paced-transfers.md) while it has clients, as it does here."
+    yield "Quorate [paces a catch-up](../internals/decisions/background-work.md) while it has clients, as it does here."
     if "huge" in report.results:
         yield "`./dev bench page --job huge` adds a member in a cgroup, whose limit includes the page cache:"
         yield report.alone(("huge/store", f"{size.huge_gb:g} GB, {size.memory_gib} GiB of memory", Metric("time to load", "fill, s", "s"),
