@@ -51,7 +51,8 @@ TEST(Pacing, AFillingDiskComesFirst) {
   EXPECT_EQ(share_of(history_compaction, headroom), kFullSpeed);
   EXPECT_EQ(share_of(file_compaction, headroom), kFullSpeed);
   EXPECT_EQ(share_of(flush, headroom), kFullSpeed);
-  EXPECT_EQ(share_of(scan, headroom), kMinShare);
+  EXPECT_EQ(share_of(scan, headroom), kFullSpeed);
+  EXPECT_EQ(share_of(upkeep, headroom), kMinShare);
 }
 
 TEST(Pacing, AGroupWithoutRedundancyComesBeforeOtherWork) {

@@ -145,7 +145,7 @@ class RecordStore {
     read_page_async(std::move(cursor), max_bytes, done);
   }
 
-  /// Like read_page_async(), but for a backup or a check: it is paced, and delays no other read.
+  /// Like read_page_async(), but for a backup: it is paced, and delays no other read.
   virtual void read_page_in_background(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
                                        Callback<Result<RecordPage>> done) {
     read_page_async(std::move(cursor), max_bytes, done);

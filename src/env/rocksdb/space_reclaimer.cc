@@ -116,7 +116,7 @@ void SpaceReclaimer::reclaim(FreeSpace free) {
 void SpaceReclaimer::reclaim_round(FreeSpace free, bool is_due, std::uint64_t before_unix_s) {
   const auto began = std::chrono::steady_clock::now();
   const Duration pauses_before = throttle_.compaction_pauses();
-  // At twice the tolerated garbage the work runs at full speed. So garbage is bounded under any load.
+  // A round that begins with twice the tolerated garbage runs at full speed. So garbage is bounded under any load.
   const auto hurry_for = [&](std::uint64_t garbage_bytes, std::uint64_t tolerated_bytes) {
     const double excess = static_cast<double>(garbage_bytes) / static_cast<double>(tolerated_bytes + 1) - 1;
     throttle_.set_compaction_urgency(free == FreeSpace::ample ? excess : 1);
@@ -152,6 +152,7 @@ void SpaceReclaimer::defragment(std::function<void(const Status&)> done) {
     return;
   }
   defragmentations_.push_back(std::move(done));
+  throttle_.set_awaited(true);
   // The sample and the dictionaries may have parts of erased values, which must not outlast a defragmentation.
   sample_ = {};
   offered_bytes_ = 0;
@@ -161,7 +162,6 @@ void SpaceReclaimer::defragment(std::function<void(const Status&)> done) {
     for (int i = 0; i < 10 && has_erased_.exchange(false); ++i) {
       std::this_thread::sleep_for(kDefragmentationPoll);
     }
-    throttle_.set_compaction_urgency(kAwaited);
     Status tables = compact_tables();
     if (tables && codec_.dictionary_count() > 0) {
       tables = renew_dictionaries();
@@ -173,9 +173,7 @@ void SpaceReclaimer::defragment(std::function<void(const Status&)> done) {
 /// Each attempt is a job of its own, so that reclaim() can work while a defragmentation waits. A later defragmentation
 /// may thus finish first. It then answers the oldest call, whose work it has done too.
 void SpaceReclaimer::finish_defragmentation(const Status& tables) {
-  throttle_.set_compaction_urgency(kAwaited);
   const rocksdb::Status blobs = compact_blob_files(0, 0);
-  throttle_.set_compaction_urgency(0);
   if (blobs.IsTryAgain()) {
     std::this_thread::sleep_for(kDefragmentationPoll);
     thread_.add([this, tables] { finish_defragmentation(tables); });
@@ -186,6 +184,7 @@ void SpaceReclaimer::finish_defragmentation(const Status& tables) {
     if (*alive) {
       defragmentations_.front()(status);
       defragmentations_.pop_front();
+      throttle_.set_awaited(!defragmentations_.empty());
     }
   });
 }

@@ -5,7 +5,7 @@
 // flushed. Batches become durable in order, because there is one column family and one writer.
 // The loop never waits. Lookups that must read the disk run on the reader thread, scans on the scanner thread, flushes
 // on the flusher thread. Range reads that clients are waiting for (select()) have their own threads, and so have the
-// paced scans of backups and checks.
+// paced scans of backups.
 // stalled() is true long before RocksDB would delay a write.
 // A record that cannot be read is never reported as absent: `failed` is called, and the lookup stays pending.
 // The empty key is reserved for value_codec.h.

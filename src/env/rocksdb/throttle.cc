@@ -24,7 +24,7 @@ void Throttle::pace(BackgroundWork work, double urgency) {
   const Duration took = used - std::exchange(paced_until, used);
   const bool is_compaction = work == BackgroundWork::file_compaction;
   if (is_compaction) {
-    urgency = std::max(urgency, compaction_urgency_.load());
+    urgency = std::max({urgency, compaction_urgency_.load(), is_awaited_ ? kAwaited : 0});
   }
   const auto began = std::chrono::steady_clock::now();
   const auto end = [&] { return began + pause_after(took, share_of(work, headroom_, urgency)); };

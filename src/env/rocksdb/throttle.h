@@ -19,6 +19,8 @@ class Throttle {
   void set_headroom(const Headroom& headroom);
   /// Sets the lowest urgency of all compactions. The reclaimer cannot pass one, because RocksDB's threads do its work.
   void set_compaction_urgency(double urgency) { compaction_urgency_ = urgency; }
+  /// While an operator waits for them, compactions have at least kAwaited.
+  void set_awaited(bool is_awaited) { is_awaited_ = is_awaited; }
 
   /// Pauses for the CPU time that this thread has used since its last call. Call it after each small piece of work.
   void pace(BackgroundWork work, double urgency = 0);
@@ -30,6 +32,7 @@ class Throttle {
   std::condition_variable changed_;
   Headroom headroom_;
   std::atomic<double> compaction_urgency_ = 0;
+  std::atomic<bool> is_awaited_ = false;
   std::atomic<Duration::rep> compaction_pauses_ = 0;
 };
 

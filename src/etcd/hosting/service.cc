@@ -61,7 +61,7 @@ store::StoreOptions store_options_of(const EtcdOptions& options, const server::C
           .reply_budget = {clients.command_budget.work, group::StreamedReply::kMaxBytes},
           .max_unwritten_bytes = node.host.max_data_memory_bytes == 0 ? kUnwrittenBytesWithoutLimit : recent_bytes,
           .last_compaction_bytes = node.cache_bytes / 4,
-          .erasure = {.max_bytes = node.cache_bytes / 4}};
+          .erasure = {.max_bytes = node.cache_bytes / 8}};
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 // Owned by the group's service, on the loop.
 
 #include <algorithm>
+#include <deque>
 #include <functional>
 #include <optional>
 #include <utility>
@@ -23,6 +24,8 @@ class CompactionPacer {
   static constexpr Duration kFirstPause = std::chrono::milliseconds(10);
   /// A slice may only find that it must wait for the disk.
   static constexpr Duration kMinPause = std::chrono::milliseconds(2);
+  /// A slow reader or frequent compactions can keep the work from ending.
+  static constexpr Duration kMaxWait = std::chrono::seconds(2);
 
   explicit CompactionPacer(KvContext& context) : context_(context) {}
 
@@ -46,16 +49,12 @@ class CompactionPacer {
     request.stage = service::Stage::applied;
     context_.requests.forget_deadline(request);
     request.result = std::move(response);
-    after_removal([this, number = request.number] {
-      if (service::Request* waiting = context_.requests.find_waiting(number); waiting != nullptr) {
-        service::Response result = std::move(waiting->result);
-        context_.finish(*waiting, std::move(result));
-      }
-    });
+    waiting_.push_back(request.number);
+    hurry();
   }
-  /// Calls `then` in a later loop iteration, once all obsolete records are removed.
+  /// Calls `then` in a later loop iteration, once all obsolete records are removed, or after kMaxWait.
   void after_removal(std::function<void()> then) {
-    waiting_.push_back(std::move(then));
+    callbacks_.push_back({context_.clock.now() + kMaxWait, std::move(then)});
     hurry();
   }
   void shut_down() { timer_.cancel(); }
@@ -84,6 +83,11 @@ class CompactionPacer {
     const Instant before = context_.clock.now();
     const bool has_more = context_.store->compact_step(kSliceRecords);
     measure(before, has_more);
+    while (!callbacks_.empty() && (!has_more || callbacks_.front().first <= before)) {
+      const std::function<void()> then = std::move(callbacks_.front().second);
+      callbacks_.pop_front();
+      then();
+    }
     if (has_more) {
       const Duration took = context_.clock.now() - before;
       const double share =
@@ -92,8 +96,11 @@ class CompactionPacer {
       return;
     }
     urgency_ = 0;
-    for (const std::function<void()>& then : std::exchange(waiting_, {})) {
-      then();
+    for (const Ticket number : std::exchange(waiting_, {})) {
+      if (service::Request* request = context_.requests.find_waiting(number); request != nullptr) {
+        service::Response response = std::move(request->result);
+        context_.finish(*request, std::move(response));
+      }
     }
   }
 
@@ -101,7 +108,8 @@ class CompactionPacer {
   env::Timer timer_{context_.loop, Callback<>::to<&CompactionPacer::step>(this)};
   std::optional<Instant> began_;  ///< when the compaction in progress was applied
   double urgency_ = 0;
-  std::vector<std::function<void()>> waiting_;
+  std::vector<Ticket> waiting_;
+  std::deque<std::pair<Instant, std::function<void()>>> callbacks_;  ///< with their deadlines
 };
 
 }  // namespace quorate::etcd

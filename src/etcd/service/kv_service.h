@@ -104,7 +104,8 @@ class KvService : public store::StoreObserver {
   /// Transfers leadership to `to`. Works only on the leader. Completes once `to` is the leader.
   virtual Ticket move_leader(NodeId to, Instant deadline, service::ResponseCallback to_whom) = 0;
 
-  /// Calls `then` once the records that compactions have made obsolete are erased; never after shut_down().
+  /// Calls `then` once the records that compactions have made obsolete are erased, or after two seconds. Never
+  /// after shut_down().
   virtual void after_compaction(std::function<void()> then) { then(); }
   /// Pins a point-in-time view of the group's records for a backup (see group::Replica). The request cannot be
   /// cancelled, so `to` must ignore a view that it no longer needs.

@@ -560,6 +560,27 @@ TEST(WriteRouter, PhysicalCompactionCompletesAfterTheRemoval) {
   EXPECT_TRUE(compacted.ok());
 }
 
+TEST(WriteRouter, ADefragmentationWaitsForACompactionButNotForEver) {
+  Cluster cluster;
+  cluster.elect(1);
+  for (int i = 0; i < 5; ++i) {
+    cluster.put(1, "a", "1");
+    cluster.settle();
+  }
+  const auto slow_reader = cluster[1].store->pin(2);
+  const wire::CompactionRequest request{.revision = 4};
+  cluster.submit([&](service::ResponseCallback to) {
+    return cluster[1].service->compact(wire::encode_request(request), Instant::max(), to);
+  });
+  cluster.settle();
+  int calls = 0;
+  cluster[1].service->after_compaction([&calls] { ++calls; });
+  cluster.pass(1s);
+  EXPECT_EQ(calls, 0);
+  cluster.pass(2s);
+  EXPECT_EQ(calls, 1);
+}
+
 // O-08.
 TEST(WriteRouter, ShuttingDownCompletesEverything) {
   Cluster cluster;

@@ -169,7 +169,7 @@ struct SavedIndexOptions {
 struct ErasureOptions {
   std::int64_t segment_revisions = 64;   ///< a range consists of whole segments of this many main revisions; 1 to 64
   std::size_t min_range_records = 1024;  ///< each erased range slows the engine's reads until its next compaction
-  std::size_t max_bytes = 24U << 20;     ///< the memory for records that wait for their erasure
+  std::size_t max_bytes = 12U << 20;     ///< the memory for records that wait for their erasure
 };
 
 /// Settings of one replica. They may differ between replicas, because they do not affect the replicated state. The

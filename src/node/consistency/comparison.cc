@@ -45,6 +45,13 @@ Duration Comparison::next_pause() const {
   return is_at_full_speed || confirms_urgently ? Duration() : speed_.pause;
 }
 
+/// The members' reads are not paced, because a slice has a timeout. So the pause comes between two slices.
+Duration Comparison::pause_for_clients() const {
+  const env::Headroom headroom = node_.host().replica(report_.group).headroom();
+  const double share = env::share_of(env::BackgroundWork::scan, headroom, env::kAwaited);
+  return std::min(env::pause_after(node_.context().clock.now() - requested_at_, share), speed_.pause);
+}
+
 void Comparison::wait(Stage stage, Duration time) {
   stage_ = stage;
   timer_.arm(node_.context().clock.now() + time);
@@ -85,6 +92,7 @@ void Comparison::begin_attempt() {
   awaited_ = {members_.begin(), members_.end()};
   slices_.clear();
   was_declined_ = false;
+  requested_at_ = node_.context().clock.now();
   channel_.send(status.leader, request_);
   wait(Stage::awaits_responses, channel_.timeout());
 }
@@ -92,6 +100,7 @@ void Comparison::begin_attempt() {
 void Comparison::request(Kind kind) {
   request_.kind = kind;
   ++request_.step;
+  requested_at_ = node_.context().clock.now();
   for (const auto& [member, slice] : std::exchange(slices_, {})) {
     awaited_.insert(member);
     channel_.send(member, request_);
@@ -139,7 +148,7 @@ void Comparison::compare_slices() {
     node_.environment().traces.trace({"node.replicas_equal", report_.group.value(), report_.index.value()});
     end_attempt(Outcome::equal);
   } else {
-    wait(Stage::before_slice, next_pause());
+    wait(Stage::before_slice, std::max(next_pause(), pause_for_clients()));
   }
 }
 

@@ -43,6 +43,7 @@ class Comparison {
 
   void advance(std::uint64_t);
   [[nodiscard]] Duration next_pause() const;
+  [[nodiscard]] Duration pause_for_clients() const;
   void wait(Stage stage, Duration time);
   void begin_attempt();
   void request(Kind kind);
@@ -66,6 +67,7 @@ class Comparison {
   // The current attempt.
   ComparisonReport report_;
   ComparisonMessage request_;
+  Instant requested_at_;
   std::vector<NodeId> members_;
   std::set<NodeId> awaited_;
   std::map<NodeId, StateSlice> slices_;  ///< the responses to `request_`

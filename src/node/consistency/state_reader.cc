@@ -78,8 +78,8 @@ void StateReader::advance(std::uint64_t) {
     respond(ComparisonMessage::Kind::slice, {.hash = slice.hash, .records = slice.records, .is_last = slice.is_last});
   } else {
     is_reading_ = true;
-    node_.environment().records.read_page_in_background(
-        view_->records, kHashedPageBytes, Callback<Result<env::RecordPage>>::to<&StateReader::on_page>(this));
+    node_.environment().records.read_page_async(view_->records, kHashedPageBytes,
+                                                Callback<Result<env::RecordPage>>::to<&StateReader::on_page>(this));
   }
 }
 

@@ -51,22 +51,36 @@ std::size_t Compactor::removable_of(const KeyEntry& entry) const {
   return leaves_early ? obsolete + 1 : obsolete;
 }
 
+bool Compactor::is_tombstone_of_pass(const Version& version) const {
+  return version.tombstone && version.main == pass_revision_;
+}
+
+/// True if the key's records must not wait for the others. That is so for two kinds of tombstones.
+/// - Recovery takes one of the pass's revision for a kept one if nothing precedes it. So it goes together with its put.
+/// - Those of a large deletion go in the order of their keys. After a crash, the rest is then still one run.
+/// For a key that takes several slices, the result can only change to false. So its records stay in order.
+bool Compactor::erases_at_once(const KeyEntry& entry, std::size_t removable) const {
+  constexpr std::size_t kCheckedVersions = 16;  // a key may have millions
+  for (std::size_t checked = 0; checked < removable; ++checked) {
+    const Version version = entry.version_at(removable - 1 - checked);
+    if (checked >= kCheckedVersions && version.main < pass_revision_) {
+      break;
+    }
+    if (is_tombstone_of_pass(version) || is_of_large_deletion(version, options_.large_deletion_bytes)) {
+      return true;
+    }
+  }
+  return false;
+}
+
 /// Removes about `max_records` versions of the key at most, and returns their number. It may destroy the entry.
 std::size_t Compactor::compact_entry(KeyEntry& entry, std::size_t removable, std::size_t max_records) {
-  const auto is_last_tombstone = [&](std::size_t i) {
-    return entry.version_at(i).tombstone && entry.version_at(i).main == pass_revision_;
-  };
-  // Recovery takes such a tombstone for a kept one if nothing precedes it. So it goes together with its put, and
-  // the records of that key do not wait for the others.
   std::size_t count = std::min(removable, max_records);
-  if (count < removable && is_last_tombstone(count)) {
+  if (count < removable && is_tombstone_of_pass(entry.version_at(count))) {
     ++count;
   }
   const std::size_t obsolete = entry.obsolete_at(pass_revision_);
-  bool erases_now = false;
-  for (std::size_t i = obsolete; i > 0 && entry.version_at(i - 1).main == pass_revision_; --i) {
-    erases_now = erases_now || is_last_tombstone(i - 1);
-  }
+  const bool erases_now = erases_at_once(entry, removable);
   remember_removed(entry, count);
   for (const auto& weak : compared_) {
     if (const std::shared_ptr<ComparedRecords> compared = weak.lock()) {

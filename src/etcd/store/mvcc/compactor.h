@@ -48,6 +48,8 @@ class Compactor {
 
  private:
   [[nodiscard]] std::size_t removable_of(const KeyEntry& entry) const;
+  [[nodiscard]] bool is_tombstone_of_pass(const Version& version) const;
+  [[nodiscard]] bool erases_at_once(const KeyEntry& entry, std::size_t removable) const;
   [[nodiscard]] std::size_t scan(std::size_t max_records);
   std::size_t compact_entry(KeyEntry& entry, std::size_t removable, std::size_t max_records);
   void remember_removed(const KeyEntry& entry, std::size_t count);

@@ -10,6 +10,8 @@ namespace {
 
 /// Records in older segments are erased one by one.
 constexpr std::int64_t kMaxTrackedSegments = 1 << 20;
+/// Bounds the time of one take().
+constexpr std::int64_t kMaxSegmentsOfARange = 4096;
 constexpr std::size_t kBytesOfASegment = 80;
 
 }  // namespace
@@ -59,7 +61,7 @@ ObsoleteRecords::Erasure ObsoleteRecords::take() {
 ObsoleteRecords::Erasure ObsoleteRecords::take_from_segments() {
   const std::int64_t first = segments_.begin()->first;
   std::int64_t run_end = first;
-  while (may_erase_whole(run_end)) {
+  while (run_end - first < kMaxSegmentsOfARange && may_erase_whole(run_end)) {
     ++run_end;
   }
   const auto end = segments_.lower_bound(std::max(run_end, first + 1));
