@@ -35,8 +35,11 @@ Result<std::unique_ptr<PeerTransport>> PeerTransport::make(const v1::Options& op
     warn("the changed files of Options::tls cannot be used, so the previous ones remain in use: " +
          std::string(reason));
   };
+  const auto expired = [warn](std::string_view file) {
+    warn("the certificate '" + std::string(file) + "' has expired, so the other members reject it; renew it");
+  };
   auto secure = std::make_unique<tls::TlsTransport>(loop, links->tcp_, std::move(*credentials),
-                                                    tls::Reports{rejected, bad_files});
+                                                    tls::Reports{rejected, bad_files, expired});
   secure->treat_plain_addresses({.connects_with_tls = true, .accepts_tls = true, .accepts_plaintext = false});
   links->tls_ = std::move(secure);
   return links;

@@ -9,6 +9,7 @@
 #include "env/address.h"
 #include "net/tls/certificate_chain.h"
 #include "net/tls/certificate_rules.h"
+#include "net/tls/pem_roles.h"
 
 namespace quorate::client {
 namespace {
@@ -34,6 +35,7 @@ Status use_files(SSL_CTX& context, const Security& security) {
     return fail(ErrorCode::invalid, "--cert and --key must be given together");
   }
   if (!security.cert_file.empty()) {
+    QUORATE_TRY(tls::check_pem_roles(security.cert_file, security.key_file));
     if (SSL_CTX_use_certificate_chain_file(&context, security.cert_file.c_str()) != 1) {
       return cannot(security.cert_file);
     }
@@ -97,7 +99,10 @@ Result<std::shared_ptr<SSL>> secure_socket(int descriptor, const Security& secur
   constexpr unsigned char kProtocols[] = {2, 'h', '2'};
   SSL_set_alpn_protos(ssl.get(), kProtocols, sizeof kProtocols);
   SSL_set_fd(ssl.get(), descriptor);
-  if (SSL_connect(ssl.get()) != 1) {
+  if (const int result = SSL_connect(ssl.get()); result != 1) {
+    if (SSL_get_error(ssl.get(), result) == SSL_ERROR_WANT_READ) {  // the socket's timeout
+      return fail(ErrorCode::no_response, "the server did not respond");
+    }
     const long verdict = SSL_get_verify_result(ssl.get());
     const bool is_plaintext = ERR_GET_REASON(ERR_peek_error()) == SSL_R_WRONG_VERSION_NUMBER;
     const std::string reason = last_openssl_error();

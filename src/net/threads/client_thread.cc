@@ -52,10 +52,13 @@ class ClientThread::Sockets final : private env::Transport {
     const auto bad_files = [this, &port](std::string_view reason) {
       side.post([&port, why = std::string(reason)] { port.reports.bad_files(why); });
     };
+    const auto expired = [this, &port](std::string_view file) {
+      side.post([&port, path = std::string(file)] { port.reports.expired(path); });
+    };
     return port.credentials == nullptr
                ? nullptr
                : std::make_unique<tls::TlsTransport>(loop_, static_cast<env::Transport&>(*this), port.credentials,
-                                                     tls::Reports{rejected, bad_files});
+                                                     tls::Reports{rejected, bad_files, expired});
   }
 
   std::unique_ptr<env::Stream> connect(std::string_view /*address*/, env::StreamEvents& /*events*/) override {

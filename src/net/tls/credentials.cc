@@ -8,6 +8,7 @@
 
 #include "net/tls/certificate_rules.h"
 #include "net/tls/key_store.h"
+#include "net/tls/pem_roles.h"
 #include "net/tls/session.h"
 
 namespace quorate::tls {
@@ -43,6 +44,7 @@ Status use_certificate(SSL_CTX& context, const std::string& cert_file, const std
   if (is_key_store(cert_file)) {
     return use_store(context, cert_file, password);
   }
+  QUORATE_TRY(check_pem_roles(cert_file, key_file));
   if (SSL_CTX_use_certificate_chain_file(&context, cert_file.c_str()) != 1) {
     return fail(ErrorCode::invalid, "certificate '" + cert_file + "': " + take_openssl_error());
   }
@@ -142,6 +144,11 @@ Result<SslContext> make_client_context(const Settings& settings) {
   return made;
 }
 
+bool shows_expired_certificate(const SslContext& context) {
+  const X509* const certificate = context == nullptr ? nullptr : SSL_CTX_get0_certificate(context.get());
+  return certificate != nullptr && X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0;
+}
+
 Status check_settings(const Settings& settings) {
   if (settings.cert_file.empty() != settings.key_file.empty()) {
     return fail(ErrorCode::invalid, "a certificate and its key must be given together: certificate '" +
@@ -218,7 +225,22 @@ Status Credentials::refresh() {
   Result<std::shared_ptr<LoadedFiles>> files = read_files(files_->client != nullptr);
   QUORATE_TRY(files);
   files_ = std::move(*files);
+  reported_expired_.clear();
   return {};
+}
+
+std::vector<std::string> Credentials::take_expired_files() {
+  const std::lock_guard lock(mutex_);
+  const std::string& client_file =
+      settings_.client_cert_file.empty() ? settings_.cert_file : settings_.client_cert_file;
+  std::vector<std::string> files;
+  if (shows_expired_certificate(files_->server) && reported_expired_.insert(settings_.cert_file).second) {
+    files.push_back(settings_.cert_file);
+  }
+  if (shows_expired_certificate(files_->client) && reported_expired_.insert(client_file).second) {
+    files.push_back(client_file);
+  }
+  return files;
 }
 
 std::shared_ptr<const LoadedFiles> Credentials::for_server() const {

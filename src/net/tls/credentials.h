@@ -11,6 +11,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,8 @@ class Credentials {
 
   /// Reads the files again if one has changed. After an error the previously loaded ones stay in use.
   [[nodiscard]] Status refresh();
+  /// The files of this node's own certificates that have expired. Each is returned once after it was read. No I/O.
+  [[nodiscard]] std::vector<std::string> take_expired_files();
 
   [[nodiscard]] std::shared_ptr<const LoadedFiles> for_server() const;
   /// Returns the current files, including the client context, which the first call creates.
@@ -50,6 +53,7 @@ class Credentials {
   mutable std::mutex mutex_;
   std::string seen_;  ///< the fingerprint of the files that were read last
   std::shared_ptr<LoadedFiles> files_;
+  std::set<std::string> reported_expired_;
 };
 
 /// Converts IANA cipher suite names to an OpenSSL cipher list. Empty if none of them is for TLS 1.2.

@@ -16,7 +16,15 @@ HandshakeWorker::HandshakeWorker(std::shared_ptr<Credentials> credentials, std::
                                  Reports reports)
     : credentials_(std::move(credentials)),
       loop_(std::move(loop)),
-      reports_(std::make_shared<const Reports>(std::move(reports))) {}
+      reports_(std::make_shared<const Reports>(std::move(reports))) {
+  report_expiry();
+}
+
+void HandshakeWorker::report_expiry() {
+  for (const std::string& file : credentials_->take_expired_files()) {
+    loop_->post([reports = reports_, file] { reports->expired(file); });
+  }
+}
 
 void HandshakeWorker::run(const std::shared_ptr<Handshake>& handshake, std::string bytes) {
   handshake->is_running_ = true;
@@ -54,6 +62,7 @@ Status HandshakeWorker::begin(Handshake& handshake) {
   if (const Status fresh = credentials_->refresh(); !fresh) {
     loop_->post([reports = reports_, reason = fresh.error().text] { reports->bad_files(reason); });
   }
+  report_expiry();
   if (handshake.is_server_) {
     handshake.session_ = Session::for_server(credentials_->for_server(), handshake.peer_host_);
     return {};

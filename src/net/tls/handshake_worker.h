@@ -25,6 +25,8 @@ struct Reports {
   std::function<void(std::string_view remote, std::string_view reason)> rejected;
   /// Called when the certificate or key files have changed but cannot be loaded. The previous ones stay in use.
   std::function<void(std::string_view reason)> bad_files;
+  /// This node's own certificate has expired. Checked at the start, and before each handshake.
+  std::function<void(std::string_view file)> expired = [](std::string_view) {};
 };
 
 class Handshake;
@@ -73,8 +75,9 @@ class HandshakeWorker {
  private:
   [[nodiscard]] Session::Progress step(Handshake& handshake, ByteView bytes);
   [[nodiscard]] Status begin(Handshake& handshake);
+  void report_expiry();
 
-  const std::shared_ptr<Credentials> credentials_;  ///< not used on the loop
+  const std::shared_ptr<Credentials> credentials_;  ///< its files are not read on the loop
   const std::shared_ptr<posix::TaskRunner> loop_;
   const std::shared_ptr<const Reports> reports_;
   std::optional<posix::WorkerThread> worker_;  ///< started by the first handshake

@@ -480,6 +480,28 @@ TEST(Credentials, ContradictionsAreErrors) {
   EXPECT_FALSE(Credentials::load(settings));
 }
 
+TEST(Credentials, NamesASwappedCertificateAndKey) {
+  const CertificateFolder files;
+  const auto error_with = [&files](const std::string& certificate, const std::string& key) {
+    return Credentials::load({.cert_file = files.path(certificate), .key_file = files.path(key)}).error().text;
+  };
+  EXPECT_TRUE(error_with("server-key.pem", "server.pem").starts_with("the certificate and its key are swapped"));
+  EXPECT_TRUE(error_with("server.pem", "server.pem").ends_with("but no private key"));
+  EXPECT_TRUE(error_with("server-key.pem", "server-key.pem").ends_with("but no certificate"));
+}
+
+TEST(Credentials, ReportsItsOwnExpiredCertificateOnceForEachFile) {
+  const CertificateFolder files;
+  const auto credentials = *Credentials::load(files.server());
+  EXPECT_TRUE(credentials->take_expired_files().empty());
+  for (int renewal = 0; renewal < 2; ++renewal) {
+    files.issue("server", {.begins_in = std::chrono::hours(-2), .valid_for = std::chrono::hours(1)});
+    ASSERT_TRUE(credentials->refresh());
+    EXPECT_EQ(credentials->take_expired_files(), std::vector{files.path("server.pem")});
+    EXPECT_TRUE(credentials->take_expired_files().empty());
+  }
+}
+
 TEST(Credentials, KnowsTheNamesOfCipherSuites) {
   EXPECT_EQ(cipher_list_of({"TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305"}),
             "ECDHE-RSA-AES128-GCM-SHA256:ECDHE-ECDSA-CHACHA20-POLY1305");

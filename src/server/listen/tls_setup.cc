@@ -76,7 +76,13 @@ tls::Reports logged_tls_reports(EventLog& log, std::string_view rejection, std::
     log.warn("failed to reload the changed certificate files; keeping the previous ones",
              {{"error", std::string(reason)}});
   };
-  return {.rejected = on_rejected, .bad_files = on_bad_files};
+  const auto on_expired = [&log](std::string_view file) {
+    log.warn("this member's certificate has expired",
+             {{"file", std::string(file)},
+              {"means", "clients and members reject new connections that use it"},
+              {"do", "renew the file and its key; no restart is needed"}});
+  };
+  return {.rejected = on_rejected, .bad_files = on_bad_files, .expired = on_expired};
 }
 
 Result<tls::Settings> client_tls_settings(const ClientOptions& options, const std::string& data_dir, EventLog& log) {
