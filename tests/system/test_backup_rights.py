@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -101,7 +102,7 @@ def test_a_survivor_is_found_and_saved_with_its_password(tmp_path):
             node.kill()
         at = f"--endpoints={newest.endpoint}"
         wait_for(lambda: quorate("status", at, ROOT_USER).count("n2 has the newest data") == 2, 120, "both services lack a quorum")
-        assert "etcd has no majority" in quorate("doctor", at, ROOT_USER)
+        assert re.search("consequence: etcd .*no majority", quorate("doctor", at, ROOT_USER))
         assert "no node is reachable" in quorate("status", f"--endpoints={lost[0].endpoint}", ROOT_USER)
         for flags, reason in (([], "user name is empty"), (["--user=root:wrong"], "authentication failed"), ([f"--user=guest:{PASSWORD}"], "permission denied")):
             assert reason in repository.run("create", "--without-quorum", at, *flags, code=1)
@@ -113,7 +114,7 @@ def test_a_survivor_is_found_and_saved_with_its_password(tmp_path):
         newest.start()
         stale.start()
         wait_for(lambda: "etcd has lost its quorum; of the members that responded, n2" in (said := quorate("status", f"--endpoints={old.endpoints}", ROOT_USER))
-                 and "n1 is unreachable" not in said, 120, "restarted survivors are compared by their logs")
+                 and not re.search(r"^n1 +down", said, re.M), 120, "restarted survivors are compared by their logs")
         Tree(new)
         repository.restore(new)
         assert login(new.start().endpoints).range(b"last").kvs[0].value == b"write"

@@ -1,5 +1,6 @@
 """`quorate doctor` finds what is wrong with real members, and nothing else. apps/quorate/doctor/doctor_test.cc has all its findings."""
 
+import concurrent.futures
 import json
 import re
 import resource
@@ -78,8 +79,9 @@ def test_running_members(tmp_path):
     with Cluster(tmp_path / "c", extra_flags=["--quota-backend-bytes=100000"]) as cluster:
         cluster.start().wait_linked()
         first, second, third = cluster.nodes
-        verdict, timeouts = output_when_well("doctor", "--endpoints", first.endpoint).splitlines()
+        verdict, tolerance, timeouts = output_when_well("doctor", "--endpoints", first.endpoint).splitlines()
         assert verdict == "no problems found in etcd on n1, n2 and n3"
+        assert tolerance == "the cluster can tolerate 1 more failure"
         assert re.fullmatch(r"effective election timeout: n1 \d+ ms, n2 \d+ ms, n3 \d+ ms", timeouts)  # they adapt
         assert doctor("--endpoints", first.endpoint) == (0, {}, [])
 
@@ -116,13 +118,53 @@ def test_running_members(tmp_path):
         third.kill()
         finds(cluster, ["alarm_no_space", "member_silent"])
         second.kill()
-        found = finds(cluster, ["no_majority", "alarm_no_space", "member_silent"])
-        assert next(iter(found)) == "no_majority", "the most urgent comes first"
-        assert f"n1 is reachable; it has the data up to revision {revision}" in found["no_majority"]["means"]
-        assert "start n2 and n3" in found["no_majority"]["do"]
+
+        def lost_quorum():
+            cause = next(iter(doctor("--endpoints", cluster.endpoints)[1].values()))
+            return "no_majority" in [one["kind"] for one in cause["consequences"]] and cause
+
+        cause = wait_for(lost_quorum, 60, "the cause of the lost quorum comes first")
+        assert cause["headline"].startswith("members n2 and n3 are down") and "start n2 and n3" in cause["do"]
+        assert f"n1 is reachable; it has the data up to revision {revision}" in cause["means"]
         first.kill()
         code, found, not_seen = doctor("--endpoints", cluster.endpoints)
         assert (code, found) == (2, {}) and "--data-dir" in not_seen[-1]
+
+
+def test_a_frozen_member_is_not_awaited_in_silence(tmp_path):
+    def run(*words):
+        return subprocess.run([BINARY, *words, f"--endpoints={cluster.endpoints}"], capture_output=True, text=True, timeout=120)
+
+    with Cluster(tmp_path / "c") as cluster:
+        leader = cluster.start().wait_linked().leader()
+        followers = [node for node in cluster.nodes if node is not leader]
+        followers[0].pause()
+        finds(cluster, ["member_frozen"])
+        wait_for(lambda: "waiting" not in run("top").stderr, 60, "no wait for a member that the leader has given up")
+        followers[1].pause()
+        wait_for(lambda: "quorate status: waiting up to 2 s for " in run("status", "--timeout=2").stderr, 60, "a wait is announced")
+
+
+@pytest.mark.parametrize("error, is_unknown", [("request timed out, possibly due to connection lost", True), ("no leader", False)])
+def test_a_change_says_if_its_outcome_is_unknown(tmp_path, error, is_unknown):
+    class Member(grpc.GenericRpcHandler):
+        def service(self, call):
+            def respond(_, context):
+                return b"" if call.method.endswith("/Authenticate") else context.abort(grpc.StatusCode.UNAVAILABLE, f"etcdserver: {error}")
+
+            return grpc.unary_unary_rpc_method_handler(respond)
+
+    (tmp_path / "users").write_text("")
+    (tmp_path / "root").write_text("secret")
+    server = grpc.server(concurrent.futures.ThreadPoolExecutor(1), [Member()])
+    port = server.add_insecure_port("127.0.0.1:0")
+    server.start()
+    try:
+        words = [BINARY, "user", "apply", tmp_path / "users", "--passwords", tmp_path, f"--endpoints=127.0.0.1:{port}"]
+        said = subprocess.run(words, capture_output=True, text=True, timeout=120).stderr
+    finally:
+        server.stop(0)
+    assert error in said and ("the outcome is unknown" in said) == is_unknown, said
 
 
 def test_stopped_members(tmp_path):

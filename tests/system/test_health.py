@@ -1,5 +1,6 @@
 """Health is that of every service on a node. src/node/health/evaluation_test.cc has all rules; these are a few on real members."""
 
+import re
 import shutil
 import socket
 import subprocess
@@ -25,7 +26,7 @@ def finds_no_fault(endpoints, scope):
     """A busy machine may have a slow disk, which is then the only finding."""
     def is_well():
         code, said = run("status", endpoints)
-        problems = [line for line in said.splitlines() if line.startswith("  ")]
+        problems = re.findall(r"^\d+\. .*", said, re.M)
         is_slow = problems and all(line.endswith("the disk is slow") for line in problems)
         return said if is_slow or (code == 0 and f"cluster is healthy: {scope}\n" in said) else None
 
@@ -100,7 +101,7 @@ def test_a_register(tmp_path):
         assert "not checked: the disks and limits of n2 and n3" in finds_no_fault(first.endpoint, "register on n1")
         second.kill()
         third.kill()
-        says("doctor", first.endpoint, "[now] register has no majority: 1 of 3 members reachable, 2 needed")
+        says("doctor", first.endpoint, "consequence: register has no majority: 1 of 3 members reachable, 2 needed")
 
 
 def test_an_ensemble_from_zoo_cfg(tmp_path):
@@ -121,6 +122,8 @@ def test_an_ensemble_from_zoo_cfg(tmp_path):
         assert "client" not in run("doctor", endpoint)[1]
         (tmp_path / "3" / "etcd.sock").unlink()  # as on another machine
         finds_no_fault(endpoint, "etcd and zookeeper on server.1 and server.2")
+        code, said = run("top", endpoint)
+        assert code == 0 and said.startswith("this covers only the clients of server.1 and server.2; run `quorate top` on server.3"), said
     finally:
         for server in servers:
             server.kill()

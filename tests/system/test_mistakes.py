@@ -77,7 +77,7 @@ MISTAKES = [
     ("status --endpoints ,", 1, "no endpoint was given; specify one with --endpoints host:port"),
     ("status -w yaml", 2, "--write-out yaml: must be simple or table or json"),
     # quorate doctor
-    ("doctor --endpoints 127.0.0.1:1", 2, "quorate doctor: no member is reachable: cannot connect to 127.0.0.1:1", "check their data: --data-dir"),
+    ("doctor --endpoints 127.0.0.1:1", 2, "quorate doctor: no node is reachable: cannot connect to 127.0.0.1:1", "check their data: --data-dir"),
     ("doctor --data-dir absent", 2, "cannot open data directory 'absent': No such file"),
     # quorate member
     ("member", 2, "missing command; available commands: ", "list"),

@@ -45,7 +45,7 @@ def test_each_problem_is_logged_once_and_when_it_ends(tmp_path):
         assert {member["name"]: member["state"] == "down" for member in status["members"]} == {
             "n1": False, "n2": False, "n3": True}
         problems = [problem for problem in status["problems"] if not problem.endswith("the disk is slow")]  # on a busy machine
-        assert len(problems) == 1 and "n3 is unreachable" in problems[0]
+        assert len(problems) == 1 and "n3 is down" in problems[0]
         listed = json.loads(quorate("member", "--endpoints", first.endpoint, "list", "-w", "json"))
         assert [member["state"] for member in listed["members"] if member["name"] == "n3"] == ["does not answer"]
         cluster.start()
@@ -72,7 +72,7 @@ def test_each_problem_is_logged_once_and_when_it_ends(tmp_path):
         assert "cut off" in told(first, "no leader: 1 of 3 members reachable, 2 needed")[0]["means"]
         said = quorate("status", "--endpoints", cluster.endpoints, code=1)
         assert "etcd has no majority and no leader: 1 of 3 members reachable, 2 needed" in said
-        assert said.count("is unreachable") == 2
+        assert "1. [now] members n2 and n3 are down" in said
 
 
 def test_members_by_name(tmp_path):

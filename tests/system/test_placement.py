@@ -98,7 +98,7 @@ def test_top_shows_the_key_that_cannot_be_spread(tmp_path):
             assert "\ncounter7 " in quorate("top", endpoints).stdout.partition("HOT KEY")[2]
             assert "most requests go to one key" in cluster.range("show", 1)
             wait_for(lambda: "placement_blocked_single_key" in findings(cluster), 60, "a finding")
-            assert "placement" not in quorate("status", endpoints).stdout
+            assert "placement" not in quorate("status", endpoints).stdout.partition("cluster is unhealthy")[2]
         wait_for(lambda: not cluster.ask("show", 1)["blocker"], 60, "the key is no longer hot")
 
 

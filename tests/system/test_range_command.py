@@ -36,7 +36,7 @@ def refusal(cluster, *words):
 
 def findings(cluster):
     ended = quorate("doctor", "--json", f"--endpoints={cluster.running[0].endpoint}")
-    return {one["kind"]: one for one in json.loads(ended.stdout)["findings"]}
+    return {one["kind"]: one for cause in json.loads(ended.stdout)["findings"] for one in (cause, *cause["consequences"])}
 
 
 def range_of(cluster, key):

@@ -12,9 +12,6 @@
 
 namespace quorate {
 
-/// More voters make writes slower, and a cluster with ranges chooses no more by itself.
-inline constexpr std::size_t kMaxAdvisedVoters = 5;
-
 struct MemberSetOptions {
   std::string members;        ///< comma-separated names or ids
   bool keeps_others = false;  ///< the other voters become learners, and no member leaves

@@ -3,11 +3,9 @@
 #include <cstdio>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include <CLI/CLI.hpp>
 
-#include "base/text.h"
 #include "cluster/client.h"
 #include "cluster/status.h"
 #include "dev/status_output.h"
@@ -17,6 +15,7 @@
 namespace quorate {
 
 int status_command(std::span<const std::string> arguments) {
+  constexpr std::string_view kStatusCommand = "quorate status";
   std::string endpoints = dev::default_endpoints();
   std::string format = "simple";
   int timeout = 5;
@@ -24,7 +23,7 @@ int status_command(std::span<const std::string> arguments) {
   CLI::App app(
       "show the health of all members and services, including leaders, alarms and disk space; exits with 0 if the "
       "cluster is healthy and 1 otherwise",
-      "quorate status");
+      std::string(kStatusCommand));
   add_cluster_flags(app, endpoints, security);
   add_format_flag(app, format);
   add_seconds_flag(app, "--timeout", timeout, "timeout per node, in seconds");
@@ -32,19 +31,24 @@ int status_command(std::span<const std::string> arguments) {
     return *ended;
   }
   ClusterClient cluster(endpoints, security, timeout * 1000);
-  const std::vector<NodeResponse> responses = cluster.query_all();
-  ClusterStatus status = summarize_cluster(responses, fetch_zones(cluster, responses));
-  status.protocols = fetch_protocols(cluster, responses);
-  if (format == "json") {
-    std::puts(status_as_json(status).c_str());
-  } else if (status.view == nullptr) {
-    const bool is_unreachable = !responses.empty() && find_refusal(responses) == nullptr;
-    return print_error("quorate status",
-                       (is_unreachable ? "no node is reachable: " : "") + join(status.problems, "; "));
-  } else {
-    std::fputs(describe_status(status).c_str(), stdout);
+  cluster.announce_waits(kStatusCommand);
+  const ClusterObservations observed = observe_cluster(cluster, cluster.query_all());
+  if (best_view(observed.responses) == nullptr) {
+    const Error error = explain_missing_view(observed.responses);
+    if (format != "json") {
+      return print_error(kStatusCommand, error.text);
+    }
+    print_line(failed_status_as_json(error));
+    return 1;
   }
-  return status.problems.empty() ? 0 : 1;
+  const ClusterDiagnosis diagnosis = diagnose_cluster(observed);
+  const ServiceProtocols protocols = fetch_protocols(cluster, observed.responses);
+  if (format == "json") {
+    print_line(status_as_json(observed, diagnosis, protocols));
+  } else {
+    std::fputs(describe_status(observed, diagnosis, protocols).c_str(), stdout);
+  }
+  return diagnosis.is_healthy() ? 0 : 1;
 }
 
 }  // namespace quorate

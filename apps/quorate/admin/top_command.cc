@@ -62,6 +62,7 @@ struct TopTables {
   std::vector<ranges::RangeReport> hot_keys;
   std::vector<Error> errors;       ///< of the members that are not included
   std::set<std::string> withheld;  ///< see UsageReport
+  std::string coverage;            ///< empty unless some members cannot be queried from another machine
 };
 
 Result<service::UsageReport> fetch_usage(const ClusterClient& cluster, const NodeResponse& member,
@@ -99,12 +100,50 @@ std::vector<ranges::RangeReport> fetch_hot_keys(const ClusterClient& cluster,
   return all;
 }
 
+/// One response or failure for each member, although several endpoints may lead to it. A member that cannot be queried
+/// from another machine is no failure.
+std::vector<NodeResponse> distinct_members(const std::vector<NodeResponse>& responses) {
+  const MembershipView* const view = best_view(responses);
+  std::vector<NodeResponse> members;
+  for (const NodeResponse& response : responses) {
+    const auto is_local_elsewhere = [&response](const v1::MemberDescription& member) {
+      return !can_be_queried(member) && is_endpoint_of(member, response.endpoint);
+    };
+    const bool is_needed = response.view ? response_of(members, response.view->node.id()) == nullptr
+                                         : view == nullptr || std::ranges::none_of(view->members, is_local_elsewhere);
+    if (is_needed) {
+      members.push_back(response);
+    }
+  }
+  return members;
+}
+
+std::string describe_coverage(const std::vector<NodeResponse>& responses) {
+  const MembershipView* const view = best_view(responses);
+  if (view == nullptr) {
+    return "";
+  }
+  std::vector<std::string> covered;
+  std::vector<std::string> others;
+  for (const v1::MemberDescription& member : view->members) {
+    if (response_of(responses, member.id()) != nullptr) {
+      covered.push_back(view->label(member.id()));
+    } else if (!can_be_queried(member)) {
+      others.push_back(view->label(member.id()));
+    }
+  }
+  return others.empty() ? ""
+                        : "this covers only the clients of " + list_of_names(covered) + "; run `quorate top` on " +
+                              list_of_names(others) + " for theirs";
+}
+
 /// Fails if no member has sent its report.
 Result<TopTables> collect_top(ClusterClient& cluster, std::string_view sort, std::size_t max_rows,
                               const std::string& login = {}) {
   TopTables top;
   std::map<service::UsageTable, std::map<std::string, TopRow>> sums;
-  const std::vector<NodeResponse> members = cluster.query_all();
+  const std::vector<NodeResponse> members = distinct_members(cluster.query_all());
+  top.coverage = describe_coverage(members);
   for (const NodeResponse& member : members) {
     const Result<service::UsageReport> report = fetch_usage(cluster, member, login);
     if (!report) {
@@ -163,6 +202,7 @@ std::string json_of(const TopTables& top) {
       .add("users", json::list(users, row_json))
       .add("prefixes", json::list(prefixes, row_json))
       .add("hot_keys", json::list(top.hot_keys, hot_key_json))
+      .text("coverage", top.coverage)
       .add("withheld", json::texts(top.withheld))
       .add("errors", json::list(top.errors, [](const Error& error) { return json::text(error.text); }))
       .done();
@@ -170,7 +210,7 @@ std::string json_of(const TopTables& top) {
 
 std::string text_of(const TopTables& top) {
   constexpr std::array kTitles = {"CLIENT", "USER", "PREFIX"};
-  std::string text;
+  std::string text = top.coverage.empty() ? "" : top.coverage + "\n\n";
   for (std::size_t i = 0; i < kTitles.size(); ++i) {
     std::vector<std::vector<std::string>> lines = {
         {kTitles[i], "SERVICE", "REQUESTS/S", "WORK MS/S", "BYTES/S", "WATCHES"}};
@@ -220,6 +260,7 @@ int top_command(std::span<const std::string> arguments) {
     return *ended;
   }
   ClusterClient cluster(endpoints, security);
+  cluster.announce_waits("quorate top");
   const Result<TopTables> top = collect_top(cluster, sort, max_rows, zookeeper_login);
   if (!top) {
     return print_error("quorate top", top.error().text);

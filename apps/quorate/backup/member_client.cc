@@ -4,7 +4,6 @@
 
 #include "backup/repository.h"
 #include "backup/services.h"
-#include "cluster/health_evaluation.h"
 #include "codec/crc32c.h"
 #include "service/operator_call.h"
 

@@ -10,28 +10,42 @@
 #include "env/address.h"
 #include "net/client/rpc_client.h"
 #include "node/health/brief_report.h"
+#include "server/command_line/output.h"
 #include "service/operator_call.h"
 
 namespace quorate {
 namespace {
 
 constexpr int kChangeTimeoutMs = 10'000;
+/// A frozen member delays a command only this long, unless its response may matter.
+constexpr int kFirstTimeoutMs = 1500;
 constexpr auto kMaxResponseAge = std::chrono::seconds(1);
 /// So many of the given endpoints are queried first. The others can then respond briefly.
 constexpr std::size_t kMaxFirstEndpoints = 5;
 
-Result<MembershipView> describe(const std::string& endpoint, const client::Security& security, int timeout_ms,
-                                const std::string& request, const MembershipView* reference) {
-  const Result<std::string> response = client::call_node(endpoint, kDescribeMethod, request, timeout_ms, security);
-  QUORATE_TRY(response);
-  std::optional<MembershipView> view = read_membership_view(*response, reference);
-  if (!view) {
-    return fail(ErrorCode::invalid, endpoint + " did not respond like a Quorate node");
+NodeResponse describe(const std::string& endpoint, const client::Security& security, int timeout_ms,
+                      const std::string& request, const MembershipView* reference) {
+  const auto began = std::chrono::steady_clock::now();
+  const Result<std::string> sent = client::call_node(endpoint, kDescribeMethod, request, timeout_ms, security);
+  if (!sent) {
+    // The kernel's timer may end a tick early.
+    const bool is_late = std::chrono::steady_clock::now() - began >= std::chrono::milliseconds(timeout_ms * 9 / 10);
+    if (is_late && sent.error().code == ErrorCode::no_response) {
+      return {endpoint,
+              fail(ErrorCode::no_response, endpoint + " accepts connections, but does not respond",
+                   "if its process, container or virtual machine is frozen, resume it"),
+              true};
+    }
+    return {endpoint, std::unexpected(sent.error()), is_late && !sent.error().is_refusal()};
   }
-  return std::move(*view);
+  std::optional<MembershipView> view = read_membership_view(*sent, reference);
+  if (!view) {
+    return {endpoint, fail(ErrorCode::invalid, endpoint + " did not respond like a Quorate node")};
+  }
+  return {endpoint, std::move(*view)};
 }
 
-using PendingView = std::shared_future<Result<MembershipView>>;
+using PendingView = std::shared_future<NodeResponse>;
 
 /// The first view that arrives. Null if all queries fail, or take longer than kMaxResponseAge.
 const MembershipView* await_any_view(const std::vector<PendingView>& queries) {
@@ -41,8 +55,8 @@ const MembershipView* await_any_view(const std::vector<PendingView>& queries) {
     for (const PendingView& query : queries) {
       if (query.wait_for(std::chrono::milliseconds(1)) != std::future_status::ready) {
         is_pending = true;
-      } else if (query.get()) {
-        return &*query.get();
+      } else if (query.get().view) {
+        return &*query.get().view;
       }
     }
   }
@@ -50,8 +64,9 @@ const MembershipView* await_any_view(const std::vector<PendingView>& queries) {
 }
 
 /// The nodes omit what the best of the `earlier` responses has, or else the first response to arrive.
-std::vector<NodeResponse> query_in_parallel(const std::vector<std::string>& endpoints, const ClusterClient& cluster,
-                                            v1::DescribeRequest wanted, const std::vector<NodeResponse>& earlier) {
+std::vector<NodeResponse> query_in_parallel(const std::vector<std::string>& endpoints, const client::Security& security,
+                                            int timeout_ms, v1::DescribeRequest wanted,
+                                            const std::vector<NodeResponse>& earlier) {
   const MembershipView* reference = best_view(earlier);
   std::vector<PendingView> waiting;
   for (const std::string& endpoint : endpoints) {
@@ -61,12 +76,12 @@ std::vector<NodeResponse> query_in_parallel(const std::vector<std::string>& endp
     if (reference != nullptr && reference->health && wanted.known_digest() == 0) {
       wanted.set_known_digest(health::digest_of_common_part(*reference->health));
     }
-    waiting.push_back(std::async(std::launch::async, describe, endpoint, cluster.security(), cluster.timeout_ms(),
+    waiting.push_back(std::async(std::launch::async, describe, endpoint, security, timeout_ms,
                                  wanted.SerializeAsString(), reference));
   }
   std::vector<NodeResponse> responses;
-  for (std::size_t i = 0; i < endpoints.size(); ++i) {
-    responses.push_back({endpoints[i], waiting[i].get()});
+  for (const PendingView& query : waiting) {
+    responses.push_back(query.get());
   }
   return responses;
 }
@@ -85,6 +100,22 @@ std::vector<std::string> remaining_endpoints(const std::vector<NodeResponse>& re
     const std::string endpoint = endpoint_of_url(member.client_urls(0));
     if (std::ranges::find(responses, endpoint, &NodeResponse::endpoint) == responses.end()) {
       endpoints.push_back(endpoint);
+    }
+  }
+  return endpoints;
+}
+
+/// The endpoints that have timed out, except those of members that the leader has given up too.
+std::vector<std::string> endpoints_to_await(const std::vector<NodeResponse>& responses) {
+  const MembershipView* const view = best_view(responses);
+  const bool has_leader = view != nullptr && view->told_by_leader;
+  std::vector<std::string> endpoints;
+  for (const NodeResponse& response : responses) {
+    const auto is_given_up = [&response](const v1::MemberDescription& member) {
+      return member.unreachable() && is_endpoint_of(member, response.endpoint);
+    };
+    if (response.has_timed_out && !(has_leader && std::ranges::any_of(view->members, is_given_up))) {
+      endpoints.push_back(response.endpoint);
     }
   }
   return endpoints;
@@ -112,10 +143,49 @@ const MembershipView* best_view(const std::vector<NodeResponse>& responses) {
   return best;
 }
 
-const Error* find_refusal(const std::vector<NodeResponse>& responses) {
-  const auto found = std::ranges::find_if(
-      responses, [](const NodeResponse& one) { return !one.view && one.view.error().is_refusal(); });
-  return found == responses.end() ? nullptr : &found->view.error();
+Error explain_missing_view(const std::vector<NodeResponse>& responses) {
+  if (responses.empty()) {
+    return Error{ErrorCode::io, "no endpoint was given"}.with_advice("specify one with --endpoints host:port");
+  }
+  const Error* last_with_advice = nullptr;
+  for (const NodeResponse& response : responses) {
+    const Error& error = response.view.error();
+    if (error.is_refusal()) {
+      return error;
+    }
+    last_with_advice = error.advice_bytes != 0 ? &error : last_with_advice;
+  }
+  const auto reason_of = [last_with_advice](const NodeResponse& response) {
+    const Error& error = response.view.error();
+    return &error == last_with_advice ? error.text : error.without_advice();
+  };
+  return {ErrorCode::io, "no node is reachable: " + join(responses, "; ", reason_of)};
+}
+
+const NodeResponse* response_of(const std::vector<NodeResponse>& responses, std::uint64_t member) {
+  const auto found = std::ranges::find_if(responses, [member](const NodeResponse& response) {
+    return response.view && response.view->node.id() == member;
+  });
+  return found == responses.end() ? nullptr : &*found;
+}
+
+const NodeResponse* result_of(const std::vector<NodeResponse>& responses, const v1::MemberDescription& member) {
+  if (const NodeResponse* const response = response_of(responses, member.id())) {
+    return response;
+  }
+  const auto failed = std::ranges::find_if(responses, [&member](const NodeResponse& response) {
+    return !response.view && is_endpoint_of(member, response.endpoint);
+  });
+  return failed == responses.end() ? nullptr : &*failed;
+}
+
+bool is_endpoint_of(const v1::MemberDescription& member, const std::string& endpoint) {
+  return std::ranges::any_of(member.client_urls(),
+                             [&](const std::string& url) { return endpoint_of_url(url) == endpoint; });
+}
+
+bool can_be_queried(const v1::MemberDescription& member) {
+  return !std::ranges::all_of(member.client_urls(), [](const std::string& url) { return url.starts_with("unix"); });
 }
 
 std::unexpected<Error> busy_unless_denied(const Error& error) {
@@ -140,17 +210,31 @@ void ClusterClient::add_endpoint(const std::string& endpoint) {
 }
 
 std::vector<NodeResponse> ClusterClient::query_all(const v1::DescribeRequest& wanted) {
+  std::vector<NodeResponse> responses = query_once(wanted, std::min(timeout_ms(), kFirstTimeoutMs));
+  const std::vector<std::string> awaited = endpoints_to_await(responses);
+  if (awaited.empty() || timeout_ms() <= kFirstTimeoutMs) {
+    return responses;
+  }
+  if (!announcing_command_.empty()) {
+    const std::string who =
+        awaited.size() > kMaxFirstEndpoints ? std::to_string(awaited.size()) + " nodes" : list_of_names(awaited);
+    print_error(announcing_command_, "waiting up to " + std::to_string(timeout_ms() / 1000) + " s for " + who);
+  }
+  return query_once(wanted, timeout_ms());
+}
+
+std::vector<NodeResponse> ClusterClient::query_once(const v1::DescribeRequest& wanted, int timeout_ms) const {
   const auto began = std::chrono::steady_clock::now();
-  std::vector<NodeResponse> responses = query_in_parallel(endpoints_, *this, wanted, {});
+  std::vector<NodeResponse> responses = query_in_parallel(endpoints_, security_, timeout_ms, wanted, {});
   // Probe for a wrong port only if the queries failed quickly. After a timeout, the node may be frozen, and the probes
   // would time out too.
-  if (best_view(responses) == nullptr &&
-      std::chrono::steady_clock::now() - began < std::chrono::milliseconds(timeout_ms())) {
+  if (best_view(responses) == nullptr && std::ranges::none_of(responses, &NodeResponse::has_timed_out)) {
     for (NodeResponse& response : responses) {
       response.view = std::unexpected(explain_wrong_port(response.endpoint, security_, response.view.error()));
     }
   }
-  std::vector<NodeResponse> more = query_in_parallel(remaining_endpoints(responses), *this, wanted, responses);
+  std::vector<NodeResponse> more =
+      query_in_parallel(remaining_endpoints(responses), security_, timeout_ms, wanted, responses);
   std::ranges::move(more, std::back_inserter(responses));
   if (std::chrono::steady_clock::now() - began > kMaxResponseAge) {
     // A frozen node delayed us, so query again: the early responses are stale, and may name that node as the leader.
@@ -162,7 +246,7 @@ std::vector<NodeResponse> ClusterClient::query_all(const v1::DescribeRequest& wa
         endpoints.push_back(response.endpoint);
       }
     }
-    std::vector<NodeResponse> fresh = query_in_parallel(endpoints, *this, wanted, responses);
+    std::vector<NodeResponse> fresh = query_in_parallel(endpoints, security_, timeout_ms, wanted, responses);
     for (std::size_t i = 0; i < stale.size(); ++i) {
       *stale[i] = std::move(fresh[i]);
     }
@@ -181,14 +265,7 @@ Result<MembershipView> ClusterClient::fetch_view() {
   std::vector<NodeResponse> responses = query_all();
   const MembershipView* best = best_view(responses);
   if (best == nullptr) {
-    if (const Error* refusal = find_refusal(responses)) {
-      return std::unexpected(*refusal);
-    }
-    std::string reason = responses.empty() ? "no endpoint given" : "no node is reachable";
-    for (const NodeResponse& response : responses) {
-      reason += "; " + response.view.error().text;
-    }
-    return fail(ErrorCode::io, reason);
+    return std::unexpected(explain_missing_view(responses));
   }
   MembershipView result = *best;
   std::ranges::stable_partition(responses, [&result](const NodeResponse& response) {
@@ -215,7 +292,13 @@ Result<std::string> ClusterClient::change(std::string_view path, const google::p
     Result<NodeConnection> connection =
         NodeConnection::open(endpoint, security_, {.connect_timeout_ms = kChangeTimeoutMs});
     if (connection) {
-      return connection->call(path, request.SerializeAsString());
+      response = connection->call(path, request.SerializeAsString());
+      if (!response && client::may_take_effect(response.error())) {
+        return std::unexpected(response.error()
+                                   .with_context("the outcome is unknown")
+                                   .with_advice("the change may still take effect, so check before you repeat it"));
+      }
+      return response;
     }
     response = std::unexpected(connection.error());
   }

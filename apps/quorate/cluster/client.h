@@ -20,6 +20,7 @@ inline constexpr std::string_view kDescribeMethod = "/quorate.v1.Membership/Desc
 struct NodeResponse {
   std::string endpoint;  ///< host:port
   Result<MembershipView> view;
+  bool has_timed_out = false;
 };
 
 class ClusterClient {
@@ -42,12 +43,15 @@ class ClusterClient {
   [[nodiscard]] const client::Security& security() const { return security_; }
   /// The timeout for connecting to a node. It also limits query_all(), fetch_view() and inspect(), for each node.
   [[nodiscard]] int timeout_ms() const { return limits_.connect_timeout_ms; }
-  /// Queries the nodes at the endpoints, and the other members that they report.
+  /// From now on, query_all() says on stderr which nodes it waits for. `command` begins that line.
+  void announce_waits(std::string_view command) { announcing_command_ = command; }
+  /// Queries the nodes at the endpoints, and the other members that they report. A member to which the leader has no
+  /// link gets only a short timeout.
   [[nodiscard]] std::vector<NodeResponse> query_all(const v1::DescribeRequest& wanted = {});
   /// Returns the leader's view, or else that of the most up-to-date node. Fails if no node responded.
   [[nodiscard]] Result<MembershipView> fetch_view();
   /// Sends a change to one node: the leader, if fetch_view() has found it. Tries the next node only if the connection
-  /// fails, because a request that was sent may have been applied.
+  /// fails, because a request that was sent may have been applied. The error says if the outcome is unknown.
   [[nodiscard]] Result<std::string> change(std::string_view path, const google::protobuf::Message& request);
   /// Sends an encoded read-only operator call to the first node that responds.
   [[nodiscard]] Result<std::string> inspect(const std::string& request);
@@ -57,9 +61,12 @@ class ClusterClient {
   void disconnect(const std::string& endpoint) { connections_.erase(endpoint); }
 
  private:
+  [[nodiscard]] std::vector<NodeResponse> query_once(const v1::DescribeRequest& wanted, int timeout_ms) const;
+
   std::vector<std::string> endpoints_;
   client::Security security_;
   CallLimits limits_;
+  std::string announcing_command_;                     ///< empty: waits are not announced
   std::map<std::string, NodeConnection> connections_;  ///< by endpoint
 };
 
@@ -70,8 +77,17 @@ class ClusterClient {
 /// Returns the leader's view or, if the leader did not respond, the view of the most up-to-date node. Returns null if
 /// no node responded.
 [[nodiscard]] const MembershipView* best_view(const std::vector<NodeResponse>& responses);
-/// The error of the first node that is up, but has refused the request. Null if there is none.
-[[nodiscard]] const Error* find_refusal(const std::vector<NodeResponse>& responses);
+/// Why there is no view, and what to do about it.
+[[nodiscard]] Error explain_missing_view(const std::vector<NodeResponse>& responses);
+
+/// The response from the member with the given id, or null if it did not respond.
+[[nodiscard]] const NodeResponse* response_of(const std::vector<NodeResponse>& responses, std::uint64_t member);
+/// The member's response, or else the failure at one of its client URLs. Null if there is neither.
+[[nodiscard]] const NodeResponse* result_of(const std::vector<NodeResponse>& responses,
+                                            const v1::MemberDescription& member);
+[[nodiscard]] bool is_endpoint_of(const v1::MemberDescription& member, const std::string& endpoint);
+/// False if the member has no client URL that another machine could use. Such a member is not expected to respond.
+[[nodiscard]] bool can_be_queried(const v1::MemberDescription& member);
 
 /// Converts a client URL to an endpoint: "host:port" or "unix:PATH".
 [[nodiscard]] std::string endpoint_of_url(const std::string& url);

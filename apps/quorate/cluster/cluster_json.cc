@@ -3,7 +3,8 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "cluster/health_evaluation.h"
+#include "cluster/diagnosis.h"
+#include "cluster/finding.h"
 #include "codec/json.h"
 #include "node/health/version_hold.h"
 
@@ -13,18 +14,12 @@ namespace {
 std::string id_text(std::uint64_t id) { return json::text(id == 0 ? "" : hex(id)); }
 
 std::string member_as_json(const MembershipView& view, const v1::MemberDescription& member,
-                           const NodeResponse* response, const health::ClusterSummary& summary) {
+                           const NodeResponse* response, const std::string& state) {
   json::Object out;
-  if (summary.is_quarantined(NodeId(member.id()))) {
-    out.flag("quarantined", true);
-  }
   out.add("id", id_text(member.id()))
       .text("name", view.label(member.id()))
-      .text("role", role_of(view, member))
+      .text("state", state)
       .flag("votes", view.votes(member.id()))
-      .flag("started", !member.name().empty())
-      .flag("linked", !member.unreachable())
-      .flag("can_be_asked", can_be_queried(member))
       .add("client_urls", json::texts(member.client_urls()))
       .add("peer_urls", json::texts(member.peer_urls()));
   if (const std::string role = tree_role_of(view, member.id()); !role.empty()) {
@@ -94,10 +89,11 @@ std::string message_as_json(const v1::SentMessage& message) {
 std::string cluster_as_json(const std::vector<NodeResponse>& responses) {
   const MembershipView& view = *best_view(responses);
   std::vector<std::string> members;
-  const ClusterHealth health = evaluate_health(responses);
+  const ClusterObservations observed{.responses = responses};
+  const ClusterDiagnosis diagnosis = diagnose_cluster(observed);
   for (const v1::MemberDescription& member : view.members) {
     const NodeResponse* response = response_of(responses, member.id());
-    members.push_back(member_as_json(view, member, response, health.summary));
+    members.push_back(member_as_json(view, member, response, state_of_member(observed, diagnosis, view, member)));
   }
   // Prefer the leader's own report of when and why it became leader.
   const NodeResponse* leader = response_of(responses, view.leader);
@@ -111,12 +107,9 @@ std::string cluster_as_json(const std::vector<NodeResponse>& responses) {
       .text("leader_cause", reported.leader_cause())
       .number("term", view.node.term())
       .number("commit", view.commit)
-      .number("voters", view.voters.size())
-      .number("reachable", health.summary.services().front().working.size())
-      .number("needed", view.quorum_sizes.larger_of(view.voters.size()))
-      .text("version_summary", health::describe_cluster_version(health.summary, view.node.cluster_version()))
-      .add("services", services_as_json(health.summary))
-      .add("problems", findings_as_json(health.findings))
+      .text("version_summary", health::describe_cluster_version(diagnosis.summary, view.node.cluster_version()))
+      .add("services", services_as_json(diagnosis.summary))
+      .add("problems", problems_as_json(diagnosis.problems))
       .add("members", json::list(members))
       .done();
 }
@@ -134,7 +127,7 @@ std::string services_as_json(const health::ClusterSummary& summary) {
             .number("voters", report.membership.voters.size())
             .number("working", service.working.size())
             .number("alarms", report.alarms.size())
-            .flag("survives_failure", service.survives_failure)
+            .flag("survives_failure", service.tolerated_failures > 0)
             .add("backup_age_ms", backup_age ? std::to_string(*backup_age / std::chrono::milliseconds(1)) : "null")
             .done());
   }

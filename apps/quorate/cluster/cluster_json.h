@@ -12,7 +12,7 @@
 namespace quorate {
 
 /// The cluster's state as JSON. At least one response must contain a membership view; the first such view is from the
-/// node that serves the web UI.
+/// node that serves the web UI. The page asks for it every second, so its problems lack those that need probes.
 [[nodiscard]] std::string cluster_as_json(const std::vector<NodeResponse>& responses);
 /// A JSON array with one object per service. The leader is given by name, not by id.
 [[nodiscard]] std::string services_as_json(const health::ClusterSummary& summary);

@@ -1,19 +1,23 @@
 #pragma once
-// Formats findings (node/health/finding.h). No I/O.
+// Formats the problems of a diagnosis (node/health/diagnosis.h). No I/O.
 
 #include <string>
 #include <vector>
 
-#include "node/health/finding.h"
+#include "codec/json.h"
+#include "node/health/diagnosis.h"
 
 namespace quorate {
 
 using health::Finding;
+using health::Problem;
 using health::Urgency;
 
-/// Formats the findings as a numbered list, with three lines for each.
-[[nodiscard]] std::string describe_findings(const std::vector<Finding>& findings);
-/// Formats the findings as a JSON array.
-[[nodiscard]] std::string findings_as_json(const std::vector<Finding>& findings);
+/// A numbered list. Each problem has lines for its cause, its first consequences, its impact and its action.
+[[nodiscard]] std::string describe_problems(const std::vector<Problem>& problems);
+/// A JSON array.
+[[nodiscard]] std::string problems_as_json(const std::vector<Problem>& problems);
+/// Adds the fields "findings", "tolerated_failures" and "tolerance".
+void add_diagnosis(const health::Diagnosis& diagnosis, json::Object& out);
 
 }  // namespace quorate

@@ -15,6 +15,9 @@
 
 namespace quorate {
 
+/// More voters make writes slower, and a cluster with ranges chooses no more by itself.
+inline constexpr std::size_t kMaxAdvisedVoters = 5;
+
 struct MembershipView {
   std::uint64_t leader = 0;
   std::uint64_t commit = 0;

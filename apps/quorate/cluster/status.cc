@@ -7,33 +7,28 @@
 #include "base/release.h"
 #include "base/text.h"
 #include "cluster/cluster_json.h"
+#include "cluster/finding.h"
 #include "codec/json.h"
 #include "node/health/version_hold.h"
-#include "ranges/admin/blocker_text.h"
 #include "server/config/flag_values.h"
 
 namespace quorate {
 namespace {
 
-std::string state_of_member(const MembershipView& view, const health::ClusterSummary& summary,
-                            const v1::MemberDescription& member, const NodeResponse* response) {
-  if (summary.is_quarantined(NodeId(member.id()))) {
-    return "quarantined";
+struct MemberStatus {
+  const v1::MemberDescription* member = nullptr;
+  const NodeResponse* response = nullptr;  ///< null if the member did not respond
+  std::string state;
+};
+
+std::vector<MemberStatus> status_of_members(const ClusterObservations& observed, const ClusterDiagnosis& diagnosis) {
+  const MembershipView& view = *best_view(observed.responses);
+  std::vector<MemberStatus> members;
+  for (const v1::MemberDescription& member : view.members) {
+    members.push_back(
+        {&member, response_of(observed.responses, member.id()), state_of_member(observed, diagnosis, view, member)});
   }
-  if (summary.refusal_of(NodeId(member.id())) != nullptr) {
-    return "refused";
-  }
-  if (!summary.is_up(NodeId(member.id()))) {
-    return member.name().empty() ? "never started" : "down";
-  }
-  if (response == nullptr && can_be_queried(member)) {
-    return "no answer";
-  }
-  if (response != nullptr && !response->view->node.not_ready().empty()) {
-    return "not ready";
-  }
-  const std::string role = role_of(view, member);
-  return role == "voter" && view.needs_leader() ? "follower" : role;
+  return members;
 }
 
 /// The name of the service's leader, or "-" if it has none.
@@ -95,21 +90,61 @@ std::string describe_memory(const health::ClusterSummary& summary) {
 
 /// The members that get a row. A large cluster has none for healthy learners, and for the members of a zone that is
 /// down.
-std::vector<MemberStatus> listed_members(const ClusterStatus& status) {
-  std::vector<MemberStatus> listed = status.members;
+std::vector<MemberStatus> listed_members(const ClusterObservations& observed, const ClusterDiagnosis& diagnosis) {
+  std::vector<MemberStatus> listed = status_of_members(observed, diagnosis);
   if (listed.size() > kMaxListedMembers) {
+    const MembershipView& view = *best_view(observed.responses);
     std::set<NodeId> in_lost_zone;
-    for (const auto& [name, zone] : status.zones) {
-      if (zone.count_up(*status.summary) == 0) {
+    for (const auto& [name, zone] : observed.ranges.zones) {
+      if (zone.count_up(diagnosis.summary) == 0) {
         in_lost_zone.insert(zone.members.begin(), zone.members.end());
       }
     }
     std::erase_if(listed, [&](const MemberStatus& one) {
       const std::uint64_t id = one.member->id();
-      return !status.view->votes(id) && (one.state == "learner" || in_lost_zone.contains(NodeId(id)));
+      return !view.votes(id) && (one.state == "learner" || in_lost_zone.contains(NodeId(id)));
     });
   }
   return listed;
+}
+
+/// Warnings get only a line each, so that they do not hide the verdict.
+std::string describe_verdict(const ClusterDiagnosis& diagnosis) {
+  std::string text;
+  std::vector<Problem> faults;
+  for (const Problem& problem : diagnosis.problems) {
+    if (problem.is_warning) {
+      text += (problem.cause.kind == health::kStandbyFinding ? "" : "warning: ") + problem.cause.headline + "\n";
+    } else {
+      faults.push_back(problem);
+    }
+  }
+  text += diagnosis.tolerance_text() + "\n";
+  return text + (faults.empty() ? "cluster is healthy: " + diagnosis.summary.scope() + "\n"
+                                : "cluster is unhealthy:\n" + describe_problems(faults));
+}
+
+std::string member_status_as_json(const MembershipView& view, const MemberStatus& row) {
+  const v1::MemberDescription& member = *row.member;
+  json::Object out;
+  out.text("id", hex(member.id()))
+      .text("name", member.name())
+      .text("state", row.state)
+      .add("client_urls", json::texts(member.client_urls()));
+  if (view.told_by_leader && !member.unreachable()) {
+    out.number("entries_behind", view.commit - std::min(member.match(), view.commit));
+  }
+  if (row.response != nullptr) {
+    const v1::NodeDescription& node = row.response->view->node;
+    out.text("endpoint", row.response->endpoint)
+        .text("version", node.version())
+        .number("revision", node.revision())
+        .number("database_bytes", node.database_bytes())
+        .number("quota_bytes", node.quota_bytes())
+        .number("disk_free_bytes", node.disk_free_bytes())
+        .number("disk_bytes", node.disk_bytes());
+  }
+  return out.done();
 }
 
 }  // namespace
@@ -126,66 +161,27 @@ std::string size_text(std::uint64_t bytes) {
   return text;
 }
 
-ClusterStatus summarize_cluster(const std::vector<NodeResponse>& responses, Zones zones) {
-  ClusterStatus status;
-  status.zones = std::move(zones);
-  status.view = best_view(responses);
-  if (status.view == nullptr) {
-    for (const NodeResponse& response : responses) {
-      status.problems.push_back(response.view.error().text);
-    }
-    if (responses.empty()) {
-      status.problems.emplace_back("no endpoint was given; specify one with --endpoints host:port");
-    }
-    return status;
-  }
-  const MembershipView& view = *status.view;
-  ClusterHealth health = evaluate_health(responses);
-  merge_by_zone(status.zones, health.summary, health.findings);
-  for (const v1::MemberDescription& member : view.members) {
-    const NodeResponse* response = response_of(responses, member.id());
-    status.members.push_back({&member, response, state_of_member(view, health.summary, member, response)});
-  }
-  for (Finding& problem : health.findings) {
-    const bool is_about_backups =
-        problem.kind == health::kBackupFinding || problem.kind == health::kBackupFailureFinding;
-    const bool is_about_placement = problem.kind.starts_with(ranges::kBlockedFinding);
-    // Past restarts, old backups and blocked moves do not affect clients, and must not fail the command: scripts wait
-    // for it to succeed.
-    if (problem.kind == health::kStandbyFinding) {
-      status.standby = std::move(problem.headline);
-    } else if (problem.kind != "member_restarts" && !is_about_backups && !is_about_placement) {
-      status.problems.push_back(std::move(problem.headline));
-    }
-  }
-  status.summary.emplace(std::move(health.summary));
-  return status;
-}
-
 std::string describe_backups(const health::ClusterSummary& summary) {
   std::vector<std::string> ages;
-  std::string failures;
   for (const health::ServiceSummary& service : summary.services()) {
-    for (const Finding& alarm : service.report->alarms) {
-      if (alarm.kind == health::kBackupFailureFinding) {
-        failures += "warning: " + alarm.headline + "\n";
-      }
-    }
     if (const std::optional<Duration> age = summary.backup_age(service)) {
       const bool is_overdue = std::ranges::count(service.report->alarms, health::kBackupFinding, &Finding::kind) != 0;
       ages.push_back(service.report->name + " " + server::duration_text(std::chrono::ceil<std::chrono::seconds>(*age)) +
                      (is_overdue ? " ago (overdue)" : " ago"));
     }
   }
-  return (ages.empty() ? "" : "last restorable point: " + join(ages, ", ") + "\n") + failures;
+  return ages.empty() ? "" : "last restorable point: " + join(ages, ", ") + "\n";
 }
 
-std::string describe_status(const ClusterStatus& status) {
+std::string describe_status(const ClusterObservations& observed, const ClusterDiagnosis& diagnosis,
+                            const ServiceProtocols& protocols) {
+  const MembershipView& view = *best_view(observed.responses);
+  const health::ClusterSummary& summary = diagnosis.summary;
   std::vector<std::vector<std::string>> rows = {
       {"NAME", "STATE", "REVISION", "LOG", "DATABASE", "DISK FREE", "VERSION", "ENDPOINT"}};
-  const std::vector<MemberStatus> listed = listed_members(status);
+  const std::vector<MemberStatus> listed = listed_members(observed, diagnosis);
   for (const MemberStatus& member : listed) {
-    const std::string label = status.view->label(member.member->id());
+    const std::string label = view.label(member.member->id());
     if (member.response == nullptr) {
       const auto& urls = member.member->client_urls();
       rows.push_back({label, member.state, "-", "-", "-", "-", "-", urls.empty() ? "-" : urls.Get(0)});
@@ -193,83 +189,72 @@ std::string describe_status(const ClusterStatus& status) {
     }
     const v1::NodeDescription& node = member.response->view->node;
     rows.push_back(
-        {label, member.state, std::to_string(node.revision()), log_of(*status.view, member),
+        {label, member.state, std::to_string(node.revision()), log_of(view, member),
          size_text(node.database_bytes()) + (node.quota_bytes() == 0 ? "" : " of " + size_text(node.quota_bytes())),
          node.disk_bytes() == 0 ? "-" : size_text(node.disk_free_bytes()) + " of " + size_text(node.disk_bytes()),
          node.version(), member.response->endpoint});
   }
   std::string text = table_of(std::move(rows));
-  if (const std::size_t others = status.members.size() - listed.size(); others != 0) {
+  if (const std::size_t others = view.members.size() - listed.size(); others != 0) {
     text += "learners not shown: " + std::to_string(others) + "; see `quorate member list`, or use --json\n";
   }
-  text += "\n" + describe_zones(status.zones, *status.summary) + describe_services(*status.summary, status.protocols) +
-          "\n";
-  text += health::describe_cluster_version(*status.summary, status.view->node.cluster_version()) + "\n";
-  text += describe_memory(*status.summary);
-  text += describe_lost_quorums(*status.summary);
-  text += describe_backups(*status.summary);
-  text += status.standby.empty() ? "" : status.standby + "\n";
-  text += status.problems.empty() ? "cluster is healthy: " + status.summary->scope() + "\n" : "cluster is unhealthy:\n";
-  for (const std::string& problem : status.problems) {
-    text += "  " + problem + "\n";
-  }
-  for (const std::string& gap : status.summary->gaps()) {
+  text += "\n" + describe_zones(observed.ranges.zones, summary) + describe_services(summary, protocols) + "\n";
+  text += health::describe_cluster_version(summary, view.node.cluster_version()) + "\n";
+  text += describe_memory(summary) + describe_lost_quorums(summary) + describe_backups(summary);
+  text += describe_verdict(diagnosis);
+  for (const std::string& gap : summary.gaps()) {
     text += "not checked: " + gap + "\n";
   }
   return text;
 }
 
-std::string status_as_json(const ClusterStatus& status) {
-  std::vector<std::string> members;
-  for (const MemberStatus& row : status.members) {
-    const v1::MemberDescription& member = *row.member;
-    json::Object out;
-    out.text("id", hex(member.id()))
-        .text("name", member.name())
-        .text("state", row.state)
-        .add("client_urls", json::texts(member.client_urls()));
-    if (status.view->told_by_leader && !member.unreachable()) {
-      out.number("entries_behind", status.view->commit - std::min(member.match(), status.view->commit));
+std::string status_as_json(const ClusterObservations& observed, const ClusterDiagnosis& diagnosis,
+                           const ServiceProtocols& protocols) {
+  const MembershipView& view = *best_view(observed.responses);
+  const health::ClusterSummary& summary = diagnosis.summary;
+  const health::VersionHold hold = health::find_version_hold(summary, view.node.cluster_version());
+  json::Object protocol_of;
+  for (const auto& [service, protocol] : protocols) {
+    protocol_of.text(service, protocol);
+  }
+  std::string standby;
+  std::vector<std::string> problems;
+  for (const auto& [cause, consequences, is_warning] : diagnosis.problems) {
+    if (cause.kind == health::kStandbyFinding) {
+      standby = cause.headline;
+    } else if (!is_warning) {
+      problems.push_back(cause.headline);
+      std::ranges::transform(consequences, std::back_inserter(problems), &Finding::headline);
     }
-    if (row.response != nullptr) {
-      const v1::NodeDescription& node = row.response->view->node;
-      out.text("endpoint", row.response->endpoint)
-          .text("version", node.version())
-          .number("revision", node.revision())
-          .number("database_bytes", node.database_bytes())
-          .number("quota_bytes", node.quota_bytes())
-          .number("disk_free_bytes", node.disk_free_bytes())
-          .number("disk_bytes", node.disk_bytes());
-    }
-    members.push_back(out.done());
   }
-  health::VersionHold hold;
-  if (status.view != nullptr) {
-    hold = health::find_version_hold(*status.summary, status.view->node.cluster_version());
-  }
-  std::vector<std::string> holders;
-  for (const NodeId member : hold.members) {
-    holders.push_back(status.summary->name_of(member));
-  }
-  json::Object protocols;
-  for (const auto& [service, protocol] : status.protocols) {
-    protocols.text(service, protocol);
-  }
-  const bool has_leader = status.view != nullptr && status.view->leader != 0;
-  return json::Object()
-      .flag("well", status.problems.empty())
-      .number("cluster_version", status.view == nullptr ? 0 : status.view->node.cluster_version())
+  json::Object out;
+  out.flag("well", diagnosis.is_healthy())
+      .number("cluster_version", view.node.cluster_version())
       .text("max_cluster_version", release_of(hold.limit))
-      .add("cluster_version_held_by", json::texts(holders))
-      .text("leader", has_leader ? status.view->label(status.view->leader) : "")
-      .add("members", json::list(members))
-      .add("zones", status.summary ? zones_as_json(status.zones, *status.summary) : "[]")
-      .add("services", status.summary ? services_as_json(*status.summary) : "[]")
-      .add("protocols", protocols.done())
-      .text("standby", status.standby)
-      .add("problems", json::texts(status.problems))
-      .add("not_looked_at", json::texts(status.summary ? status.summary->gaps() : std::vector<std::string>()))
-      .done();
+      .add("cluster_version_held_by",
+           json::list(hold.members, [&summary](NodeId member) { return json::text(summary.name_of(member)); }))
+      .text("leader", view.leader == 0 ? "" : view.label(view.leader))
+      .add("members", json::list(status_of_members(observed, diagnosis),
+                                 [&view](const MemberStatus& row) { return member_status_as_json(view, row); }))
+      .add("zones", zones_as_json(observed.ranges.zones, summary))
+      .add("services", services_as_json(summary))
+      .add("protocols", protocol_of.done())
+      .text("standby", standby)
+      .add("problems", json::texts(problems))
+      .add("not_looked_at", json::texts(summary.gaps()));
+  add_diagnosis(diagnosis, out);
+  return out.done();
+}
+
+std::string failed_status_as_json(const Error& error) {
+  json::Object out;
+  out.flag("well", false).number("cluster_version", 0).text("max_cluster_version", release_of(0));
+  out.text("leader", "").text("standby", "").add("protocols", "{}").add("problems", json::texts({error.text}));
+  for (const char* const list :
+       {"cluster_version_held_by", "members", "zones", "services", "not_looked_at", "findings"}) {
+    out.add(list, "[]");
+  }
+  return out.done();
 }
 
 }  // namespace quorate

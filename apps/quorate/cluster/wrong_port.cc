@@ -80,6 +80,17 @@ std::string probe_certificate(const client::Endpoint& endpoint) {
 
 }  // namespace
 
+std::optional<std::chrono::seconds> probe_certificate_validity(client::Endpoint endpoint) {
+  if (endpoint.security == nullptr) {
+    return std::nullopt;
+  }
+  const auto security = std::make_shared<client::Security>(*endpoint.security);
+  security->skip_verify = true;  // safe, because nothing is sent after the handshake
+  endpoint.security = security;
+  const Result<client::Socket> socket = client::connect_to(endpoint, kProbeTimeoutMs);
+  return socket ? socket->certificate_validity() : std::nullopt;
+}
+
 Error explain_wrong_port(const std::string& endpoint, const client::Security& security, Error error) {
   const Result<client::Endpoint> target = client::Endpoint::parse(endpoint, security);
   if (!target) {
@@ -102,6 +113,11 @@ Error explain_wrong_port(const std::string& endpoint, const client::Security& se
   } else if (target->security != nullptr && error.code == ErrorCode::no_response) {
     if (const std::string rejection = probe_certificate(*target); !rejection.empty()) {
       error = {ErrorCode::refused, endpoint + " " + rejection};
+    }
+  } else if (error.code == ErrorCode::io) {
+    if (const auto validity = probe_certificate_validity(*target); validity && validity->count() <= 0) {
+      error = Error{ErrorCode::io, endpoint + ": the server's certificate has expired"}.with_advice(
+          "renew the files named by --cert-file and --key-file; no restart is needed");
     }
   }
   return error;

@@ -26,48 +26,24 @@ std::size_t Zone::count_up(const health::ClusterSummary& summary) const {
   return static_cast<std::size_t>(std::ranges::count_if(members, [&](NodeId member) { return summary.is_up(member); }));
 }
 
-Zones fetch_zones(const ClusterClient& cluster, const std::vector<NodeResponse>& members) {
-  Zones zones;
+RangeLayout fetch_range_layout(const ClusterClient& cluster, const std::vector<NodeResponse>& members) {
+  RangeLayout layout;
   for (const std::string& response : call_key_spaces(cluster, members, service::kInspectMethod, ranges::kNodesCall)) {
     const ranges::NodeList list = ranges::decode_node_list(response).value_or(ranges::NodeList());
+    health::PlacedGroups& key_space = layout.key_spaces.emplace_back();
+    key_space.replicas = list.replicas;
     for (const ranges::NodeTotals& one : list.nodes) {
-      Zone& zone = zones[one.node.zone];
+      Zone& zone = layout.zones[one.node.zone];
       zone.members.insert(one.node.id);
       zone.replicas += one.replicas;
       zone.leaders += one.leaders;
-    }
-  }
-  zones.erase("");
-  return zones;
-}
-
-void merge_by_zone(const Zones& zones, const health::ClusterSummary& summary, std::vector<Finding>& findings) {
-  for (const auto& [name, zone] : zones) {
-    const auto is_silent_here = [&members = zone.members](const Finding& one) {
-      return one.kind == "member_silent" && members.contains(one.member);
-    };
-    std::vector<NodeId> silent;
-    Finding merged{.kind = "zone_unreachable"};
-    for (const Finding& finding : findings) {
-      if (is_silent_here(finding)) {
-        silent.push_back(finding.member);
-        // Only the finding about a voter describes the quorum.
-        merged.impact =
-            merged.impact.empty() || is_cluster_voter(summary, finding.member) ? finding.impact : merged.impact;
+      if (one.replicas > 0) {
+        key_space.holders.insert(one.node.id);
       }
     }
-    if (silent.size() < 2) {
-      continue;
-    }
-    const std::string all = std::to_string(zone.members.size());
-    merged.headline =
-        silent.size() == zone.members.size()
-            ? "zone " + name + " is unreachable, with all its " + all + " members"
-            : std::to_string(silent.size()) + " of " + all + " members in zone " + name + " are unreachable";
-    merged.advice = "check the power and the network of that zone, and start " + summary.names_of(silent);
-    *std::ranges::find_if(findings, is_silent_here) = std::move(merged);
-    std::erase_if(findings, is_silent_here);
   }
+  layout.zones.erase("");
+  return layout;
 }
 
 std::string describe_zones(const Zones& zones, const health::ClusterSummary& summary) {

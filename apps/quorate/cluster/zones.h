@@ -1,6 +1,6 @@
 #pragma once
 // Summarizes a cluster by zone, for `quorate status` and `quorate doctor`. The range table has the zones, so they are
-// also known for members that are down. Only fetch_zones() does I/O.
+// also known for members that are down. Only fetch_range_layout() does I/O.
 
 #include <cstddef>
 #include <cstdint>
@@ -10,8 +10,7 @@
 #include <vector>
 
 #include "cluster/client.h"
-#include "cluster/finding.h"
-#include "node/health/cluster_summary.h"
+#include "node/health/diagnosis.h"
 
 namespace quorate {
 
@@ -28,11 +27,13 @@ struct Zone {
 /// By name. Members without --range-zone are in none.
 using Zones = std::map<std::string, Zone>;
 
-/// Blocking. Empty if the cluster has no ranges, or the call fails.
-[[nodiscard]] Zones fetch_zones(const ClusterClient& cluster, const std::vector<NodeResponse>& members);
+struct RangeLayout {
+  Zones zones{};
+  std::vector<health::PlacedGroups> key_spaces{};  ///< only with their replica counts and holders
+};
 
-/// Replaces the findings about several unreachable members of a zone by one.
-void merge_by_zone(const Zones& zones, const health::ClusterSummary& summary, std::vector<Finding>& findings);
+/// Blocking. Empty if the cluster has no ranges, or the call fails.
+[[nodiscard]] RangeLayout fetch_range_layout(const ClusterClient& cluster, const std::vector<NodeResponse>& members);
 
 /// A table with a row for each zone, and an empty line; empty without zones.
 [[nodiscard]] std::string describe_zones(const Zones& zones, const health::ClusterSummary& summary);

@@ -155,7 +155,7 @@ void print_what_to_watch(const Cluster& cluster, const std::string& fault, const
     print_step("It serves only serializable reads, which may be stale:",
                at(broken) + "etcdctl get greeting --consistency=s");
   }
-  print_step(fault == "disk" ? "After a write, doctor reports the slow disk:" : "doctor reports the unreachable node:",
+  print_step(fault == "disk" ? "After a write, doctor reports the slow disk:" : "doctor names the cause:",
              at(other) + quorate + " doctor");
   if (has_log) {
     print_step(

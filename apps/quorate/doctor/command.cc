@@ -3,19 +3,25 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <map>
 #include <optional>
 #include <ranges>
+#include <thread>
 #include <utility>
 #include <vector>
 
 #include <CLI/CLI.hpp>
 
-#include "cluster/zones.h"
+#include "base/text.h"
+#include "cluster/diagnosis.h"
+#include "cluster/finding.h"
+#include "cluster/progress.h"
+#include "cluster/status.h"
 #include "codec/json.h"
 #include "dev/cluster.h"
 #include "dev/status_output.h"
-#include "doctor/diagnosis.h"
 #include "doctor/directory_findings.h"
+#include "node/health/version_hold.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
 
@@ -32,6 +38,17 @@ struct DoctorOptions {
   client::Security security;
   std::string format;
   int timeout = 5;  ///< seconds
+};
+
+struct DoctorReport {
+  std::string heading;  ///< a table of the directories; empty for a running cluster
+  health::Diagnosis diagnosis;
+  bool is_of_running_cluster = false;
+  std::string details;
+  std::vector<std::string> failures;  ///< of requests
+  std::string checked;
+  std::vector<std::string> not_checked;                      ///< checks that cannot be run from here
+  std::map<std::string, std::int64_t> election_timeouts_ms;  ///< the effective timeouts, by member name
 };
 
 /// Replaces a `quorate dev` directory with its running nodes or, if all are stopped, with their data directories.
@@ -53,57 +70,126 @@ void expand_dev_folder(DoctorOptions& options) {
   }
 }
 
-Diagnosis examine_stopped(const DoctorOptions& options) {
-  Diagnosis diagnosis;
+DoctorReport examine_stopped(const DoctorOptions& options) {
+  DoctorReport report;
   std::vector<server::StoppedDirectory> directories;
   for (const std::string& path : options.directories) {
     if (Result<server::StoppedDirectory> found = server::inspect_stopped_directory(path)) {
       directories.push_back(std::move(*found));
-      diagnosis.checked += (diagnosis.checked.empty() ? "the data in '" : ", '") + path + "'";
+      report.checked += (report.checked.empty() ? "the data in '" : ", '") + path + "'";
     } else {
-      diagnosis.failed_requests.push_back(found.error().text);
+      report.failures.push_back(found.error().text);
     }
   }
-  diagnosis.summary = describe_directories(directories);
-  diagnosis.findings = examine_directories(directories);
-  return diagnosis;
+  report.heading = describe_directories(directories);
+  for (Finding& finding : examine_directories(directories)) {
+    report.diagnosis.problems.push_back({.cause = std::move(finding)});
+  }
+  return report;
 }
 
-void print_diagnosis(const Diagnosis& diagnosis, bool is_json) {
+/// True if a problem could be caused by a recent start: members need a moment to connect to each other and to discover
+/// the leaders.
+bool may_be_starting(const std::vector<NodeResponse>& responses) {
+  const auto is_usual_at_start = [](const Problem& problem) {
+    const std::string& kind = problem.cause.kind;
+    return kind == "member_partitioned" || kind == "link_missing" || kind == "no_leader" ||
+           kind == "member_without_leader";
+  };
+  return best_view(responses) != nullptr &&
+         std::ranges::any_of(diagnose_cluster({.responses = responses}).problems, is_usual_at_start);
+}
+
+std::vector<NodeResponse> query_started_members(ClusterClient& cluster) {
+  const auto deadline = std::chrono::steady_clock::now() + kLinkTimeout;
+  Progress progress(Progress::Style::one_line);
+  std::vector<NodeResponse> responses = cluster.query_all();
+  while (std::chrono::steady_clock::now() < deadline && may_be_starting(responses)) {
+    progress.report("waiting for members that may just have started");
+    std::this_thread::sleep_for(std::chrono::seconds(1));
+    responses = cluster.query_all();
+  }
+  return responses;
+}
+
+DoctorReport examine_running(const DoctorOptions& options) {
+  ClusterClient cluster(options.endpoints, options.security, options.timeout * 1000);
+  cluster.announce_waits(kDoctor);
+  const ClusterObservations observed = observe_cluster(cluster, query_started_members(cluster));
+  DoctorReport report;
+  const MembershipView* const view = best_view(observed.responses);
+  if (view == nullptr) {
+    const bool may_be_stopped = std::ranges::any_of(observed.responses, [](const NodeResponse& one) {
+      return one.view.error().code == ErrorCode::connection_refused;
+    });
+    report.failures = {explain_missing_view(observed.responses).text +
+                       (may_be_stopped ? ". If all members are stopped, check their data: --data-dir DIRECTORY" : "")};
+    return report;
+  }
+  const ClusterDiagnosis diagnosis = diagnose_cluster(observed);
+  const health::ClusterSummary& summary = diagnosis.summary;
+  report.diagnosis = static_cast<const health::Diagnosis&>(diagnosis);
+  report.is_of_running_cluster = true;
+  const std::string tables = (view->node.tree().empty() ? "" : describe_members(*view) + "\n") +
+                             describe_zones(observed.ranges.zones, summary);
+  report.details = tables.empty() ? "" : "\n" + tables;
+  if (const Version version = view->node.cluster_version(); health::find_version_hold(summary, version).limit != 0) {
+    report.details += health::describe_cluster_version(summary, version) + "\n";
+  }
+  report.details += describe_backups(summary);
+  report.checked = summary.scope();
+  report.not_checked = summary.gaps();
+  for (const health::NodeReport& node : summary.reports()) {
+    if (const std::optional<Duration> timeout = node.election_timeout()) {
+      report.election_timeouts_ms[node.name] = *timeout / std::chrono::milliseconds(1);
+    }
+  }
+  return report;
+}
+
+std::string doctor_report_as_json(const DoctorReport& report) {
   json::Object timeouts;
-  std::string timeouts_text;
-  for (const auto& [member, timeout_ms] : diagnosis.election_timeouts_ms) {
+  for (const auto& [member, timeout_ms] : report.election_timeouts_ms) {
     timeouts.number(member, timeout_ms);
-    timeouts_text += (timeouts_text.empty() ? "" : ", ") + member + " " + std::to_string(timeout_ms) + " ms";
   }
-  if (diagnosis.election_timeouts_ms.size() > kMaxListedMembers) {
-    const auto [min, max] = std::ranges::minmax(std::views::values(diagnosis.election_timeouts_ms));
-    timeouts_text = std::to_string(min) + " to " + std::to_string(max) + " ms";
+  json::Object out;
+  out.flag("healthy", report.diagnosis.problems.empty() && report.failures.empty());
+  if (report.is_of_running_cluster) {
+    add_diagnosis(report.diagnosis, out);
+  } else {
+    out.add("findings", problems_as_json(report.diagnosis.problems));
   }
-  if (is_json) {
-    std::puts(json::Object()
-                  .flag("healthy", diagnosis.findings.empty() && diagnosis.failed_requests.empty())
-                  .add("findings", findings_as_json(diagnosis.findings))
-                  .add("not_seen", json::texts(diagnosis.failed_requests))
-                  .text("looked_at", diagnosis.checked)
-                  .add("not_looked_at", json::texts(diagnosis.not_checked))
-                  .add("election_timeouts_ms", timeouts.done())
-                  .done()
-                  .c_str());
-    return;
+  return out.add("not_seen", json::texts(report.failures))
+      .text("looked_at", report.checked)
+      .add("not_looked_at", json::texts(report.not_checked))
+      .add("election_timeouts_ms", timeouts.done())
+      .done();
+}
+
+std::string describe_election_timeouts(const std::map<std::string, std::int64_t>& timeouts_ms) {
+  if (timeouts_ms.size() > kMaxListedMembers) {
+    const auto [min, max] = std::ranges::minmax(std::views::values(timeouts_ms));
+    return std::to_string(min) + " to " + std::to_string(max) + " ms";
   }
-  for (const std::string& reason : diagnosis.failed_requests) {
+  return join(timeouts_ms, ", ", [](const auto& one) { return one.first + " " + std::to_string(one.second) + " ms"; });
+}
+
+void print_doctor_report(const DoctorReport& report) {
+  for (const std::string& reason : report.failures) {
     print_error(kDoctor, reason);
   }
-  std::fputs(diagnosis.summary.c_str(), stdout);
-  std::fputs(describe_findings(diagnosis.findings).c_str(), stdout);
-  if (diagnosis.findings.empty() && diagnosis.failed_requests.empty()) {
-    print_line("no problems found in " + diagnosis.checked);
+  std::fputs((report.heading + describe_problems(report.diagnosis.problems)).c_str(), stdout);
+  if (report.diagnosis.problems.empty() && report.failures.empty()) {
+    print_line("no problems found in " + report.checked);
   }
-  if (!timeouts_text.empty()) {
-    print_line("effective election timeout: " + timeouts_text);
+  if (report.is_of_running_cluster) {
+    print_line(report.diagnosis.tolerance_text());
   }
-  for (const std::string& gap : diagnosis.not_checked) {
+  std::fputs(report.details.c_str(), stdout);
+  if (!report.election_timeouts_ms.empty()) {
+    print_line("effective election timeout: " + describe_election_timeouts(report.election_timeouts_ms));
+  }
+  for (const std::string& gap : report.not_checked) {
     print_line("not checked: " + gap);
   }
 }
@@ -126,15 +212,17 @@ int doctor_command(std::span<const std::string> arguments) {
     return *ended;
   }
   expand_dev_folder(options);
-  ClusterClient cluster(options.endpoints, options.security, options.timeout * 1000);
-  const Diagnosis diagnosis =
-      options.directories.empty() ? examine_running(cluster, kLinkTimeout) : examine_stopped(options);
-  print_diagnosis(diagnosis, options.format == "json");
-  const auto is_problem = [](const Finding& finding) { return finding.kind != health::kStandbyFinding; };
-  if (std::ranges::any_of(diagnosis.findings, is_problem)) {
+  const DoctorReport report = options.directories.empty() ? examine_running(options) : examine_stopped(options);
+  if (options.format == "json") {
+    print_line(doctor_report_as_json(report));
+  } else {
+    print_doctor_report(report);
+  }
+  const auto needs_action = [](const Problem& problem) { return problem.cause.kind != health::kStandbyFinding; };
+  if (std::ranges::any_of(report.diagnosis.problems, needs_action)) {
     return 1;
   }
-  return diagnosis.failed_requests.empty() ? 0 : 2;
+  return report.failures.empty() ? 0 : 2;
 }
 
 }  // namespace quorate

@@ -4,9 +4,9 @@
 
 #include <gtest/gtest.h>
 
-#include "cluster/health_evaluation.h"
+#include "cluster/diagnosis.h"
+#include "cluster/finding.h"
 #include "cluster/status.h"
-#include "doctor/cluster_findings.h"
 #include "doctor/directory_findings.h"
 
 namespace quorate {
@@ -25,8 +25,9 @@ std::string kinds_of(const std::vector<Finding>& findings) {
   return kinds;
 }
 
-/// The responses of a cluster in the zones a, b and c, of which c is down. n1 to n5 vote, and n1 leads.
-std::vector<NodeResponse> responses_without_a_zone(std::uint64_t size, Zones& zones) {
+/// A cluster in the zones a, b and c, of which c is down. n1 to n5 vote, and n1 leads.
+ClusterObservations observe_lost_zone(std::uint64_t size) {
+  ClusterObservations observed;
   MembershipView view{.leader = 1, .voters = {1, 2, 3, 4, 5}};
   for (std::uint64_t id = 1; id <= size; ++id) {
     v1::MemberDescription& member = view.members.emplace_back();
@@ -34,9 +35,9 @@ std::vector<NodeResponse> responses_without_a_zone(std::uint64_t size, Zones& zo
     member.set_name("n" + std::to_string(id));
     member.add_client_urls("http://n" + std::to_string(id));
     member.set_unreachable(id % 3 == 0);
-    zones[std::string(1, "cab"[id % 3])].members.emplace(id);
+    observed.ranges.zones[std::string(1, "cab"[id % 3])].members.emplace(id);
   }
-  std::vector<NodeResponse> responses;
+  std::vector<NodeResponse>& responses = observed.responses;
   for (std::uint64_t id = 1; id <= size; ++id) {
     view.node.set_id(id);
     view.told_by_leader = id == 1;
@@ -45,28 +46,18 @@ std::vector<NodeResponse> responses_without_a_zone(std::uint64_t size, Zones& zo
       responses.back().view = fail(ErrorCode::io, "gone");
     }
   }
-  return responses;
+  return observed;
 }
 
 TEST(LargeCluster, status_has_one_problem_and_one_row_for_a_zone_that_is_down) {
-  Zones zones;
-  const std::vector<NodeResponse> responses = responses_without_a_zone(129, zones);
-  const ClusterStatus status = summarize_cluster(responses, zones);
-  EXPECT_EQ(status.problems, std::vector<std::string>{"zone c is unreachable, with all its 43 members"});
-  const std::string text = describe_status(status);
+  const ClusterObservations observed = observe_lost_zone(129);
+  const ClusterDiagnosis diagnosis = diagnose_cluster(observed);
+  ASSERT_EQ(diagnosis.problems.size(), 1U);
+  EXPECT_EQ(diagnosis.problems[0].cause.headline, "zone c is unreachable, with all its 43 members");
+  EXPECT_TRUE(diagnosis.problems[0].cause.impact.starts_with("4 of 5 members reachable"));
+  const std::string text = describe_status(observed, diagnosis, {});
   EXPECT_TRUE(text.contains("\nc     0 of 43 ") && text.contains("learners not shown: 124")) << text;
-  EXPECT_LT(text.size(), 1200U) << text;
-}
-
-TEST(LargeCluster, only_several_unreachable_members_of_a_zone_are_merged) {
-  Zones zones;
-  const std::vector<NodeResponse> responses = responses_without_a_zone(9, zones);
-  zones = {{"x", {.members = {NodeId(1), NodeId(3), NodeId(6)}}}, {"y", {.members = {NodeId(2), NodeId(9)}}}};
-  ClusterHealth health = evaluate_health(responses);
-  merge_by_zone(zones, health.summary, health.findings);
-  ASSERT_EQ(kinds_of(health.findings), "zone_unreachable, member_silent");
-  EXPECT_EQ(health.findings[0].headline, "2 of 3 members in zone x are unreachable");
-  EXPECT_TRUE(health.findings[0].impact.starts_with("4 of 5 members reachable")) << health.findings[0].impact;
+  EXPECT_LT(text.size(), 1700U) << text;
 }
 
 /// Three healthy members; n1 is the leader. Like the previous version, they respond without a health report.
@@ -98,6 +89,7 @@ class ClusterDoctorTest : public ::testing::Test {
       view.node.set_disk_free_bytes(50 * kGibibyte);
       view.node.set_disk_bytes(100 * kGibibyte);
       observed_.responses.push_back({host + ":2379", view});
+      observed_.probes[id].peer_url_error = "";
       observed_.probes[id].metrics =
           "\nprocess_open_fds 50\nprocess_max_fds 1024\n"
           "quorate_election_timeout_seconds 1\nquorate_heartbeat_interval_seconds 0.1\n"
@@ -135,7 +127,18 @@ class ClusterDoctorTest : public ::testing::Test {
       }
     }
   }
-  std::vector<Finding> examine() { return examine_cluster(observed_); }
+  /// Each cause, followed by its consequences.
+  std::vector<Finding> examine() {
+    std::vector<Finding> findings;
+    for (const Problem& problem : diagnose_cluster(observed_).problems) {
+      findings.push_back(problem.cause);
+      findings.insert(findings.end(), problem.consequences.begin(), problem.consequences.end());
+    }
+    return findings;
+  }
+  std::string state(std::uint64_t id) {
+    return state_of_member(observed_, diagnose_cluster(observed_), view(1), view(1).members[id - 1]);
+  }
   std::string kinds() { return kinds_of(examine()); }
 
   ClusterObservations observed_;
@@ -153,9 +156,9 @@ TEST_F(ClusterDoctorTest, without_a_majority_it_names_the_survivor_and_what_woul
   lose(2);
   lose(3);
   view(1).leader = 0;
-  EXPECT_EQ(kinds(), "no_majority, member_silent, member_silent");
+  EXPECT_EQ(kinds(), "member_silent, no_majority");
   const Finding first = examine()[0];
-  EXPECT_EQ(first.headline, "etcd has no majority and no leader: 1 of 3 members reachable, 2 needed");
+  EXPECT_EQ(examine()[1].headline, "etcd has no majority and no leader: 1 of 3 members reachable, 2 needed");
   EXPECT_NE(first.impact.find("Only n1 is reachable; it has the data up to revision 51"), std::string::npos)
       << first.impact;
   EXPECT_NE(first.advice.find("start n2 and n3"), std::string::npos) << first.advice;
@@ -166,7 +169,7 @@ TEST_F(ClusterDoctorTest, of_several_survivors_it_names_the_one_with_the_newest_
   lose(3);
   view(1).leader = view(2).leader = 0;
   view(1).quorum_sizes = view(2).quorum_sizes = {3, 3};
-  EXPECT_EQ(kinds(), "no_majority, member_silent");
+  EXPECT_EQ(kinds(), "member_silent, no_majority");
   EXPECT_NE(examine()[0].impact.find("n1 and n2 are reachable; n2 has the data up to revision 52"), std::string::npos);
 }
 
@@ -197,7 +200,7 @@ TEST_F(ClusterDoctorTest, members_with_unix_sockets_on_other_machines_are_no_pro
 }
 
 TEST_F(ClusterDoctorTest, a_removed_member_that_still_runs_is_no_other_cluster) {
-  view(1).health = evaluate_health(observed_.responses).summary.reports().front();
+  view(1).health = diagnose_cluster(observed_).summary.reports().front();
   observed_.responses.push_back({"10.0.0.9:2379", view(1)});
   observed_.responses.back().view->told_by_leader = false;
   observed_.responses.back().view->node.set_id(9);
@@ -205,7 +208,7 @@ TEST_F(ClusterDoctorTest, a_removed_member_that_still_runs_is_no_other_cluster) 
 }
 
 TEST_F(ClusterDoctorTest, two_processes_that_respond_as_one_member) {
-  view(1).health = evaluate_health(observed_.responses).summary.reports().front();
+  view(1).health = diagnose_cluster(observed_).summary.reports().front();
   observed_.responses.push_back({"10.0.0.9:2379", view(1)});
   EXPECT_EQ(kinds(), "") << "two addresses of one process";
   observed_.responses.back().view->health->process = 2;
@@ -244,8 +247,27 @@ TEST_F(ClusterDoctorTest, a_client_url_that_only_the_members_reach) {
 TEST_F(ClusterDoctorTest, a_member_without_connections_is_named_and_not_its_peers) {
   view(1).members[2].set_unreachable(true);
   view(3).members[1].set_unreachable(true);
-  EXPECT_EQ(kinds(), "link_missing");
-  EXPECT_EQ(examine()[0].headline, "member n3 has no connection to n1 and n2");
+  EXPECT_EQ(kinds(), "member_partitioned");
+  EXPECT_EQ(state(3), "partitioned");
+  const std::string text = describe_status(observed_, diagnose_cluster(observed_), {});
+  EXPECT_TRUE(text.contains("n1      2 of 3 members reachable") && text.contains("one more failure")) << text;
+  observed_.probes[3].peer_certificate_validity = std::chrono::seconds(-1);
+  EXPECT_EQ(kinds(), "peer_certificate_expired");
+}
+
+TEST_F(ClusterDoctorTest, the_error_of_a_query_tells_why_a_member_is_absent) {
+  lose(3);
+  NodeResponse& third = observed_.responses[2];
+  EXPECT_EQ(state(3), "unreachable");
+  third.view = fail(ErrorCode::connection_refused, "");
+  EXPECT_EQ(state(3), "down");
+  third.view = fail(ErrorCode::no_response, "closed");
+  EXPECT_EQ(state(3), "unreachable") << "a proxy may have closed the connection";
+  third.has_timed_out = true;
+  EXPECT_EQ(state(3), "frozen");
+  third = {third.endpoint, fail(ErrorCode::io, "no TLS connection")};
+  observed_.probes[3].certificate_validity = std::chrono::seconds(-1);
+  EXPECT_EQ(kinds(), "certificate_expired, member_partitioned");
 }
 
 TEST_F(ClusterDoctorTest, a_peer_url_at_which_nobody_listens) {
@@ -309,13 +331,13 @@ TEST_F(ClusterDoctorTest, few_file_descriptors) {
 }
 
 TEST_F(ClusterDoctorTest, repeated_elections_and_a_saturated_link_are_found_but_are_healthy) {
-  view(1).health = evaluate_health(observed_.responses).summary.reports().front();
+  view(1).health = diagnose_cluster(observed_).summary.reports().front();
   for (const std::uint64_t term : {1U, 2U, 3U}) {
     view(1).health->services[0].elections.push_back({Term(term), NodeId(2), health::ElectionCause::link_silent});
   }
   view(1).health->peers[0].saturated_percent = 90;
   EXPECT_EQ(kinds(), "repeated_elections, link_saturated");
-  EXPECT_TRUE(evaluate_health(observed_.responses).findings.empty());
+  EXPECT_TRUE(diagnose_cluster(observed_).is_healthy());
 }
 
 TEST_F(ClusterDoctorTest, a_network_that_is_slow_for_the_election_timeout) {

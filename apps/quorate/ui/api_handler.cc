@@ -9,8 +9,9 @@
 #include "admin/top_command.h"
 #include "base/text.h"
 #include "cluster/cluster_json.h"
+#include "cluster/diagnosis.h"
+#include "cluster/finding.h"
 #include "codec/json.h"
-#include "doctor/diagnosis.h"
 #include "etcd/rpc.pb.h"
 #include "net/client/rpc_client.h"
 #include "ranges/admin/messages.h"
@@ -61,15 +62,16 @@ ui::ApiResponse log_in(const std::string& endpoint, client::Security security, c
 }
 
 ui::ApiResponse find_problems(ClusterClient& cluster) {
-  std::vector<NodeResponse> responses = cluster.query_all();
-  if (best_view(responses) == nullptr) {
-    return failure(responses.front().view.error());
+  const ClusterObservations observed = observe_cluster(cluster, cluster.query_all());
+  const MembershipView* const view = best_view(observed.responses);
+  if (view == nullptr) {
+    return failure(observed.responses.front().view.error());
   }
-  const Diagnosis diagnosis = examine_responses(cluster, std::move(responses));
-  return {.json = json::Object()
-                      .add("findings", findings_as_json(diagnosis.findings))
-                      .add("not_seen", json::texts(diagnosis.failed_requests))
-                      .add("not_looked_at", json::texts(diagnosis.not_checked))
+  const ClusterDiagnosis diagnosis = diagnose_cluster(observed);
+  json::Object out;
+  add_diagnosis(diagnosis, out);
+  return {.json = out.text("leader", view->leader == 0 ? "" : view->label(view->leader))
+                      .add("not_looked_at", json::texts(diagnosis.summary.gaps()))
                       .done()};
 }
 

@@ -31,6 +31,9 @@ constexpr std::pair<std::string_view, ErrorCode> kEtcdRefusals[] = {
     {"too many learner", ErrorCode::too_many_learners},
 };
 
+/// They have the same status as refusals that come before a change, such as "no leader".
+constexpr std::string_view kEtcdUnknownOutcomes[] = {"etcdserver: request timed out", "etcdserver: server stopped"};
+
 /// True for the methods that a member serves from its own state, even without a quorum.
 bool takes_local_token(std::string_view path) {
   return path == "/quorate.v1.Membership/Describe" || path == "/quorate.v1.Operator/Inspect" ||
@@ -72,6 +75,11 @@ ErrorCode code_of_refusal(std::string_view status, std::string_view message) {
     return ErrorCode::login_expired;
   }
   return ErrorCode::refused;
+}
+
+bool may_take_effect(const Error& error) {
+  const auto matches = [message = error.cause()](std::string_view begins) { return message.starts_with(begins); };
+  return error.code == ErrorCode::no_response || std::ranges::any_of(kEtcdUnknownOutcomes, matches);
 }
 
 RpcClient::RpcClient(Socket socket, const Endpoint& endpoint)

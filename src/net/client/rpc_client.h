@@ -79,6 +79,9 @@ class RpcClient {
 /// The code for a response with this grpc-status and grpc-message. Error::is_refusal() is true for it.
 [[nodiscard]] ErrorCode code_of_refusal(std::string_view status, std::string_view message);
 
+/// True if a change whose call has failed with `error` may still take effect.
+[[nodiscard]] bool may_take_effect(const Error& error);
+
 /// Makes one call to a node, over a new connection. Returns the last message of the response. `endpoint` is host:port.
 [[nodiscard]] Result<std::string> call_node(const std::string& endpoint, std::string_view path,
                                             std::string_view message, int timeout_ms, const Security& security = {});

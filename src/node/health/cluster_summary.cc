@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <optional>
 #include <tuple>
 #include <utility>
 
@@ -52,6 +53,38 @@ bool is_quorum(const ServiceReport& service, const std::vector<NodeId>& nodes) {
          (!service.membership.is_joint() || is_quorum_of(service.membership.outgoing_voters));
 }
 
+/// How many of the `working` voters may fail, in the worst order, before the rest is no quorum.
+std::size_t count_spare_voters(const ServiceReport& service, const std::vector<NodeId>& working) {
+  if (!is_quorum(service, working)) {
+    return 0;
+  }
+  const consensus::Membership& members = service.membership;
+  if (!members.weights.empty()) {
+    const auto is_spare = [&](NodeId next) {
+      std::vector<NodeId> rest = working;
+      std::erase(rest, next);
+      return is_quorum(service, rest);
+    };
+    return std::ranges::all_of(working, is_spare) ? 1 : 0;
+  }
+  const auto spare_of = [&](const std::vector<NodeId>& voters) {
+    const auto is_working = [&working](NodeId voter) { return std::ranges::count(working, voter) != 0; };
+    return static_cast<std::size_t>(std::ranges::count_if(voters, is_working)) -
+           service.quorum_sizes.larger_of(voters.size());
+  };
+  return members.is_joint() ? std::min(spare_of(members.voters), spare_of(members.outgoing_voters))
+                            : spare_of(members.voters);
+}
+
+/// False if the member runs, but could not take the place of a failed one in a quorum.
+bool can_stand_in(const NodeReport* node, const ServiceReport& service) {
+  const auto refuses_data = [](const ResourceUsage& usage) {
+    return usage.is_full && usage.resource != Resource::connections && usage.resource != Resource::client_memory;
+  };
+  const ServiceReport* const its = node == nullptr ? nullptr : node->find_service(service);
+  return its == nullptr || (!its->is_in_repair && std::ranges::none_of(node->resources, refuses_data));
+}
+
 }  // namespace
 
 std::string reachable_text(std::size_t reachable, std::size_t members, std::size_t needed) {
@@ -89,6 +122,7 @@ ClusterSummary::ClusterSummary(std::vector<NodeReport> reports) : reports_(std::
   // Put the reports of refused members last. They may have lost their data and elected a leader among themselves, and
   // that leader must not be taken for the cluster's.
   std::ranges::stable_partition(reports_, [this](const NodeReport& node) { return !refusals_.contains(node.self); });
+  find_partitions();
   find_services();
   for (ServiceSummary& service : services_) {
     count_members(service);
@@ -113,6 +147,59 @@ void ClusterSummary::find_refusals() {
       } else if (cause != nullptr && (is_outsider || peer.node != reports_.front().self)) {
         refusals_.emplace(is_outsider ? node.self : peer.node, cause);
       }
+    }
+  }
+}
+
+/// Takes the members to which a chain of links leads out of `unvisited`. A link works unless one of its ends denies it.
+std::set<NodeId> ClusterSummary::part_of(NodeId member, std::set<NodeId>& unvisited) const {
+  const auto state_of_link = [](const NodeReport* from, NodeId to) -> std::optional<bool> {
+    const PeerReport* const peer = from == nullptr ? nullptr : find_sorted_peer(*from, to);
+    return peer == nullptr ? std::nullopt : std::optional(peer->is_linked);
+  };
+  std::set<NodeId> part{member};
+  unvisited.erase(member);
+  for (std::vector<NodeId> next{member}; !next.empty();) {
+    const NodeId one = next.back();
+    next.pop_back();
+    const NodeReport* const report = report_of(one);
+    for (const NodeId other : std::set(unvisited)) {
+      const std::optional<bool> there = state_of_link(report, other);
+      const std::optional<bool> back = state_of_link(report_of(other), one);
+      if ((there || back) && there.value_or(true) && back.value_or(true)) {
+        unvisited.erase(other);
+        part.insert(other);
+        next.push_back(other);
+      }
+    }
+  }
+  return part;
+}
+
+/// Of parts with equally many voters, the one with the most up-to-date report is the main part.
+void ClusterSummary::find_partitions() {
+  if (reports_.size() == 1) {
+    return;
+  }
+  const consensus::Membership& members = reports_.front().services.front().membership;
+  std::set<NodeId> unvisited;
+  for (const NodeId member : members.all_nodes()) {
+    if (is_up(member)) {
+      unvisited.insert(member);
+    }
+  }
+  std::vector<std::set<NodeId>> parts;
+  for (const NodeReport& node : reports_) {
+    if (unvisited.contains(node.self)) {
+      parts.push_back(part_of(node.self, unvisited));
+    }
+  }
+  const auto main = std::ranges::max_element(parts, {}, [&members](const std::set<NodeId>& part) {
+    return std::ranges::count_if(part, [&members](NodeId member) { return members.is_voter(member); });
+  });
+  for (auto part = parts.begin(); part != parts.end(); ++part) {
+    if (part != main) {
+      partitioned_.insert(part->begin(), part->end());
     }
   }
 }
@@ -149,18 +236,16 @@ void ClusterSummary::count_members(ServiceSummary& service) const {
     return its != nullptr && its->is_hosted && its->first_group == best.first_group;
   };
   for (const NodeId member : best.membership.all_nodes()) {
-    if (is_up(member) && !runs_it(report_of(member))) {
+    if (takes_part(member) && !runs_it(report_of(member))) {
       service.idle.push_back(member);
     } else if (best.membership.is_voter(member)) {
-      (is_up(member) ? service.working : service.down).push_back(member);
+      (takes_part(member) ? service.working : service.down).push_back(member);
     }
   }
   service.has_quorum = is_quorum(best, service.working);
-  service.survives_failure = service.has_quorum && std::ranges::all_of(service.working, [&](NodeId next) {
-                               std::vector<NodeId> rest = service.working;
-                               std::erase(rest, next);
-                               return is_quorum(best, rest);
-                             });
+  std::vector<NodeId> reliable = service.working;
+  std::erase_if(reliable, [&](NodeId member) { return !can_stand_in(report_of(member), best); });
+  service.tolerated_failures = count_spare_voters(best, reliable);
 }
 
 std::vector<NodeId> ClusterSummary::members_that(const std::function<bool(const NodeReport&)>& condition) const {

@@ -4,11 +4,13 @@
 //
 // Invariants:
 //   1. A member is up if it has reported or is linked to a member that has, and the others do not refuse it.
-//   2. A member that is up counts for a service, unless its own report says that it does not run the service.
+//   2. A member that is up is partitioned if no chain of links connects it to the part with the most voters.
+//   3. Any other member that is up counts for a service, unless its own report says that it does not run the service.
 // A pure value. It points into its own reports, so it can be moved but not copied.
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,11 +25,12 @@ namespace quorate::health {
 /// The cluster-wide state of one service.
 struct ServiceSummary {
   const ServiceReport* report = nullptr;  ///< the report of the member with the most up-to-date view
-  std::vector<NodeId> working{};          ///< the voters that are up and run the service
-  std::vector<NodeId> down{};             ///< the voters that are not up
+  std::vector<NodeId> working{};          ///< the voters that take part and run the service
+  std::vector<NodeId> down{};             ///< the voters that are not up, or partitioned
   std::vector<NodeId> idle{};  ///< members that are up, but do not run the service or use incompatible settings
   bool has_quorum = false;
-  bool survives_failure = false;  ///< the service keeps a quorum whichever voter fails next
+  /// The service keeps a quorum if any so many more voters fail. With weights, this is a lower bound.
+  std::size_t tolerated_failures = 0;
 
   [[nodiscard]] bool is_available() const {
     return report->is_hosted && (report->needs_leader ? !report->leader.is_none() : has_quorum);
@@ -59,6 +62,8 @@ class ClusterSummary {
   /// The reason why the other members refuse links from `member`; null if they do not.
   [[nodiscard]] const RefusalCause* refusal_of(NodeId member) const;
   [[nodiscard]] bool is_up(NodeId member) const;
+  [[nodiscard]] bool is_partitioned(NodeId member) const { return partitioned_.contains(member); }
+  [[nodiscard]] bool takes_part(NodeId member) const { return is_up(member) && !is_partitioned(member); }
   [[nodiscard]] bool is_quarantined(NodeId member) const;
   [[nodiscard]] std::string name_of(NodeId member) const;
   /// Lists the members' names, such as "n1 and n2".
@@ -77,6 +82,8 @@ class ClusterSummary {
 
  private:
   void find_refusals();
+  [[nodiscard]] std::set<NodeId> part_of(NodeId member, std::set<NodeId>& unvisited) const;
+  void find_partitions();
   void find_services();
   void count_members(ServiceSummary& service) const;
 
@@ -84,6 +91,7 @@ class ClusterSummary {
   std::vector<ServiceSummary> services_;
   std::vector<NodeId> members_;
   std::map<NodeId, const RefusalCause*> refusals_;
+  std::set<NodeId> partitioned_;
 };
 
 }  // namespace quorate::health

@@ -114,8 +114,8 @@ void add_history_findings(const ClusterSummary& summary, std::vector<Finding>& f
     }
   }
   std::erase_if(findings, [&causes](const Finding& finding) {
-    const bool is_symptom =
-        finding.kind == "member_silent" || finding.kind == "not_ready" || finding.kind == "link_missing";
+    const bool is_absence = finding.kind == "member_silent" || finding.kind == "member_partitioned";
+    const bool is_symptom = is_absence || finding.kind == "not_ready" || finding.kind == "link_missing";
     return is_symptom && std::ranges::count(causes, finding.member, &Finding::member) != 0;
   });
   if (std::optional<Finding> newest = causes.empty() ? std::nullopt : find_newest_disk(summary)) {

@@ -200,8 +200,15 @@ TEST_F(RulesTest, each_refusal_of_a_link_has_its_own_finding) {
 TEST_F(RulesTest, a_member_without_links_is_named_with_the_reason_and_not_its_peers) {
   cut_off_third({"certificate has expired"});
   node(3).not_ready = "it waits";
+  ASSERT_EQ(kinds(), "member_partitioned");
+  EXPECT_EQ(first().headline, "member n3 is partitioned from the other members: certificate has expired");
+  EXPECT_EQ(first().impact, "2 of 3 members reachable, 2 needed: if one more fails, nothing can be written");
+}
+
+TEST_F(RulesTest, one_missing_link_is_no_partition) {
+  unlink(3, 2, {"timed out"});
   ASSERT_EQ(kinds(), "link_missing");
-  EXPECT_EQ(first().headline, "member n3 has no connection to n1 and n2: certificate has expired");
+  EXPECT_EQ(first().headline, "member n2 has no connection to n3: timed out");
 }
 
 TEST_F(RulesTest, a_voter_that_never_started_leaves_no_reserve) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "node/health/absence.h"
 #include "node/health/evaluation.h"
 #include "node/health/link_refusals.h"
 #include "node/health/resource_findings.h"
@@ -15,14 +16,15 @@
 namespace quorate::health {
 namespace {
 
-/// The service that is most affected by the loss of the member. Null if the member is a voter in no service.
-const ServiceSummary* weakest_service(const ClusterSummary& summary, NodeId member) {
+/// The service that is most affected by the loss of the members. Null if they are voters in no service.
+const ServiceSummary* weakest_service(const ClusterSummary& summary, const std::vector<NodeId>& members) {
   const auto strength = [](const ServiceSummary& service) {
-    return std::pair(service.has_quorum, service.survives_failure);
+    return std::pair(service.has_quorum, service.tolerated_failures);
   };
   const ServiceSummary* weakest = nullptr;
   for (const ServiceSummary& service : summary.services()) {
-    if (service.report->membership.is_voter(member) && (weakest == nullptr || strength(service) < strength(*weakest))) {
+    const auto votes = [&service](NodeId member) { return service.report->membership.is_voter(member); };
+    if (std::ranges::any_of(members, votes) && (weakest == nullptr || strength(service) < strength(*weakest))) {
       weakest = &service;
     }
   }
@@ -31,23 +33,12 @@ const ServiceSummary* weakest_service(const ClusterSummary& summary, NodeId memb
 
 Finding explain_absence(const ClusterSummary& summary, NodeId member) {
   const std::string name = summary.name_of(member);
-  const ServiceSummary* service = weakest_service(summary, member);
   const ServiceSummary& first = summary.services().front();
   const PeerReport* peer = summary.peer_of(member);
-  std::string impact;
-  if (service == nullptr) {
-    impact = "it does not count toward the quorum";
-  } else if (service == &first) {
-    impact = describe_fault_tolerance(first);
-  } else {
-    impact = service->report->name + ": " + describe_fault_tolerance(*service);
-  }
   Finding finding{.kind = "member_silent",
                   .headline = unreachable_headline(name) + cause_of(peer),
-                  .impact = std::move(impact),
-                  .advice =
-                      "start it, or restore its network connectivity; if its disk is lost, replace it: "
-                      "docs/operating/membership.md#lost-disk",
+                  .impact = describe_loss_of(summary, {member}),
+                  .advice = "check its process, its network and its certificate; `quorate doctor` names the cause",
                   .resolved_message = "member " + name + " is reachable again",
                   .member = member,
                   .is_server_advice = true};
@@ -68,25 +59,24 @@ Finding explain_absence(const ClusterSummary& summary, NodeId member) {
         "start it, with --initial-cluster-state=existing if it was added later. If it is running, check its "
         "log, and that it listens at " +
         peer->urls + ". Or remove it: `quorate member remove`";
-    finding.urgency = service == nullptr ? Urgency::later : Urgency::soon;
+    finding.urgency = weakest_service(summary, {member}) == nullptr ? Urgency::later : Urgency::soon;
   }
   return finding;
 }
 
-/// Finds pairs of members that are both up but not connected. It is enough that one of the two reports the missing
-/// link.
+/// Finds pairs of members that both take part but have no link. It is enough that one of the two reports that.
 std::set<std::pair<NodeId, NodeId>> find_cut_links(const ClusterSummary& summary) {
   std::map<NodeId, bool> known;  // a search for each link would take cubic time
-  const auto is_up = [&](NodeId member) {
+  const auto takes_part = [&](NodeId member) {
     if (!known.contains(member)) {
-      known[member] = summary.is_up(member);
+      known[member] = summary.takes_part(member);
     }
     return known[member];
   };
   std::set<std::pair<NodeId, NodeId>> pairs;
   for (const NodeReport& node : summary.reports()) {
     for (const PeerReport& peer : node.peers) {
-      if (!peer.is_linked && is_up(node.self) && is_up(peer.node)) {
+      if (!peer.is_linked && takes_part(node.self) && takes_part(peer.node)) {
         pairs.insert(std::minmax(node.self, peer.node));
       }
     }
@@ -99,7 +89,7 @@ std::string cause_of_cut(const ClusterSummary& summary, NodeId member) {
   for (const NodeReport& node : summary.reports()) {
     for (const PeerReport& peer : node.peers) {
       const bool involves_member = node.self == member || peer.node == member;
-      if (involves_member && summary.is_up(peer.node) && !cause_of(&peer).empty()) {
+      if (involves_member && summary.takes_part(peer.node) && !cause_of(&peer).empty()) {
         return cause_of(&peer);
       }
     }
@@ -236,7 +226,7 @@ void evaluate_readiness(const ClusterSummary& summary, NodeId member, std::vecto
     return finding.member == member && (finding.kind == "link_missing" || finding.kind == "log_in_repair");
   });
   const std::string reason = unready_reason(summary, member);
-  if (!reason.empty() && summary.is_up(member) && !is_explained) {
+  if (!reason.empty() && summary.takes_part(member) && !is_explained) {
     findings.push_back(
         {.kind = "not_ready",
          .headline = "member " + summary.name_of(member) + " is not ready: " + reason,
@@ -280,11 +270,23 @@ void evaluate_node(const NodeReport& node, std::vector<Finding>& findings) {
 
 }  // namespace
 
+std::string describe_loss_of(const ClusterSummary& summary, const std::vector<NodeId>& members) {
+  const ServiceSummary* const service = weakest_service(summary, members);
+  if (service == nullptr) {
+    return members.size() == 1 ? "it does not count toward the quorum" : "they do not count toward the quorum";
+  }
+  const bool is_first = service == &summary.services().front();
+  return (is_first ? "" : service->report->name + ": ") + describe_fault_tolerance(*service);
+}
+
 void evaluate_members(const ClusterSummary& summary, std::vector<Finding>& findings) {
   std::map<NodeId, std::uint64_t> restarts = count_restarts(summary);
   for (const NodeId member : summary.members()) {
     if (!summary.is_up(member)) {
       findings.push_back(explain_absence(summary, member));
+    } else if (summary.is_partitioned(member)) {
+      findings.push_back(explain_absent_members(summary, {}, Absence::partitioned, {member}));
+      findings.back().impact = describe_loss_of(summary, {member});
     }
     evaluate_restarts(summary, member, restarts[member], findings);
   }

@@ -10,43 +10,17 @@
 namespace quorate::health {
 namespace {
 
-/// Returns a text and an endpoint. The text says which members still have the data, and what is lost if the others
-/// never return. The endpoint is that of the member with the newest data.
-std::pair<std::string, std::string> describe_survivors(const ClusterSummary& summary, const ServiceSummary& service) {
-  const std::vector<const NodeReport*> survivors = summary.survivors_of(service);
-  if (survivors.empty()) {
-    return {};
-  }
-  const NodeReport& newest = *survivors.front();
-  const ServiceReport& its = *newest.find_service(*service.report);
-  std::vector<std::string> names;
-  for (const NodeReport* node : survivors) {
-    names.push_back(summary.name_of(node->self));
-  }
-  std::ranges::sort(names);
-  const std::string who = survivors.size() == 1 ? "Only " + names.front() + " is reachable; it"
-                                                : list_of_names(names) + " are reachable; " + newest.name;
-  const std::string end = its.revision > 0 ? "revision " + std::to_string(its.revision)
-                                           : "log index " + std::to_string(its.last_entry.index.value());
-  return {". " + who + " has the data up to " + end +
-              ". If the other members are permanently lost, later writes are lost with them",
-          newest.endpoint};
-}
-
 Finding explain_lost_majority(const ClusterSummary& summary, const ServiceSummary& service) {
   const ServiceReport& report = *service.report;
-  const auto [survivors, endpoint] = describe_survivors(summary, service);
   Finding finding{.kind = "no_majority",
-                  .headline = report.name + " has no majority" + (report.needs_leader ? " and no leader: " : ": ") +
-                              service.count_text(),
+                  .headline = report.name + " has " + describe_outage(summary, service),
                   .impact = "its clients cannot write or make linearizable reads"};
   if (service.working.size() == 1 && service.idle.empty()) {
     finding.impact = summary.names_of(service.working) + " is cut off, or all others are down; " + finding.impact;
   }
-  finding.impact += survivors;
+  finding.impact += describe_survivors(summary, service);
   std::vector<std::string> steps;
   if (!service.idle.empty()) {
-    finding.headline += "; not running it: " + summary.names_of(service.idle);
     steps.push_back("start " + summary.names_of(service.idle) + " with " + report.start_hint);
   }
   std::vector<NodeId> silent;
@@ -66,8 +40,9 @@ Finding explain_lost_majority(const ClusterSummary& summary, const ServiceSummar
   finding.advice += ". Only if they are permanently lost: " + report.recovery_advice;
   finding.is_server_advice = report.is_server_advice;
   constexpr std::string_view kPlace = "ENDPOINT";
-  if (const std::size_t at = finding.advice.find(kPlace); at != std::string::npos && !endpoint.empty()) {
-    finding.advice.replace(at, kPlace.size(), endpoint);
+  const std::vector<const NodeReport*> survivors = summary.survivors_of(service);
+  if (const std::size_t at = finding.advice.find(kPlace); at != std::string::npos && !survivors.empty()) {
+    finding.advice.replace(at, kPlace.size(), survivors.front()->endpoint);
   }
   return finding;
 }
@@ -80,7 +55,7 @@ Finding explain_missing_leader(const ClusterSummary& summary, const ServiceSumma
   const bool may_be_idle = !sees_all && &service != &summary.services().front();
   return {
       .kind = "no_leader",
-      .headline = report.name + " has no leader: " + service.count_text(),
+      .headline = report.name + " has " + describe_outage(summary, service),
       .impact = "its clients cannot write or make linearizable reads",
       .advice = "no action is needed if an election has just begun. Otherwise check the logs of the other members: " +
                 (may_be_idle ? "were they started with " + report.start_hint + "? Run `quorate doctor` to check"
@@ -252,14 +227,42 @@ void evaluate_replica(const NodeReport& node, const ServiceReport& service, std:
 
 }  // namespace
 
+std::string describe_survivors(const ClusterSummary& summary, const ServiceSummary& service) {
+  const std::vector<const NodeReport*> survivors = summary.survivors_of(service);
+  if (survivors.empty()) {
+    return {};
+  }
+  const NodeReport& newest = *survivors.front();
+  const ServiceReport& its = *newest.find_service(*service.report);
+  std::vector<std::string> names;
+  for (const NodeReport* node : survivors) {
+    names.push_back(summary.name_of(node->self));
+  }
+  std::ranges::sort(names);
+  const std::string who = survivors.size() == 1 ? "Only " + names.front() + " is reachable; it"
+                                                : list_of_names(names) + " are reachable; " + newest.name;
+  const std::string end = its.revision > 0 ? "revision " + std::to_string(its.revision)
+                                           : "log index " + std::to_string(its.last_entry.index.value());
+  return ". " + who + " has the data up to " + end +
+         ". If the other members are permanently lost, later writes are lost with them";
+}
+
 std::string describe_fault_tolerance(const ServiceSummary& service) {
   const char* consequence = ": if one more fails, nothing can be written";
   if (!service.has_quorum) {
     consequence = ": nothing can be written";
-  } else if (service.survives_failure) {
+  } else if (service.tolerated_failures > 0) {
     consequence = ": the cluster continues to work";
   }
   return service.count_text() + consequence;
+}
+
+std::string describe_outage(const ClusterSummary& summary, const ServiceSummary& service) {
+  if (service.has_quorum) {
+    return "no leader: " + service.count_text();
+  }
+  return (service.report->needs_leader ? "no majority and no leader: " : "no majority: ") + service.count_text() +
+         (service.idle.empty() ? "" : "; not running it: " + summary.names_of(service.idle));
 }
 
 Finding explain_outage(const ClusterSummary& summary, const ServiceSummary& service) {

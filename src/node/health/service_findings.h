@@ -11,8 +11,13 @@ namespace quorate::health {
 
 void evaluate_service(const ClusterSummary& summary, const ServiceSummary& service, std::vector<Finding>& findings);
 
+/// The part of an outage's headline that follows "has", such as "no leader: 3 of 3 members reachable, 2 needed".
+[[nodiscard]] std::string describe_outage(const ClusterSummary& summary, const ServiceSummary& service);
 /// Returns the finding for a service that is unavailable although at least one member runs it.
 [[nodiscard]] Finding explain_outage(const ClusterSummary& summary, const ServiceSummary& service);
+/// Says which members still have the data, and what is lost if the others never return. It begins with ". ", or is
+/// empty.
+[[nodiscard]] std::string describe_survivors(const ClusterSummary& summary, const ServiceSummary& service);
 /// Describes the effect of one more member failing.
 [[nodiscard]] std::string describe_fault_tolerance(const ServiceSummary& service);
 

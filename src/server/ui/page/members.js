@@ -1,4 +1,4 @@
-// A one-sentence summary of the cluster's status, and a row for each member.
+// A row for each member, and since when the leader leads.
 
 import { $, bytes, cell, clock, list, make, orDash, rate, setRows, span, whole } from "./make.js";
 import { change } from "./ask.js";
@@ -6,44 +6,8 @@ import { load } from "./load.js";
 
 let before = null; // the previous cluster status
 let mayMove = false;
-let findings = 0;
 
 const nameOf = (cluster, id) => cluster.members.find((member) => member.id === id)?.name || id;
-
-/// A member that listens only on a Unix socket cannot be queried from here, so its peers' view of it is used instead.
-export const isUp = (member) => member.answers || (!member.can_be_asked && member.linked);
-
-/// True if the member is running but disconnected from the leader. Only a leader reports `match`.
-export const isPartitioned = (member) => member.answers && !member.linked && !member.quarantined && member.match !== undefined;
-
-/// Returns [severity, summary]. The severity is "good" only if there are no findings.
-function judge(cluster) {
-  const leader = nameOf(cluster, cluster.leader);
-  const silent = cluster.members.filter((member) => !isUp(member) && member.started && !member.linked).map((member) => member.name);
-  const up = `${cluster.reachable} of ${cluster.voters} voters are up (quorum: ${cluster.needed})`;
-  const [worst] = cluster.problems;
-  if (!cluster.leader) return ["bad", `No leader: writes are unavailable. ${up}.`];
-  if (worst?.urgency === "now") return ["bad", `${leader} is the leader, but ${worst.headline}.`];
-  if (silent.length && cluster.problems.some((one) => one.kind === "member_silent")) {
-    const risk = cluster.services.some((service) => !service.survives_failure) ? " One more failure would stop writes." : "";
-    return ["warn", `${leader} is the leader, but ${list(silent)} ${silent.length > 1 ? "are" : "is"} unreachable: ${up}.${risk}`];
-  }
-  if (worst) return ["warn", `${leader} is the leader, but ${worst.headline}.`];
-  if (findings) return ["warn", `${leader} is the leader, and all members are reachable. ${findings === 1 ? "One problem needs" : `${findings} problems need`} attention.`];
-  return ["good", `${leader} is the leader, and all members are reachable.`];
-}
-
-function showVerdict(cluster) {
-  const [kind, sentence] = judge(cluster);
-  $("state").className = kind;
-  if ($("verdict").textContent !== sentence) $("verdict").textContent = sentence;
-}
-
-/// `quorate doctor` checks more than member health, and is polled less often.
-export function noteFindings(count) {
-  findings = count;
-  if (before) showVerdict(before);
-}
 
 function reason(cluster) {
   if (!cluster.leader_since) return "";
@@ -52,13 +16,10 @@ function reason(cluster) {
   return `Leader ${since}, term ${cluster.term}.${cluster.leader_cause ? ` Election reason: ${cluster.leader_cause}.` : ""}`;
 }
 
-function stateOf(member) {
-  if (!member.started) return ["off", "never started"];
-  if (member.quarantined) return ["off", "quarantined"];
-  if (!isUp(member)) return ["off", member.linked ? "unreachable from here" : "down"];
-  if (isPartitioned(member)) return ["off", "partitioned"];
-  if (member.not_ready) return ["off", "not ready"];
-  return member.role === "leader" ? ["leads", "leader"] : ["", member.role === "voter" ? "follower" : member.role];
+/// The state of a member that works is its role.
+function kindOf(member) {
+  if (member.state === "leader") return "leads";
+  return /^(follower|voter|learner)/.test(member.state) ? "" : "off";
 }
 
 function lagOf(cluster, member) {
@@ -74,7 +35,7 @@ function linkTo(member) {
 }
 
 function row(cluster, member) {
-  const [kind, state] = stateOf(member);
+  const kind = kindOf(member);
   const busy = member.answers ? load.ofMember(member.id) : {};
   const share = (part, all) => (all ? make("span", { title: `of ${bytes(all)}` }, bytes(part), make("small", {}, ` (${Math.round((100 * part) / all)}%)`)) : orDash(part, bytes));
   const indexes = member.answers && `committed ${whole(member.commit)}, applied ${whole(member.applied)}, revision ${whole(member.revision)}`;
@@ -82,7 +43,7 @@ function row(cluster, member) {
     "tr",
     { class: kind, "data-member": member.name },
     make("th", { scope: "row" }, member.name),
-    cell("State", make("span", { class: "state" }, state)),
+    cell("State", make("span", { class: "state" }, member.state)),
     cell("Log", make("span", { title: indexes }, lagOf(cluster, member) || orDash(member.commit, (index) => `at ${whole(index)}`))),
     cell("Requests/s", orDash(busy.requests, rate)),
     cell("CPU", orDash(busy.cpu, (cores) => `${Math.round(cores * 100)}%`)),
@@ -129,7 +90,6 @@ $("move").addEventListener("submit", async (event) => {
 });
 
 export function showCluster(cluster) {
-  showVerdict(cluster);
   $("reason").textContent = reason(cluster);
   $("from").textContent = `served by ${nameOf(cluster, cluster.asked)}`;
   const members = cluster.members.toSorted((one, other) => one.name.localeCompare(other.name, "en", { numeric: true }));
@@ -147,5 +107,6 @@ export function showStale(text) {
   for (const state of document.querySelectorAll("td .state, .light")) state.textContent = "unknown";
   $("state").className = "bad";
   $("verdict").textContent = text;
+  $("tolerance").textContent = "";
   $("reason").textContent = before ? `Last updated at ${clock(before.at)}.` : "";
 }

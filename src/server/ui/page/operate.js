@@ -2,9 +2,9 @@
 
 import { $ } from "./make.js";
 import { ask, isLoggedIn, logIn, logOut } from "./ask.js";
-import { allowMoves, noteFindings, showCluster, showStale } from "./members.js";
+import { allowMoves, showCluster, showStale } from "./members.js";
 import { scrollToLinked } from "./links.js";
-import { showFindings } from "./findings.js";
+import { showDiagnosis, showVerdict } from "./findings.js";
 import { since, take } from "./hour.js";
 import { load } from "./load.js";
 import { showServices } from "./services.js";
@@ -27,25 +27,27 @@ const POLLS = [
   { every: 20000, ask: askFindings },
 ];
 
-let condition = ""; // the leader, the reachable members and the current problems
+let condition = ""; // the leader, the members' states and the current problems
+let diagnoses = 0; // the requests so far
 
 async function askCluster() {
   const cluster = { ...(await ask("cluster")), at: Date.now() };
   showCluster(cluster);
+  showVerdict();
   showServices(cluster);
   showMembers(cluster);
   noteLeader(cluster.leader);
-  const now = JSON.stringify([cluster.leader, cluster.problems.map((one) => one.kind), cluster.members.map((member) => member.answers)]);
+  const now = JSON.stringify([cluster.leader, cluster.problems.map((one) => one.kind), cluster.members.map((member) => member.state)]);
   if (now !== condition) {
-    condition = now;
     await askFindings();
+    condition = now;
   }
 }
 
 async function askFindings() {
-  const answer = await ask("findings");
-  showFindings(answer);
-  noteFindings(answer.findings.length);
+  const number = ++diagnoses;
+  const diagnosis = await ask("findings");
+  if (number === diagnoses) showDiagnosis(diagnosis); // else a later request has a newer one
 }
 
 function showHour(answer) {

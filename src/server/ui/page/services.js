@@ -3,7 +3,6 @@
 import { $, bytes, cell, count, draw, latency, list, make, orDash, rate, setRows, span } from "./make.js";
 import { leases } from "./hour.js";
 import { TREND_MS, load } from "./load.js";
-import { isPartitioned } from "./members.js";
 import { SERVICES, leaderCounts } from "./ranges.js";
 
 const MAX_LISTED_NODES = 5;
@@ -29,11 +28,11 @@ function describeRangeLeaders(service) {
   return nodes.length ? `leaders: ${nodes.map((node) => `${node.name}=${node.leaders}`).join(" ")}` : "available";
 }
 
-function row(service, partitioned) {
+function row(service) {
   const busy = load.ofService(service.name);
   const figures = service.name === "etcd" && leases !== null ? { ...busy.figures, leases } : busy.figures;
   const voters = service.voters && `${service.working} of ${service.voters} voters`;
-  const trouble = service.alarms ? count(service.alarms, "alarm") : partitioned && `${partitioned} partitioned`;
+  const trouble = service.alarms > 0 && count(service.alarms, "alarm");
   const state = !service.serves ? ["unavailable", voters]
     : Object.values(SERVICES).includes(service.name) ? [describeRangeLeaders(service), trouble || (service.working < service.voters && voters)]
     : [`leader ${service.leader}`, trouble || voters];
@@ -55,8 +54,7 @@ function row(service, partitioned) {
 }
 
 export function showServices(cluster) {
-  const partitioned = list(cluster.members.filter(isPartitioned).map((member) => member.name));
-  setRows($("service-rows"), cluster.services.map((service) => row(service, partitioned)));
+  setRows($("service-rows"), cluster.services.map(row));
   const missing = cluster.members.filter((member) => load.missing.includes(member.id)).map((member) => member.name);
   $("load-gaps").textContent = missing.length ? `These statistics exclude ${list(missing)} (older version, or not ready).` : "";
 }

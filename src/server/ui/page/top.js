@@ -16,5 +16,6 @@ export async function followTop() {
   $("top-note").textContent = top.error ? `Not available: ${top.error}`
     : top.errors.length ? `Some members are not included: ${top.errors.join("; ")}`
     : top.withheld?.length ? `Rows of ${top.withheld.join(", ")} are left out, because they need the right to a backup.`
+    : top.coverage ? `Note: ${top.coverage.replaceAll("`", "")}.`
     : rows.length ? "" : "No requests in the last seconds.";
 }

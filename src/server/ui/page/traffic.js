@@ -3,7 +3,6 @@
 
 import { $, make, whole } from "./make.js";
 import { ask } from "./ask.js";
-import { isPartitioned, isUp } from "./members.js";
 import { Ring } from "./ring.js";
 
 const TRAVEL_MS = 900;
@@ -28,14 +27,14 @@ export function showMembers(cluster) {
   members = cluster.members.toSorted((one, other) => one.name.localeCompare(other.name, "en", { numeric: true }));
   const nodes = Object.fromEntries(members.map((member, i) => [i + 1, {
     name: member.name,
-    up: isUp(member),
-    absence: member.started ? "unreachable" : "never started", // the process may still be running
+    up: !["never started", "down", "unreachable", "frozen"].includes(member.state),
+    absence: member.state,
     role: member.id === cluster.leader ? "leader" : member.votes ? "follower" : "learner",
     term: `${member.term ?? 0}`,
     memory: { state: "", log: [] },
   }]));
   const leader = members.findIndex((member) => member.id === cluster.leader) + 1;
-  const cut = members.flatMap((member, i) => (isPartitioned(member) ? [[leader, i + 1]] : []));
+  const cut = members.flatMap((member, i) => (member.state === "partitioned" && leader > 0 && leader !== i + 1 ? [[leader, i + 1]] : []));
   ring.draw({ count: members.length, cut, slow: [], nodes }, null, () => 0);
 }
 

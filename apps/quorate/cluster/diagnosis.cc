@@ -1,21 +1,16 @@
-#include "cluster/health_evaluation.h"
+#include "cluster/diagnosis.h"
 
 #include <algorithm>
 #include <string>
 #include <utility>
 
 #include "base/name_list.h"
+#include "cluster/warnings.h"
 #include "etcd/hosting/health_findings.h"
-#include "node/health/evaluation.h"
-#include "node/health/link_refusals.h"
+#include "ranges/admin/blocker_text.h"
 
 namespace quorate {
 namespace {
-
-bool is_endpoint_of(const v1::MemberDescription& member, const std::string& endpoint) {
-  return std::ranges::any_of(member.client_urls(),
-                             [&](const std::string& url) { return endpoint_of_url(url) == endpoint; });
-}
 
 /// Builds a health report for a node that did not send one, because it is still catching up.
 /// The report covers only the etcd API.
@@ -92,28 +87,51 @@ std::vector<health::NodeReport> reports_of(const MembershipView& view, const std
   return reports;
 }
 
-/// Reports a member that did not respond to this client, and why the query failed. The health rules cannot do this,
-/// because they see only the connections between members.
-void check_silent_member(const v1::MemberDescription& member, const std::vector<NodeResponse>& responses,
-                         ClusterHealth& health) {
-  const auto failed = std::ranges::find_if(responses, [&member](const NodeResponse& response) {
-    return !response.view && is_endpoint_of(member, response.endpoint);
-  });
-  const std::string reason = failed == responses.end() ? "" : ": " + failed->view.error().without_advice();
-  const std::string silent = health::unreachable_headline(member.name());
-  if (health.summary.is_up(NodeId(member.id()))) {
-    health.findings.push_back({.kind = "client_url_unreachable",
-                               .headline = silent + reason + " (but other members are connected to it)",
-                               .impact = "the member is running, but clients that use this address cannot connect",
-                               .advice = "check --advertise-client-urls of " + member.name() +
-                                         ", and the network path from here to that address"});
+bool has_expired(std::optional<std::chrono::seconds> validity) { return validity && validity->count() <= 0; }
+
+health::Reply reply_of(const NodeResponse& response, const MemberProbe& probe) {
+  if (response.view || response.view.error().is_refusal()) {
+    return health::Reply::received;
   }
-  const std::string link = health::cause_of(health.summary.peer_of(NodeId(member.id())));
-  for (Finding& finding : health.findings) {
-    if (finding.kind == "member_silent" && finding.member == NodeId(member.id()) && failed != responses.end()) {
-      finding.headline = silent + reason + (link.empty() ? "" : " (its peer URL" + link + ")");
-    }
+  const ErrorCode code = response.view.error().code;
+  if (code == ErrorCode::connection_refused) {
+    return health::Reply::no_listener;
   }
+  if (code == ErrorCode::no_response && response.has_timed_out) {
+    return health::Reply::silence;
+  }
+  return has_expired(probe.certificate_validity) ? health::Reply::certificate_expired : health::Reply::unknown;
+}
+
+health::Contact contact_with(const v1::MemberDescription& member, const ClusterObservations& observed) {
+  static const MemberProbe kNoProbe;
+  const auto found = observed.probes.find(member.id());
+  const MemberProbe& probe = found == observed.probes.end() ? kNoProbe : found->second;
+  health::Contact contact{.has_expired_peer_certificate = has_expired(probe.peer_certificate_validity)};
+  const NodeResponse* const response = result_of(observed.responses, member);
+  if (response == nullptr) {
+    contact.error = can_be_queried(member) ? "another member responds at its client URL" : "";
+  } else if (response->view || can_be_queried(member)) {
+    contact.reply = reply_of(*response, probe);
+    contact.endpoint = response->endpoint;
+    contact.error = response->view ? "" : response->view.error().without_advice();
+  }
+  return contact;
+}
+
+std::vector<health::PlacedGroups> placed_ranges(const RangeLayout& layout, const health::ClusterSummary& summary) {
+  const auto lacks_replicas = [](const health::ServiceSummary& service) {
+    return std::ranges::any_of(service.report->alarms, [](const Finding& alarm) {
+      return alarm.kind == "ranges_few_replicas" || alarm.kind == "ranges_no_majority";
+    });
+  };
+  std::vector<health::PlacedGroups> all = layout.key_spaces;
+  for (health::PlacedGroups& groups : all) {
+    groups.lacks_replicas = std::ranges::any_of(summary.services(), lacks_replicas);
+    groups.symptoms = {"ranges_no_majority", "ranges_no_leader", "ranges_lost_child", "ranges_few_replicas",
+                       "node_dead"};
+  }
+  return all;
 }
 
 void check_endpoint(const MembershipView& view, const std::vector<NodeResponse>& responses,
@@ -164,31 +182,45 @@ void check_endpoint(const MembershipView& view, const std::vector<NodeResponse>&
 
 }  // namespace
 
-const NodeResponse* response_of(const std::vector<NodeResponse>& responses, std::uint64_t member) {
-  const auto found = std::ranges::find_if(responses, [member](const NodeResponse& response) {
-    return response.view && response.view->node.id() == member;
-  });
-  return found == responses.end() ? nullptr : &*found;
-}
-
-bool can_be_queried(const v1::MemberDescription& member) {
-  return !std::ranges::all_of(member.client_urls(), [](const std::string& url) { return url.starts_with("unix"); });
-}
-
-ClusterHealth evaluate_health(const std::vector<NodeResponse>& responses) {
-  const MembershipView& view = *best_view(responses);
-  ClusterHealth health{.summary = health::ClusterSummary(reports_of(view, responses)), .findings = {}};
-  health.findings = health::evaluate(health.summary);
+ClusterDiagnosis diagnose_cluster(const ClusterObservations& observed) {
+  const MembershipView& view = *best_view(observed.responses);
+  health::ClusterSummary summary(reports_of(view, observed.responses));
+  health::Evidence evidence{.placed = placed_ranges(observed.ranges, summary),
+                            .warnings = find_warnings(observed, summary),
+                            .warning_kinds = {std::string(ranges::kBlockedFinding)}};
   for (const v1::MemberDescription& member : view.members) {
-    if (response_of(responses, member.id()) == nullptr && can_be_queried(member)) {
-      check_silent_member(member, responses, health);
-    }
+    evidence.contacts[NodeId(member.id())] = contact_with(member, observed);
   }
-  for (const NodeResponse& response : responses) {
-    check_endpoint(view, responses, response, health.findings);
+  for (const auto& [name, zone] : observed.ranges.zones) {
+    evidence.zones[name] = zone.members;
   }
-  sort_by_urgency(health.findings);
-  return health;
+  for (const NodeResponse& response : observed.responses) {
+    check_endpoint(view, observed.responses, response, evidence.faults);
+  }
+  return {health::diagnose(summary, evidence), std::move(summary)};
+}
+
+std::string state_of_member(const ClusterObservations& observed, const ClusterDiagnosis& diagnosis,
+                            const MembershipView& view, const v1::MemberDescription& member) {
+  const NodeId id(member.id());
+  if (diagnosis.summary.is_quarantined(id)) {
+    return "quarantined";
+  }
+  if (diagnosis.summary.refusal_of(id) != nullptr) {
+    return "refused";
+  }
+  if (const auto absence = diagnosis.absences.find(id); absence != diagnosis.absences.end()) {
+    return member.name().empty() ? "never started" : std::string(health::state_name(absence->second));
+  }
+  const NodeResponse* const response = response_of(observed.responses, member.id());
+  if (response == nullptr && can_be_queried(member)) {
+    return "no answer";
+  }
+  if (response != nullptr && !response->view->node.not_ready().empty()) {
+    return "not ready";
+  }
+  const std::string role = role_of(view, member);
+  return role == "voter" && view.needs_leader() ? "follower" : role;
 }
 
 }  // namespace quorate

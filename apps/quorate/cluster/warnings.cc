@@ -1,4 +1,4 @@
-#include "doctor/cluster_findings.h"
+#include "cluster/warnings.h"
 
 #include <algorithm>
 #include <cstdio>
@@ -6,12 +6,9 @@
 #include <set>
 #include <utility>
 
-#include "admin/member_set.h"
 #include "base/text.h"
-#include "cluster/health_evaluation.h"
 #include "cluster/metrics_text.h"
 #include "env/address.h"
-#include "net/client/tcp_connect.h"
 #include "node/health/bottleneck_findings.h"
 #include "node/health/election_findings.h"
 #include "node/health/host_findings.h"
@@ -41,17 +38,16 @@ class ClusterChecker {
  public:
   ClusterChecker(const ClusterObservations& observed, const MembershipView& view) : observed_(observed), view_(view) {}
 
-  [[nodiscard]] std::vector<Finding> run() {
-    ClusterHealth cluster = evaluate_health(observed_.responses);
-    findings_ = std::move(cluster.findings);
-    health::evaluate_version_hold(cluster.summary, view_.node.cluster_version(), findings_);
-    health::evaluate_hosts(cluster.summary, findings_);
-    health::evaluate_elections(cluster.summary, findings_);
-    health::evaluate_bottlenecks(cluster.summary, findings_);
+  [[nodiscard]] std::vector<Finding> run(const health::ClusterSummary& summary) {
+    health::evaluate_version_hold(summary, view_.node.cluster_version(), findings_);
+    health::evaluate_hosts(summary, findings_);
+    health::evaluate_elections(summary, findings_);
+    health::evaluate_bottlenecks(summary, findings_);
     check_peer_urls();
     check_client_urls();
     check_voters();
     check_tree();
+    check_replaced_etcd();
     compare_members();
     for (const v1::MemberDescription& member : view_.members) {
       if (const NodeResponse* response = response_of(observed_.responses, member.id())) {
@@ -63,7 +59,6 @@ class ClusterChecker {
         check_certificate(member);
       }
     }
-    sort_by_urgency(findings_);
     return std::move(findings_);
   }
 
@@ -72,6 +67,7 @@ class ClusterChecker {
   void check_client_urls();
   void check_voters();
   void check_tree();
+  void check_replaced_etcd();
   void compare_members();
   void check_database(const v1::MemberDescription& member, const v1::NodeDescription& node);
   void check_process(const v1::MemberDescription& member);
@@ -101,15 +97,14 @@ class ClusterChecker {
 /// Reports unreachable peer URLs. If none is reachable from here, assumes a private network and reports nothing.
 void ClusterChecker::check_peer_urls() {
   const bool reaches_one = std::ranges::any_of(view_.members, [this](const v1::MemberDescription& member) {
-    return observed_.probes.contains(member.id()) && probe(member).peer_url_error.empty();
+    return probe(member).peer_url_error == std::string();
   });
   for (const v1::MemberDescription& member : view_.members) {
-    if (reaches_one && !probe(member).peer_url_error.empty()) {
+    if (const std::string error = probe(member).peer_url_error.value_or(""); reaches_one && !error.empty()) {
       findings_.push_back(
           {.urgency = Urgency::soon,
            .kind = "peer_url_unreachable",
-           .headline = "cannot connect to the peer URL of member " + view_.label(member.id()) + ": " +
-                       probe(member).peer_url_error,
+           .headline = "cannot connect to the peer URL of member " + view_.label(member.id()) + ": " + error,
            .impact = "existing connections still work, but peers may be unable to reconnect after a restart",
            .advice = "run `quorate member update " + view_.label(member.id()) +
                      " PEER-URL` with an address from its --listen-peer-urls"});
@@ -202,6 +197,16 @@ void ClusterChecker::check_tree() {
                            .advice = "keep it running, and add a member to take over its weight: `quorate member add`, "
                                      "then `quorate member promote`"});
     }
+  }
+}
+
+void ClusterChecker::check_replaced_etcd() {
+  for (const std::string& url : observed_.running_etcd_urls) {
+    findings_.push_back({.urgency = Urgency::now,
+                         .kind = "etcd_running",
+                         .headline = "the etcd that this cluster has replaced answers at " + url,
+                         .impact = "its clients may get old data, and it may take a port when a member restarts",
+                         .advice = "stop it, and disable its service or remove its manifest"});
   }
 }
 
@@ -366,17 +371,8 @@ void ClusterChecker::check_certificate(const v1::MemberDescription& member) {
 
 }  // namespace
 
-std::string metrics_target(bool is_leader) {
-  return std::string(
-             "/metrics?nonzero=process_open_fds,process_max_fds,quorate_election_timeout_seconds,"
-             "quorate_heartbeat_interval_seconds,quorate_log_damaged_places,quorate_groups_in_repair,"
-             "etcd_network_peer_received_failures_total") +
-         (is_leader ? ",etcd_network_peer_round_trip_time_seconds" : "");
-}
-
-std::vector<Finding> examine_cluster(const ClusterObservations& observed) {
-  const MembershipView* view = best_view(observed.responses);
-  return view == nullptr ? std::vector<Finding>() : ClusterChecker(observed, *view).run();
+std::vector<Finding> find_warnings(const ClusterObservations& observed, const health::ClusterSummary& summary) {
+  return ClusterChecker(observed, *best_view(observed.responses)).run(summary);
 }
 
 }  // namespace quorate
