@@ -131,6 +131,8 @@ foreach(protocol IN LISTS other_protocols)
   step(${protocol}/nemesis all LONG ${nemesis} --consensus ${protocol})
 endforeach()
 
+step(diagnosis all LONG NEEDS build/server RUN run_pytest tests/system/diagnosis)
+
 foreach(part history growth bank)
   step(ranges/${part} gate LONG NEEDS build/server build/go-clients RUN ${python} tests/system/ranges/run.py --quick ${part})
 endforeach()
