@@ -15,11 +15,11 @@ namespace quorate::env {
 /// The CPU that a node's clients have left free lately. The default paces nothing.
 struct Headroom {
   bool has_clients = false;
-  bool lacks_space = false;  ///< its disk or its memory is about to be full
-  bool has_turn = true;      ///< see has_turn()
-  double cores = 1;          ///< that the process may use
-  double idle_cores = 0;     ///< of those
-  double idle_loop = 0;      ///< the part of the time in which the loop does not run, from 0 to 1
+  bool lacks_space = false;   ///< its disk or its memory is about to be full
+  bool has_time_slot = true;  ///< see has_time_slot()
+  double cores = 1;           ///< that the process may use
+  double idle_cores = 0;      ///< of those
+  double idle_loop = 0;       ///< the part of the time in which the loop does not run, from 0 to 1
 };
 
 enum class BackgroundWork : std::uint8_t {
@@ -46,8 +46,8 @@ inline constexpr double kAwaited = 0.5;
 [[nodiscard]] Duration pause_after(Duration took, double share);
 
 /// Members take turns with work that they can postpone, so that a quorum stays fast. `rank` is this member's position
-/// among `members`, by id and from 0. The turns follow the wall clock, so no member depends on another. Clocks that
-/// differ only let turns overlap.
-[[nodiscard]] bool has_turn(std::size_t rank, std::size_t members, WallTime now);
+/// among `members`, by id and from 0. The time slots follow the wall clock, so no member depends on another. Clocks
+/// that differ only let slots overlap.
+[[nodiscard]] bool has_time_slot(std::size_t rank, std::size_t members, WallTime now);
 
 }  // namespace quorate::env

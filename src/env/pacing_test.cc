@@ -34,7 +34,7 @@ TEST(Pacing, TheFloorShrinksWithACpuLimit) {
 
 TEST(Pacing, ANodeWithoutClientsPacesNothing) {
   for (const BackgroundWork work : kAllWork) {
-    EXPECT_EQ(share_of(work, {.has_turn = false}), kFullSpeed);
+    EXPECT_EQ(share_of(work, {.has_time_slot = false}), kFullSpeed);
   }
 }
 
@@ -47,7 +47,7 @@ TEST(Pacing, ABacklogRaisesTheFloorUpToFullSpeed) {
 TEST(Pacing, AFillingDiskComesFirst) {
   Headroom headroom = kOverloaded;
   headroom.lacks_space = true;
-  headroom.has_turn = false;
+  headroom.has_time_slot = false;
   EXPECT_EQ(share_of(history_compaction, headroom), kFullSpeed);
   EXPECT_EQ(share_of(file_compaction, headroom), kFullSpeed);
   EXPECT_EQ(share_of(flush, headroom), kFullSpeed);
@@ -59,12 +59,12 @@ TEST(Pacing, AGroupWithoutRedundancyComesBeforeOtherWork) {
   EXPECT_EQ(share_of(repair, kOverloaded), 4 * share_of(transfer, kOverloaded));
 }
 
-TEST(Pacing, OnlyWorkThatCanBePostponedWaitsForItsTurn) {
+TEST(Pacing, OnlyWorkThatCanBePostponedWaitsForItsTimeSlot) {
   Headroom headroom = kHalfIdle;
-  headroom.has_turn = false;
+  headroom.has_time_slot = false;
   for (const BackgroundWork work : kAllWork) {
-    const bool takes_turns = work == history_compaction || work == file_compaction || work == upkeep;
-    EXPECT_EQ(share_of(work, headroom), takes_turns ? kMinShare : share_of(work, kHalfIdle));
+    const bool can_wait = work == history_compaction || work == file_compaction || work == upkeep;
+    EXPECT_EQ(share_of(work, headroom), can_wait ? kMinShare : share_of(work, kHalfIdle));
   }
 }
 
@@ -75,17 +75,17 @@ TEST(Pacing, APauseKeepsAThreadAtItsShare) {
   EXPECT_EQ(pause_after(10s, kMinShare), 500ms);
 }
 
-TEST(Pacing, OnlyAMinorityHasItsTurnAndNoMemberWaitsLong) {
+TEST(Pacing, OnlyAMinorityHasItsTimeSlotAndNoMemberWaitsLong) {
   for (std::size_t members = 1; members <= 12; ++members) {
-    std::array<std::int64_t, 12> last_turn_s{};
+    std::array<std::int64_t, 12> last_slot_s{};
     for (std::int64_t second = 0; second < 100; ++second) {
       std::size_t working = 0;
       for (std::size_t rank = 0; rank < members; ++rank) {
-        if (has_turn(rank, members, WallTime{1000 * second})) {
+        if (has_time_slot(rank, members, WallTime{1000 * second})) {
           ++working;
-          last_turn_s[rank] = second;
+          last_slot_s[rank] = second;
         }
-        EXPECT_LE(second - last_turn_s[rank], 20) << members;
+        EXPECT_LE(second - last_slot_s[rank], 20) << members;
       }
       EXPECT_TRUE(working == 1 || (members > 5 && 2 * working < members)) << members;
     }

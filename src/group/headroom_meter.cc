@@ -48,7 +48,7 @@ void HeadroomMeter::measure() {
   const bool was_idle = period > 3 * kLoadPeriod;  // steady requests would have ended the period sooner
   headroom_.has_clients = !was_idle && request_rate >= kMinClientRequestsPerSecond;
   headroom_.lacks_space = situation_.lacks_space;
-  headroom_.has_turn = env::has_turn(situation_.rank, situation_.members, clock_.wall());
+  headroom_.has_time_slot = env::has_time_slot(situation_.rank, situation_.members, clock_.wall());
   measure_cpu(seconds);
   records_.set_headroom(headroom_);
 }

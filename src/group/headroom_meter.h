@@ -19,7 +19,7 @@ namespace quorate::group {
 
 class HeadroomMeter {
  public:
-  /// What the host knows about this node and its peers.
+  /// The facts that only the host has.
   struct Situation {
     std::size_t rank = 0;     ///< among `members`, by id
     std::size_t members = 1;  ///< this node, and those to which it has a link

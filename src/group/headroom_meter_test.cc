@@ -90,10 +90,10 @@ TEST_F(HeadroomMeterTest, ANodeWithoutClientsReadsNoCpuTimes) {
   EXPECT_FALSE(run(1, {.requests = 0}).has_clients);
 }
 
-TEST_F(HeadroomMeterTest, TheTurnFollowsTheWallClock) {
-  EXPECT_FALSE(run(4, {}).has_turn);
-  EXPECT_TRUE(run(5, {}).has_turn);
-  EXPECT_FALSE(run(5, {}).has_turn);
+TEST_F(HeadroomMeterTest, TheTimeSlotFollowsTheWallClock) {
+  EXPECT_FALSE(run(4, {}).has_time_slot);
+  EXPECT_TRUE(run(5, {}).has_time_slot);
+  EXPECT_FALSE(run(5, {}).has_time_slot);
 }
 
 TEST_F(HeadroomMeterTest, ATransferGetsTheRateOfItsShare) {

@@ -103,20 +103,20 @@ health::Reply reply_of(const NodeResponse& response, const MemberProbe& probe) {
   return has_expired(probe.certificate_validity) ? health::Reply::certificate_expired : health::Reply::unknown;
 }
 
-health::Contact contact_with(const v1::MemberDescription& member, const ClusterObservations& observed) {
+health::QueryResult query_result_of(const v1::MemberDescription& member, const ClusterObservations& observed) {
   static const MemberProbe kNoProbe;
   const auto found = observed.probes.find(member.id());
   const MemberProbe& probe = found == observed.probes.end() ? kNoProbe : found->second;
-  health::Contact contact{.has_expired_peer_certificate = has_expired(probe.peer_certificate_validity)};
+  health::QueryResult query{.has_expired_peer_certificate = has_expired(probe.peer_certificate_validity)};
   const NodeResponse* const response = result_of(observed.responses, member);
   if (response == nullptr) {
-    contact.error = can_be_queried(member) ? "another member responds at its client URL" : "";
+    query.error = can_be_queried(member) ? "another member responds at its client URL" : "";
   } else if (response->view || can_be_queried(member)) {
-    contact.reply = reply_of(*response, probe);
-    contact.endpoint = response->endpoint;
-    contact.error = response->view ? "" : response->view.error().without_advice();
+    query.reply = reply_of(*response, probe);
+    query.endpoint = response->endpoint;
+    query.error = response->view ? "" : response->view.error().without_advice();
   }
-  return contact;
+  return query;
 }
 
 std::vector<health::PlacedGroups> placed_ranges(const RangeLayout& layout, const health::ClusterSummary& summary) {
@@ -189,7 +189,7 @@ ClusterDiagnosis diagnose_cluster(const ClusterObservations& observed) {
                             .warnings = find_warnings(observed, summary),
                             .warning_kinds = {std::string(ranges::kBlockedFinding)}};
   for (const v1::MemberDescription& member : view.members) {
-    evidence.contacts[NodeId(member.id())] = contact_with(member, observed);
+    evidence.query_results[NodeId(member.id())] = query_result_of(member, observed);
   }
   for (const auto& [name, zone] : observed.ranges.zones) {
     evidence.zones[name] = zone.members;

@@ -23,18 +23,18 @@ class Subject {
   const std::string names_;
 };
 
-Contact contact_of(const Contacts& contacts, NodeId member) {
-  const auto found = contacts.find(member);
-  return found == contacts.end() ? Contact() : found->second;
+QueryResult query_result_of(const QueryResults& query_results, NodeId member) {
+  const auto found = query_results.find(member);
+  return found == query_results.end() ? QueryResult() : found->second;
 }
 
 /// The errors of the client and of the other members, as a suffix of a headline.
-std::string errors_of(const ClusterSummary& summary, const Contact& contact, NodeId member) {
+std::string errors_of(const ClusterSummary& summary, const QueryResult& query, NodeId member) {
   const std::string link = cause_of(summary.peer_of(member));
-  if (contact.error.empty()) {
+  if (query.error.empty()) {
     return link;
   }
-  return ": " + contact.error + (link.empty() ? "" : " (its peer URL" + link + ")");
+  return ": " + query.error + (link.empty() ? "" : " (its peer URL" + link + ")");
 }
 
 /// `prefix`: "peer-" for the peer certificate, or empty.
@@ -45,18 +45,18 @@ std::string advice_to_renew(const Subject& who, const std::string& prefix) {
 
 }  // namespace
 
-std::optional<Absence> find_absence(const ClusterSummary& summary, const Contacts& contacts, NodeId member) {
+std::optional<Absence> find_absence(const ClusterSummary& summary, const QueryResults& query_results, NodeId member) {
   if (summary.takes_part(member)) {
     return std::nullopt;
   }
-  const Contact contact = contact_of(contacts, member);
-  if (contact.has_expired_peer_certificate) {
+  const QueryResult query = query_result_of(query_results, member);
+  if (query.has_expired_peer_certificate) {
     return Absence::peer_certificate_expired;
   }
   if (summary.is_partitioned(member)) {
     return Absence::partitioned;
   }
-  switch (contact.reply) {
+  switch (query.reply) {
     case Reply::no_listener: return Absence::down;
     case Reply::silence: return Absence::frozen;
     case Reply::certificate_expired:
@@ -79,17 +79,17 @@ std::string_view state_name(Absence absence) {
 
 bool may_be_lost(Absence absence) { return absence == Absence::down || absence == Absence::unreachable; }
 
-Finding explain_absent_members(const ClusterSummary& summary, const Contacts& contacts, Absence absence,
+Finding explain_absent_members(const ClusterSummary& summary, const QueryResults& query_results, Absence absence,
                                const std::vector<NodeId>& members) {
   QUORATE_ASSERT(!members.empty(), "a finding is about a member");
   const Subject who(summary, members);
-  const Contact contact = contact_of(contacts, members.front());
-  const std::string errors = errors_of(summary, contact, members.front());
+  const QueryResult query = query_result_of(query_results, members.front());
+  const std::string errors = errors_of(summary, query, members.front());
   const std::string example = errors.empty() ? "" : "; " + summary.name_of(members.front()) + errors;
   Finding finding{.kind = "member_silent", .member = members.size() == 1 ? members.front() : NodeId()};
   switch (absence) {
     case Absence::down:
-      finding.headline = who.is("down: no process listens at ") + who.choose(contact.endpoint, "their client URLs");
+      finding.headline = who.is("down: no process listens at ") + who.choose(query.endpoint, "their client URLs");
       finding.advice = "start " + who.names() + "; if a start fails, the log says why";
       break;
     case Absence::unreachable:
@@ -98,9 +98,8 @@ Finding explain_absent_members(const ClusterSummary& summary, const Contacts& co
       break;
     case Absence::frozen:
       finding.kind = "member_frozen";
-      finding.headline =
-          who.is("frozen: ") + who.choose(contact.endpoint + " accepts connections, but does not respond",
-                                          "they accept connections, but do not respond");
+      finding.headline = who.is("frozen: ") + who.choose(query.endpoint + " accepts connections, but does not respond",
+                                                         "they accept connections, but do not respond");
       finding.advice = "resume " + who.names() +
                        ": look for a stopped process (`kill -CONT PID`), a paused container or virtual machine, and "
                        "swapping. If that does not help, kill the process and restart it with its data";
@@ -133,17 +132,17 @@ Finding explain_absent_zone(const ClusterSummary& summary, const std::string& zo
           .advice = "check the power and the network of that zone, and start " + summary.names_of(members)};
 }
 
-std::vector<Finding> evaluate_contacts(const ClusterSummary& summary, const Contacts& contacts) {
+std::vector<Finding> evaluate_query_results(const ClusterSummary& summary, const QueryResults& query_results) {
   std::vector<Finding> findings;
   std::vector<NodeId> expired;
-  for (const auto& [member, contact] : contacts) {
-    if (contact.reply == Reply::certificate_expired) {
+  for (const auto& [member, query] : query_results) {
+    if (query.reply == Reply::certificate_expired) {
       expired.push_back(member);
-    } else if (!contact.error.empty() && summary.takes_part(member)) {
+    } else if (!query.error.empty() && summary.takes_part(member)) {
       const std::string name = summary.name_of(member);
       findings.push_back(
           {.kind = "client_url_unreachable",
-           .headline = unreachable_headline(name) + ": " + contact.error + " (but other members are connected to it)",
+           .headline = unreachable_headline(name) + ": " + query.error + " (but other members are connected to it)",
            .impact = "the member is running, but clients that use this address cannot connect",
            .advice = "check --advertise-client-urls of " + name + ", and the network path from here to that address",
            .member = member});

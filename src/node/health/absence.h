@@ -24,19 +24,19 @@ enum class Reply : std::uint8_t {
   received,             ///< the process has responded, perhaps with a refusal
 };
 
-/// What a client has found at a member's addresses.
-struct Contact {
+/// The result of a client's query at a member's addresses.
+struct QueryResult {
   Reply reply = Reply::unknown;
   std::string endpoint{};
   std::string error{};  ///< empty if the member has reported
   bool has_expired_peer_certificate = false;
 };
-using Contacts = std::map<NodeId, Contact>;
+using QueryResults = std::map<NodeId, QueryResult>;
 
 enum class Absence : std::uint8_t { down, unreachable, frozen, partitioned, peer_certificate_expired };
 
 /// None if the member is up and connected to the others.
-[[nodiscard]] std::optional<Absence> find_absence(const ClusterSummary& summary, const Contacts& contacts,
+[[nodiscard]] std::optional<Absence> find_absence(const ClusterSummary& summary, const QueryResults& query_results,
                                                   NodeId member);
 /// The member's state in a table, such as "frozen".
 [[nodiscard]] std::string_view state_name(Absence absence);
@@ -44,12 +44,13 @@ enum class Absence : std::uint8_t { down, unreachable, frozen, partitioned, peer
 [[nodiscard]] bool may_be_lost(Absence absence);
 
 /// One finding for `members`, which are absent for the same cause. It has no impact yet.
-[[nodiscard]] Finding explain_absent_members(const ClusterSummary& summary, const Contacts& contacts, Absence absence,
-                                             const std::vector<NodeId>& members);
+[[nodiscard]] Finding explain_absent_members(const ClusterSummary& summary, const QueryResults& query_results,
+                                             Absence absence, const std::vector<NodeId>& members);
 /// Like explain_absent_members(), for several of the `size` members of a zone, which are down or unreachable.
 [[nodiscard]] Finding explain_absent_zone(const ClusterSummary& summary, const std::string& zone, std::size_t size,
                                           const std::vector<NodeId>& members);
 /// The findings about members that run, but that the client cannot use.
-[[nodiscard]] std::vector<Finding> evaluate_contacts(const ClusterSummary& summary, const Contacts& contacts);
+[[nodiscard]] std::vector<Finding> evaluate_query_results(const ClusterSummary& summary,
+                                                          const QueryResults& query_results);
 
 }  // namespace quorate::health

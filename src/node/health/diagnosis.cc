@@ -80,7 +80,7 @@ class Diagnoser {
       : summary_(summary), evidence_(evidence), findings_(evaluate(summary)) {}
 
   [[nodiscard]] Diagnosis run() {
-    std::ranges::copy(evaluate_contacts(summary_, evidence_.contacts), std::back_inserter(findings_));
+    std::ranges::copy(evaluate_query_results(summary_, evidence_.query_results), std::back_inserter(findings_));
     std::ranges::copy(evidence_.faults, std::back_inserter(findings_));
     add_problems(take_findings(findings_, [](const Finding& one) { return has_kind(one, kHistoryKinds); }));
 
@@ -140,7 +140,7 @@ void Diagnoser::add_problems(const std::vector<Finding>& findings) {
 
 void Diagnoser::find_absent_members() {
   for (const NodeId member : summary_.members()) {
-    if (const std::optional<Absence> absence = find_absence(summary_, evidence_.contacts, member)) {
+    if (const std::optional<Absence> absence = find_absence(summary_, evidence_.query_results, member)) {
       result_.absences.emplace(member, *absence);
     }
   }
@@ -191,7 +191,7 @@ void Diagnoser::group_absent_members(const std::vector<NodeId>& members) {
     }
   }
   for (const auto& [absence, group] : by_cause) {
-    add(absence, group, explain_absent_members(summary_, evidence_.contacts, absence, group));
+    add(absence, group, explain_absent_members(summary_, evidence_.query_results, absence, group));
   }
 }
 

@@ -28,9 +28,9 @@ struct PlacedGroups {
   std::vector<std::string> symptoms{};  ///< the kinds of the findings that an absent holder causes
 };
 
-/// What a client knows in addition to the members' reports.
+/// A client's observations, in addition to the members' reports.
 struct Evidence {
-  Contacts contacts{};  ///< of the members that the client has tried to query
+  QueryResults query_results{};  ///< of the members that the client has tried to query
   std::map<std::string, std::set<NodeId>> zones{};
   std::vector<PlacedGroups> placed{};
   std::vector<Finding> faults{};             ///< the client's own findings

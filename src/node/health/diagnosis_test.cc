@@ -31,7 +31,7 @@ class DiagnosisTest : public ::testing::Test {
   void lose(std::uint64_t id, Reply reply) {
     partition({id});
     std::erase_if(reports_, [id](const NodeReport& report) { return report.self == NodeId(id); });
-    evidence_.contacts[NodeId(id)] = {reply, "host" + std::to_string(id), "an error"};
+    evidence_.query_results[NodeId(id)] = {reply, "host" + std::to_string(id), "an error"};
   }
   void lose_leaders() {
     for (NodeReport& report : reports_) {
@@ -120,7 +120,7 @@ TEST_F(DiagnosisTest, only_a_member_that_may_be_gone_is_to_be_started_or_replace
   for (const Case& one : cases) {
     reports_ = healthy_reports();
     lose(3, one.reply);
-    evidence_.contacts[NodeId(3)].has_expired_peer_certificate = one.has_expired_peer_certificate;
+    evidence_.query_results[NodeId(3)].has_expired_peer_certificate = one.has_expired_peer_certificate;
     EXPECT_TRUE(first().headline.starts_with(one.headline)) << first().headline;
     EXPECT_TRUE(first().advice.starts_with(one.action)) << first().advice;
     EXPECT_EQ(first().advice.contains("lost-disk"), one.reply == Reply::no_listener || one.reply == Reply::unknown);
