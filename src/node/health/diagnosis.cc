@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <functional>
+#include <iterator>
 #include <limits>
 #include <string_view>
 #include <utility>
@@ -68,6 +69,8 @@ struct AbsentMembers {
   std::vector<NodeId> members;
   std::optional<Absence> absence;  ///< none if the members' own finding has the cause, such as a refusal
   Problem problem;
+  /// The absent members that the consequences follow from, also those of other causes.
+  std::set<NodeId> jointly_missing{};
 
   [[nodiscard]] bool includes_any(const auto& others) const {
     return std::ranges::find_first_of(members, others) != members.end();
@@ -211,7 +214,8 @@ std::vector<NodeId> Diagnoser::decisive_voters(const ServiceSummary& service) co
 /// action.
 void Diagnoser::attach_outages() {
   for (const ServiceSummary& service : summary_.services()) {
-    AbsentMembers* const cause = cause_among(decisive_voters(service));
+    const std::vector<NodeId> decisive = decisive_voters(service);
+    AbsentMembers* const cause = cause_among(decisive);
     if (cause == nullptr || service.has_quorum || !service.idle.empty()) {
       continue;
     }
@@ -226,6 +230,7 @@ void Diagnoser::attach_outages() {
                              (may_be_lost(*cause->absence) ? describe_survivors(summary_, service) : "");
     }
     std::ranges::move(take_findings(findings_, follows), std::back_inserter(problem.consequences));
+    cause->jointly_missing.insert(decisive.begin(), decisive.end());
     // The quorum may need the members of any of the causes.
     for (AbsentMembers& absent : absent_) {
       if (absent.includes_any(service.down)) {
@@ -244,26 +249,33 @@ void Diagnoser::attach_symptoms_of_placed_groups() {
       const auto is_symptom = [&groups](const Finding& one) { return has_kind(one, groups.symptoms); };
       std::ranges::move(take_findings(findings_, is_symptom), std::back_inserter(cause->problem.consequences));
       sort_by_urgency(cause->problem.consequences);
+      std::ranges::copy_if(groups.holders, std::inserter(cause->jointly_missing, cause->jointly_missing.end()),
+                           [this](NodeId holder) { return result_.absences.contains(holder); });
     }
   }
 }
 
-/// Says what to do if the members never return. The most urgent consequence knows that best.
+/// Says what to do if the members never return. The most urgent consequence knows that best. Its last resort may lose
+/// writes, so the condition also names the members of other causes, whose return may make it unnecessary.
 void Diagnoser::add_last_resort(AbsentMembers& absent) const {
   if (absent.absence && !may_be_lost(*absent.absence)) {
     return;
   }
-  const bool is_one = absent.members.size() == 1;
-  const std::string condition = (is_one ? ". Only if it is " : ". Only if they are ") + std::string(kIfLost);
+  const std::string these = absent.members.size() == 1 ? "it is " : "they are ";
+  std::vector<NodeId> all = absent.members;
+  std::ranges::copy_if(absent.jointly_missing, std::back_inserter(all),
+                       [&absent](NodeId member) { return std::ranges::count(absent.members, member) == 0; });
+  std::ranges::sort(all, {}, [this](NodeId member) { return summary_.name_of(member); });
+  const std::string subject = all.size() == absent.members.size() ? these : summary_.names_of(all) + " are all ";
   std::string& advice = absent.problem.cause.advice;
   for (const Finding& consequence : absent.problem.consequences) {
     if (const std::size_t at = consequence.advice.find(kIfLost); at != std::string::npos) {
-      advice += condition + consequence.advice.substr(at + kIfLost.size());
+      advice += ". Only if " + subject + consequence.advice.substr(at);
       return;
     }
   }
   if (absent.absence) {
-    advice += condition + "see docs/operating/membership.md#lost-disk";
+    advice += ". Only if " + these + std::string(kIfLost) + "see docs/operating/membership.md#lost-disk";
   }
 }
 

@@ -33,6 +33,14 @@ class DiagnosisTest : public ::testing::Test {
     std::erase_if(reports_, [id](const NodeReport& report) { return report.self == NodeId(id); });
     evidence_.query_results[NodeId(id)] = {reply, "host" + std::to_string(id), "an error"};
   }
+  void refuse(std::uint64_t id, peer::RefusalCode code) {
+    lose(id, Reply::received);
+    for (NodeReport& report : reports_) {
+      PeerReport& peer = *std::ranges::find(report.peers, NodeId(id), &PeerReport::node);
+      peer.link_error.refusal = code;
+      peer.link_error.refused = NodeId(id);
+    }
+  }
   void lose_leaders() {
     for (NodeReport& report : reports_) {
       for (ServiceReport& service : report.services) {
@@ -149,6 +157,24 @@ TEST_F(DiagnosisTest, no_disaster_recovery_is_proposed_while_a_frozen_member_can
     EXPECT_EQ(problem.cause.urgency, Urgency::now);
     EXPECT_FALSE(problem.cause.advice.contains("disaster-recovery")) << problem.cause.advice;
   }
+}
+
+TEST_F(DiagnosisTest, a_disaster_recovery_requires_the_loss_of_the_members_of_all_causes) {
+  lose(2, Reply::no_listener);
+  refuse(3, peer::RefusalCode::other_data_dir);
+  lose_leaders();
+  ASSERT_EQ(kinds(), "member_lost_data (no_majority), member_silent");
+  EXPECT_TRUE(first().advice.contains("Only if n2 and n3 are all permanently lost: see docs/operating/disaster"))
+      << first().advice;
+}
+
+TEST_F(DiagnosisTest, a_recovery_of_placed_groups_requires_the_loss_of_all_absent_holders) {
+  reports_ = healthy_reports(5);
+  evidence_.placed = {{.replicas = 3, .holders = {NodeId(1), NodeId(2), NodeId(3)}, .symptoms = {"stuck"}}};
+  add_alarm(Urgency::now, "stuck", "start them. Only if they are permanently lost: recover");
+  lose(2, Reply::silence);
+  lose(3, Reply::no_listener);
+  EXPECT_TRUE(first().advice.ends_with("Only if n2 and n3 are all permanently lost: recover")) << first().advice;
 }
 
 TEST_F(DiagnosisTest, a_service_that_members_do_not_run_keeps_its_own_action) {
