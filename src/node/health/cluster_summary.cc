@@ -85,6 +85,26 @@ bool can_stand_in(const NodeReport* node, const ServiceReport& service) {
   return its == nullptr || (!its->is_in_repair && std::ranges::none_of(node->resources, refuses_data));
 }
 
+/// Omits one end of each link that is missing or has a relay. The rest stay connected, whichever of them fail.
+std::vector<NodeId> directly_linked(const std::vector<NodeReport>& reports, std::vector<NodeId> voters) {
+  while (true) {
+    std::map<NodeId, std::size_t> broken_links;
+    for (const NodeReport& node : reports) {
+      for (const PeerReport& peer : node.peers) {
+        const bool is_direct = peer.is_linked && peer.relay.is_none();
+        if (!is_direct && std::ranges::count(voters, node.self) != 0 && std::ranges::count(voters, peer.node) != 0) {
+          ++broken_links[node.self];
+          ++broken_links[peer.node];
+        }
+      }
+    }
+    if (broken_links.empty()) {
+      return voters;
+    }
+    std::erase(voters, std::ranges::max_element(broken_links, {}, [](const auto& one) { return one.second; })->first);
+  }
+}
+
 }  // namespace
 
 std::string reachable_text(std::size_t reachable, std::size_t members, std::size_t needed) {
@@ -245,7 +265,7 @@ void ClusterSummary::count_members(ServiceSummary& service) const {
   service.has_quorum = is_quorum(best, service.working);
   std::vector<NodeId> reliable = service.working;
   std::erase_if(reliable, [&](NodeId member) { return !can_stand_in(report_of(member), best); });
-  service.tolerated_failures = count_spare_voters(best, reliable);
+  service.tolerated_failures = count_spare_voters(best, directly_linked(reports_, std::move(reliable)));
 }
 
 std::vector<NodeId> ClusterSummary::members_that(const std::function<bool(const NodeReport&)>& condition) const {

@@ -97,6 +97,15 @@ TEST_F(DiagnosisTest, a_member_with_a_full_disk_is_no_reserve) {
   EXPECT_EQ(result().tolerated_failures, 0U);
 }
 
+TEST_F(DiagnosisTest, members_without_a_direct_link_depend_on_a_third) {
+  node(1).peers[1].relay = NodeId(2);
+  ASSERT_EQ(first().headline, "members n1 and n3 reach each other only through n2");
+  EXPECT_EQ(result().tolerated_failures, 0U) << "n2 must not fail";
+  reports_ = healthy_reports(5);
+  node(5).peers[0].is_linked = node(5).peers[1].is_linked = node(5).peers[2].is_linked = false;
+  EXPECT_EQ(result().tolerated_failures, 1U) << "n5 is cut off if n4 fails";
+}
+
 TEST_F(DiagnosisTest, groups_with_three_replicas_tolerate_one_failure_whatever_the_size_of_the_cluster) {
   reports_ = healthy_reports(7);
   evidence_.placed = {{.replicas = 3, .holders = {NodeId(1), NodeId(2), NodeId(3), NodeId(4), NodeId(5)}}};
