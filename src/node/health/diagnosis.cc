@@ -301,7 +301,7 @@ std::optional<std::size_t> Diagnoser::count_tolerated_failures() const {
     if (!service.report->is_hosted) {
       continue;
     }
-    if (!service.has_quorum) {
+    if (!service.has_quorum && !has_only_write_quorum(service)) {
       return std::nullopt;
     }
     tolerated = std::min(tolerated, service.tolerated_failures);

@@ -90,6 +90,18 @@ TEST_F(DiagnosisTest, the_weakest_service_and_both_sides_of_a_joint_configuratio
   EXPECT_EQ(result().tolerated_failures, 0U);
 }
 
+TEST_F(DiagnosisTest, a_leader_with_a_phase_2_quorum_still_writes) {
+  reports_ = healthy_reports(5);
+  node(1).services[0].quorum_sizes = {4, 2};
+  lose(4, Reply::no_listener);
+  lose(5, Reply::no_listener);
+  EXPECT_EQ(result().tolerance_text(), "one more failure can stop writes");
+  EXPECT_EQ(first().urgency, Urgency::now);
+  EXPECT_TRUE(first().impact.ends_with("do not restart the leader")) << first().impact;
+  node(1).services[0].quorum_sizes = {2, 4};
+  EXPECT_EQ(result().tolerance_text(), "the quorum is lost");
+}
+
 TEST_F(DiagnosisTest, a_member_with_a_full_disk_is_no_reserve) {
   node(3).resources = {{.resource = Resource::connections, .is_full = true}};
   EXPECT_EQ(result().tolerated_failures, 1U);

@@ -247,9 +247,19 @@ std::string describe_survivors(const ClusterSummary& summary, const ServiceSumma
          ". If the other members are permanently lost, later writes are lost with them";
 }
 
+bool has_only_write_quorum(const ServiceSummary& service) {
+  const ServiceReport& report = *service.report;
+  const consensus::Membership& members = report.membership;
+  const bool has_leader = report.needs_leader && std::ranges::count(service.working, report.leader) != 0;
+  return !service.has_quorum && has_leader && !members.is_joint() && members.weights.empty() &&
+         service.working.size() >= report.quorum_sizes.phase_2_of(members.voters.size());
+}
+
 std::string describe_fault_tolerance(const ServiceSummary& service) {
   const char* consequence = ": if one more fails, nothing can be written";
-  if (!service.has_quorum) {
+  if (has_only_write_quorum(service)) {
+    consequence = ": writes continue, but no new leader can be elected, so do not restart the leader";
+  } else if (!service.has_quorum) {
     consequence = ": nothing can be written";
   } else if (service.tolerated_failures > 0) {
     consequence = ": the cluster continues to work";

@@ -18,6 +18,8 @@ void evaluate_service(const ClusterSummary& summary, const ServiceSummary& servi
 /// Says which members still have the data, and what is lost if the others never return. It begins with ". ", or is
 /// empty.
 [[nodiscard]] std::string describe_survivors(const ClusterSummary& summary, const ServiceSummary& service);
+/// True if flexible quorums let the current leader commit, although too few voters work to elect another.
+[[nodiscard]] bool has_only_write_quorum(const ServiceSummary& service);
 /// Describes the effect of one more member failing.
 [[nodiscard]] std::string describe_fault_tolerance(const ServiceSummary& service);
 
