@@ -158,8 +158,9 @@ void Diagnoser::find_absent_members() {
   for (const Finding& finding : take_findings(findings_, has_known_cause)) {
     absent_.push_back({.members = {finding.member}, .absence = {}, .problem = {.cause = finding}});
   }
-  const auto is_absence = [](const Finding& one) {
-    return one.kind == "member_silent" || one.kind == "member_partitioned";
+  // A member's report may contain findings of any kind, about any member.
+  const auto is_absence = [this](const Finding& one) {
+    return (one.kind == "member_silent" || one.kind == "member_partitioned") && result_.absences.contains(one.member);
   };
   std::vector<NodeId> members;
   for (const Finding& finding : take_findings(findings_, is_absence)) {
@@ -296,6 +297,9 @@ void Diagnoser::add_other_findings() {
 }
 
 std::optional<std::size_t> Diagnoser::count_tolerated_failures() const {
+  if (!summary_.services().front().report->is_hosted) {
+    return std::nullopt;  // hosted services come first, so no service runs
+  }
   std::size_t tolerated = std::numeric_limits<std::size_t>::max();
   for (const ServiceSummary& service : summary_.services()) {
     if (!service.report->is_hosted) {

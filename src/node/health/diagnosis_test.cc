@@ -256,6 +256,14 @@ TEST_F(DiagnosisTest, only_several_lost_members_of_a_zone_are_merged) {
   EXPECT_EQ(first().headline, "2 of 3 members in zone x are unreachable");
 }
 
+TEST_F(DiagnosisTest, odd_reports_cause_neither_a_crash_nor_an_absurd_count) {
+  add_alarm(Urgency::soon, "member_silent");
+  EXPECT_EQ(kinds(), "member_silent");
+  reports_ = healthy_reports(1);
+  node(1).services[0].is_hosted = node(1).services[1].is_hosted = false;
+  EXPECT_EQ(result().tolerated_failures, std::nullopt);
+}
+
 TEST_F(DiagnosisTest, warnings_leave_the_cluster_healthy) {
   evidence_.warning_kinds = {"blocked_"};
   evidence_.warnings = {{Urgency::soon, "setting", "headline", "impact", "advice"}};
