@@ -134,8 +134,24 @@ std::vector<health::PlacedGroups> placed_ranges(const RangeLayout& layout, const
   return all;
 }
 
-void check_endpoint(const MembershipView& view, const std::vector<NodeResponse>& responses,
-                    const NodeResponse& response, std::vector<Finding>& findings) {
+/// The refused member in whose place the node of `foreign` runs; none if there is no such member. IDs depend on the
+/// cluster's token, so the peer URLs are compared.
+NodeId refused_member_at(const MembershipView& view, const health::ClusterSummary& summary,
+                         const MembershipView& foreign) {
+  const v1::MemberDescription* const own = foreign.find(foreign.node.id());
+  for (const v1::MemberDescription& member : view.members) {
+    const bool shares_url =
+        own != nullptr && std::ranges::find_first_of(member.peer_urls(), own->peer_urls()) != member.peer_urls().end();
+    if (shares_url && summary.refusal_of(NodeId(member.id())) != nullptr) {
+      return NodeId(member.id());
+    }
+  }
+  return {};
+}
+
+void check_endpoint(const MembershipView& view, const health::ClusterSummary& summary,
+                    const std::vector<NodeResponse>& responses, const NodeResponse& response,
+                    std::vector<Finding>& findings) {
   if (!response.view) {
     const auto is_known = [&](const v1::MemberDescription& member) {
       return is_endpoint_of(member, response.endpoint);
@@ -167,7 +183,8 @@ void check_endpoint(const MembershipView& view, const std::vector<NodeResponse>&
          .impact = "clients that use all these endpoints write to different clusters, and do not see each other's data",
          .advice = "to form one cluster, all members need the same --initial-cluster, listing every member, and the "
                    "same --initial-cluster-token. Keep the cluster with the correct data, and add the other nodes to "
-                   "it with empty data directories: `quorate member add`. Otherwise, correct --endpoints"});
+                   "it with empty data directories: `quorate member add`. Otherwise, correct --endpoints",
+         .member = refused_member_at(view, summary, *response.view)});
   } else if (are_duplicate_members(*first.view, *response.view)) {
     findings.push_back(
         {.urgency = Urgency::now,
@@ -195,7 +212,7 @@ ClusterDiagnosis diagnose_cluster(const ClusterObservations& observed) {
     evidence.zones[name] = zone.members;
   }
   for (const NodeResponse& response : observed.responses) {
-    check_endpoint(view, observed.responses, response, evidence.faults);
+    check_endpoint(view, summary, observed.responses, response, evidence.faults);
   }
   return {health::diagnose(summary, evidence), std::move(summary)};
 }

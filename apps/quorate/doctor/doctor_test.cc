@@ -385,6 +385,20 @@ TEST_F(ClusterDoctorTest, endpoints_that_do_not_belong_to_the_cluster) {
   EXPECT_EQ(examine()[0].urgency, Urgency::now);
 }
 
+TEST_F(ClusterDoctorTest, the_endpoint_of_a_member_with_another_token_is_no_second_problem) {
+  MembershipView foreign = view(3);
+  foreign.node.set_id(77);
+  foreign.members[2].set_id(77);
+  lose(3);
+  observed_.responses[2].view = foreign;
+  const health::NodeReport report = diagnose_cluster(observed_).summary.reports().front();
+  ASSERT_EQ(diagnose_cluster(observed_).problems.size(), 2U) << "no refusal shows that this node is n3";
+  view(1).health = report;
+  view(1).health->peers[1].link_error.refusal = peer::RefusalCode::wrong_cluster;
+  EXPECT_EQ(kinds(), "member_of_other_cluster, foreign_endpoint");
+  EXPECT_EQ(diagnose_cluster(observed_).problems.size(), 1U);
+}
+
 TEST_F(ClusterDoctorTest, a_removed_member_with_a_weight_in_zookeepers_tree) {
   add_tree_member(1, 2);
   add_tree_member(2, 0);

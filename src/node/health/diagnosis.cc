@@ -84,12 +84,12 @@ class Diagnoser {
 
   [[nodiscard]] Diagnosis run() {
     std::ranges::copy(evaluate_query_results(summary_, evidence_.query_results), std::back_inserter(findings_));
-    std::ranges::copy(evidence_.faults, std::back_inserter(findings_));
     add_problems(take_findings(findings_, [](const Finding& one) { return has_kind(one, kHistoryKinds); }));
 
     find_absent_members();
     attach_outages();
     attach_symptoms_of_placed_groups();
+    attach_faults_of_client();
     for (AbsentMembers& absent : absent_) {
       add_last_resort(absent);
       result_.problems.push_back(std::move(absent.problem));
@@ -117,6 +117,7 @@ class Diagnoser {
   [[nodiscard]] std::vector<NodeId> decisive_voters(const ServiceSummary& service) const;
   void attach_outages();
   void attach_symptoms_of_placed_groups();
+  void attach_faults_of_client();
   void add_last_resort(AbsentMembers& absent) const;
   void add_other_findings();
   /// The first cause that concerns any of the members; null if there is none.
@@ -253,6 +254,14 @@ void Diagnoser::attach_symptoms_of_placed_groups() {
       std::ranges::copy_if(groups.holders, std::inserter(cause->jointly_missing, cause->jointly_missing.end()),
                            [this](NodeId holder) { return result_.absences.contains(holder); });
     }
+  }
+}
+
+/// A client's finding about an absent member follows from the cause of that absence.
+void Diagnoser::attach_faults_of_client() {
+  for (const Finding& fault : evidence_.faults) {
+    AbsentMembers* const cause = cause_among(std::array{fault.member});
+    (cause == nullptr ? findings_ : cause->problem.consequences).push_back(fault);
   }
 }
 

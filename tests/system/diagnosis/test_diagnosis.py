@@ -93,7 +93,6 @@ def begin_with_another_token(site):
     for name in ("n1", "n2"):
         site.node(name).start()
     site.restart("n3", ["--initial-cluster-token=another"])
-    site.endpoints = site.node("n1").endpoint  # that of n3 would be a second problem: an endpoint of another cluster
 
 
 def add_member_but_do_not_start_it(site):
