@@ -263,9 +263,13 @@ void ClusterSummary::count_members(ServiceSummary& service) const {
     }
   }
   service.has_quorum = is_quorum(best, service.working);
-  std::vector<NodeId> reliable = service.working;
-  std::erase_if(reliable, [&](NodeId member) { return !can_stand_in(report_of(member), best); });
-  service.tolerated_failures = count_spare_voters(best, directly_linked(reports_, std::move(reliable)));
+  service.tolerated_failures = count_spare_voters(best, reliable_among(service.working, best));
+}
+
+std::vector<NodeId> ClusterSummary::reliable_among(std::vector<NodeId> members, const ServiceReport& service) const {
+  std::erase_if(members,
+                [&](NodeId member) { return !takes_part(member) || !can_stand_in(report_of(member), service); });
+  return directly_linked(reports_, std::move(members));
 }
 
 std::vector<NodeId> ClusterSummary::members_that(const std::function<bool(const NodeReport&)>& condition) const {

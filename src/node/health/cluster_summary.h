@@ -64,6 +64,8 @@ class ClusterSummary {
   [[nodiscard]] bool is_up(NodeId member) const;
   [[nodiscard]] bool is_partitioned(NodeId member) const { return partitioned_.contains(member); }
   [[nodiscard]] bool takes_part(NodeId member) const { return is_up(member) && !is_partitioned(member); }
+  /// Returns the members that take part, and could take the place of a failed one in a quorum.
+  [[nodiscard]] std::vector<NodeId> reliable_among(std::vector<NodeId> members, const ServiceReport& service) const;
   [[nodiscard]] bool is_quarantined(NodeId member) const;
   [[nodiscard]] std::string name_of(NodeId member) const;
   /// Lists the members' names, such as "n1 and n2".

@@ -319,13 +319,14 @@ std::optional<std::size_t> Diagnoser::count_tolerated_failures() const {
     }
     tolerated = std::min(tolerated, service.tolerated_failures);
   }
-  // In the worst case, one group has a replica on each absent holder.
+  // In the worst case, one group has a replica on each holder that is absent or unreliable.
   for (const PlacedGroups& groups : evidence_.placed) {
     const std::size_t replicas =
         std::clamp<std::size_t>(groups.holders.size(), 1, std::max<std::size_t>(groups.replicas, 1));
-    const auto absent = static_cast<std::size_t>(
-        std::ranges::count_if(groups.holders, [this](NodeId holder) { return result_.absences.contains(holder); }));
-    const std::size_t missing = std::max<std::size_t>(absent, groups.lacks_replicas ? 1 : 0);
+    const std::vector<NodeId> reliable =
+        summary_.reliable_among({groups.holders.begin(), groups.holders.end()}, *summary_.services().front().report);
+    const std::size_t unreliable = groups.holders.size() - reliable.size();
+    const std::size_t missing = std::max<std::size_t>(unreliable, groups.lacks_replicas ? 1 : 0);
     const std::size_t minority = (replicas - 1) / 2;
     tolerated = std::min(tolerated, minority - std::min(minority, missing));
   }

@@ -126,6 +126,9 @@ TEST_F(DiagnosisTest, groups_with_three_replicas_tolerate_one_failure_whatever_t
   evidence_.placed[0].lacks_replicas = true;
   EXPECT_EQ(result().tolerated_failures, 0U);
   evidence_.placed[0].lacks_replicas = false;
+  node(4).resources = {{.resource = Resource::disk, .is_full = true}};
+  EXPECT_EQ(result().tolerated_failures, 0U) << "n4 takes no writes";
+  node(4).resources.clear();
   lose(5, Reply::no_listener);
   EXPECT_EQ(result().tolerated_failures, 0U);
 }
