@@ -9,6 +9,7 @@
 #include "cluster/cluster_json.h"
 #include "cluster/finding.h"
 #include "codec/json.h"
+#include "node/health/service_findings.h"
 #include "node/health/version_hold.h"
 #include "server/config/flag_values.h"
 
@@ -40,7 +41,9 @@ std::string availability_of(const health::ServiceSummary& service) {
   if (!service.report->is_hosted) {
     return "not running";
   }
-  return service.is_available() ? "available" : "down";
+  // A leader keeps its role for a moment after it has lost its quorum.
+  const bool lacks_voters = !service.has_quorum && !service.down.empty() && !health::has_only_write_quorum(service);
+  return service.is_available() && !lacks_voters ? "available" : "down";
 }
 
 std::string describe_services(const health::ClusterSummary& summary, const ServiceProtocols& protocols) {
