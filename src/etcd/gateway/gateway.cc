@@ -55,8 +55,9 @@ void merge_slashes(std::string& target) {
 
 }  // namespace
 
-Gateway::Gateway(rpc::Handler& calls, rpc::HttpHandler& pages, env::Loop& loop, const env::Clock& clock)
-    : calls_(calls), pages_(pages), loop_(loop), clock_(clock) {}
+Gateway::Gateway(rpc::Handler& calls, rpc::HttpHandler& pages, service::Admission& admission, env::Loop& loop,
+                 const env::Clock& clock)
+    : calls_(calls), pages_(pages), admission_(admission), loop_(loop), clock_(clock) {}
 
 Gateway::~Gateway() = default;
 

@@ -11,7 +11,9 @@
 namespace quorate::etcd::gateway {
 namespace {
 
-constexpr int kMessagesPerIteration = 64;
+using service::Admission;
+
+constexpr int kMessagesPerFeed = 64;
 constexpr Duration kDeadlineGrace = std::chrono::seconds(1);  // gives the handler time to respond first
 constexpr std::string_view kUntranslatable = "quorate: the response cannot be converted to JSON; use gRPC";
 
@@ -30,8 +32,7 @@ GatewayCall::GatewayCall(Gateway& gateway, const Route& route, const rpc::Method
       rest_(request_.body),
       responder_(std::move(responder)),
       deadline_(deadline),
-      deadline_timer_(gateway.loop(), Callback<>::to<&GatewayCall::on_deadline>(this)),
-      next_iteration_(gateway.loop(), Callback<>::to<&GatewayCall::on_next_iteration>(this)) {
+      deadline_timer_(gateway.loop(), Callback<>::to<&GatewayCall::on_deadline>(this)) {
   responder_->set_producer(this);
   if (method_.client_streams || method_.is_long_lived) {
     responder_->set_long_lived();
@@ -66,7 +67,7 @@ std::string_view GatewayCall::metadata(std::string_view key) const {
 
 void GatewayCall::read_from(rpc::WebSocket& socket) {
   socket_ = &socket;
-  socket.set_reader([this] { feed(); });
+  socket.set_reader([this] { feed_later(); });
   rest_ = {};
 }
 
@@ -105,7 +106,7 @@ bool GatewayCall::begin_call() {
 void GatewayCall::feed() {
   // Keep this object alive, because the handler may end the call.
   const std::shared_ptr<GatewayCall> self = shared_from_this();
-  for (int i = 0; i < kMessagesPerIteration; ++i) {
+  for (int i = 0; i < kMessagesPerFeed; ++i) {
     if (is_over_ || is_paused_ || is_half_closed_) {
       return;
     }
@@ -148,12 +149,19 @@ void GatewayCall::feed() {
 }
 
 void GatewayCall::feed_later() {
-  if (!next_iteration_.is_armed()) {
-    next_iteration_.arm(gateway_.clock().now());
+  if (!next_feed_.is_waiting()) {
+    const Admission::Kind kind = method_.client_streams ? Admission::Kind::message : Admission::Kind::call;
+    gateway_.admission().enqueue({{}, request_.remote}, {kind, service::kCostOfRead}, next_feed_,
+                                 Callback<Admission::Grant>::to<&GatewayCall::on_admitted>(this));
   }
 }
 
-void GatewayCall::on_next_iteration(std::uint64_t) { feed(); }
+void GatewayCall::on_admitted(std::uint64_t, Admission::Grant grant) {
+  const env::Clock& clock = gateway_.clock();  // feed() may destroy this object
+  const Instant began = clock.now();
+  feed();
+  grant.permit.settle(clock.now() - began);
+}
 
 void GatewayCall::resume_messages() {
   if (std::exchange(is_paused_, false) && !is_over_) {

@@ -3,7 +3,8 @@
 //
 // Invariants:
 //   1. The handler sees the call only if its first message could be translated.
-//   2. Messages are translated when the handler accepts them, a few in each loop iteration.
+//   2. Messages are translated when the handler accepts them, a few at a time. That takes about 15 ms for a megabyte,
+//      so it always has a grant: first that of the HTTP request, and later one of its own.
 //   3. A unary response is sent whole at the end of the call. A large one is translated and sent in chunks.
 //   4. Messages of a stream are sent one per line, each as {"result": ...}; an error is a line {"error": ...}.
 //   5. Each WebSocket message is treated like a request body, and must hold whole JSON values. A stream over a
@@ -20,6 +21,7 @@
 #include "etcd/gateway/routes.h"
 #include "net/rpc/server.h"
 #include "net/rpc/websocket/websocket.h"
+#include "service/clients/admission.h"
 
 namespace quorate::etcd::gateway {
 
@@ -35,7 +37,7 @@ class GatewayCall final : public rpc::Call, public rpc::HttpProducer, public std
 
   /// Reads the request messages from `socket`, which must also be this call's responder.
   void read_from(rpc::WebSocket& socket);
-  /// Translates the next request messages from JSON, and passes them to the gRPC handler.
+  /// Translates the next request messages from JSON, and passes them to the gRPC handler. The caller holds a grant.
   void feed();
 
   // ---- rpc::Call
@@ -66,7 +68,7 @@ class GatewayCall final : public rpc::Call, public rpc::HttpProducer, public std
   /// Notifies the handler of the call. Returns false if the handler ended it immediately.
   [[nodiscard]] bool begin_call();
   void feed_later();
-  void on_next_iteration(std::uint64_t);
+  void on_admitted(std::uint64_t, service::Admission::Grant grant);
   void on_deadline(std::uint64_t);
   /// Fails the call because of an error in the gateway itself, and tells the handler that the call is gone.
   void cancel(rpc::Code code, std::string_view text);
@@ -83,7 +85,7 @@ class GatewayCall final : public rpc::Call, public rpc::HttpProducer, public std
   rpc::WebSocket* socket_ = nullptr;  ///< responder_, if that is a WebSocket
   const Instant deadline_;
   env::Timer deadline_timer_;
-  env::Timer next_iteration_;  ///< armed while further messages wait for the next loop iteration
+  service::Admission::Waiter next_feed_;  ///< waits while further messages are to be translated
 
   bool has_begun_ = false;       ///< the handler was notified of the call
   bool is_over_ = false;         ///< the handler gets no more events

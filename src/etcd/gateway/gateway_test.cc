@@ -9,6 +9,7 @@
 #include "etcd/rpc.pb.h"
 #include "etcd/service/fake_service_for_test.h"
 #include "net/rpc/service_for_test.h"
+#include "net/rpc/websocket/websocket.h"
 #include "testing/fakes/heap_in_use_for_test.h"
 
 namespace quorate::etcd::gateway {
@@ -58,6 +59,23 @@ class Calls : public rpc::Handler {
   int writable = 0;
 };
 
+/// A connection that becomes a WebSocket, and discards what the server sends.
+class UpgradedConnection : public rpc::Upgradable {
+ public:
+  void upgrade(const rpc::HttpResponse&, std::shared_ptr<rpc::WebSocket> given) override { socket = given; }
+  void set_reading(bool) override {}
+  rpc::ServerLimits limits() const override { return {}; }
+  void respond(rpc::HttpResponse) override {}
+  void set_producer(rpc::HttpProducer*) override {}
+  void begin(rpc::HttpResponse) override {}
+  void add(std::string) override {}
+  void end() override {}
+  void abort() override {}
+  std::size_t unsent_bytes() const override { return 0; }
+
+  std::weak_ptr<rpc::WebSocket> socket;
+};
+
 class GatewayTest : public ::testing::Test {
  protected:
   using Headers = std::vector<std::pair<std::string, std::string>>;
@@ -85,7 +103,8 @@ class GatewayTest : public ::testing::Test {
   Calls calls;
   rpc::testing::TestHttp pages;
   testing::FakeTime time;
-  Gateway gateway{calls, pages, time, time};
+  service::Admission admission{time, time};
+  Gateway gateway{calls, pages, admission, time, time};
 };
 
 TEST_F(GatewayTest, ACallInProgressDoesNotKeepItsJson) {
@@ -199,6 +218,26 @@ TEST_F(GatewayTest, FeedsAFewMessagesInEachLoopIteration) {
   time.pass({});
   EXPECT_EQ(calls.messages.size(), 100U);
   EXPECT_EQ(calls.half_closed, 1);
+}
+
+TEST_F(GatewayTest, AWebSocketMessageIsTranslatedOnlyWithAGrant) {
+  using service::Admission;
+  const auto connection = std::make_shared<UpgradedConnection>();
+  gateway.on_request({.method = "GET",
+                      .target = "/v3/kv/range",
+                      .headers = {{"upgrade", "websocket"},
+                                  {"connection", "upgrade"},
+                                  {"sec-websocket-version", "13"},
+                                  {"sec-websocket-key", "key"}}},
+                     connection);
+  Admission::Grant whole_window = admission.try_admit({}, {Admission::Kind::call, std::chrono::seconds(1)});
+  using namespace std::string_view_literals;
+  connection->socket.lock()->receive("\x81\x82\0\0\0\0{}"sv);
+  time.pass({});
+  EXPECT_EQ(calls.begun, 0);
+  whole_window = {};
+  time.pass({});
+  EXPECT_EQ(calls.messages.size(), 1U);
 }
 
 TEST_F(GatewayTest, StopsFeedingAPausedCall) {

@@ -222,7 +222,8 @@ Status EtcdService::listen() {
   if (options_.json_gateway) {
     front_end_->gateway_calls =
         std::make_unique<server::CallAdmission>(*front_end_->api, context_.admission, &context_.client_memory, loop);
-    front_end_->gateway = std::make_unique<gateway::Gateway>(*front_end_->gateway_calls, *http, loop, loop);
+    front_end_->gateway =
+        std::make_unique<gateway::Gateway>(*front_end_->gateway_calls, *http, context_.admission, loop, loop);
     http = front_end_->gateway.get();
   }
   const server::ClientOptions reachable = store_->standby().is_active() && !options_.standby_urls.empty()
