@@ -49,6 +49,7 @@ std::optional<std::string> LongMessage::add(ByteView bytes) {
       return std::nullopt;
     }
   } while (end_large_message(text) || begin_large_message(text));
+  text.shrink_to_fit();  // it may wait long for its client, and only its size counts as client memory
   return text;
 }
 
@@ -73,7 +74,7 @@ std::string LongMessage::end_of(const Open& message) {
 }
 
 void LongMessage::take(std::size_t size) {
-  bytes_.erase(0, size);
+  bytes_.substr(size).swap(bytes_);  // erase() would keep the capacity of a large value, which nobody counts
   open_.back().left -= size;
 }
 

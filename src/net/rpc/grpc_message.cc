@@ -1,7 +1,8 @@
 #include "net/rpc/grpc_message.h"
 
 #include <algorithm>
-#include <bit>
+
+#include "net/rpc/request_buffer.h"
 
 namespace quorate::rpc {
 namespace {
@@ -45,13 +46,7 @@ MessageReader::Event MessageReader::next(ByteView& input, std::size_t max_bytes,
     return Event::message;
   }
   const std::size_t size = std::min<std::size_t>(input.size(), length_ - partial_.size());
-  const std::size_t needed = partial_.size() + size;
-  if (needed > partial_.capacity()) {
-    std::string larger;  // partial_.reserve() would double the capacity, even beyond the length
-    larger.reserve(std::min<std::size_t>(length_, std::bit_ceil(needed)));  // a full window wastes nothing
-    larger.append(partial_).swap(partial_);
-  }
-  partial_.append(input.substr(0, size));
+  append_to_request(partial_, input.substr(0, size), length_);
   input.remove_prefix(size);
   if (partial_.size() < length_) {
     return Event::needs_more;

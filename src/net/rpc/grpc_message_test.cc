@@ -57,7 +57,7 @@ TEST(GrpcMessages, TakeNoMoreMemoryThanArrived) {
   const std::string part(1000, 'p');
   input = part;
   EXPECT_EQ(reader.next(input, 2'000'000, message), MessageReader::Event::needs_more);
-  EXPECT_EQ(reader.held_bytes(), 1024U);
+  EXPECT_EQ(reader.held_bytes(), 1023U);
 }
 
 TEST(TokenBucket, AllowsTheBurstAndThenTheRate) {

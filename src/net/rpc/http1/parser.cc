@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "net/rpc/request_buffer.h"
 
 namespace quorate::rpc {
 namespace {
@@ -104,7 +105,7 @@ Http1Parser::State Http1Parser::feed(std::string_view& input) {
     return feed_chunks(input);
   }
   const std::size_t size = std::min(input.size(), body_left_);
-  request_.body.append(input.substr(0, size));
+  append_to_request(request_.body, input.substr(0, size), request_.body.size() + body_left_);
   input.remove_prefix(size);
   body_left_ -= size;
   return body_left_ == 0 ? State::ready : State::needs_more;

@@ -12,6 +12,7 @@ namespace {
 
 /// Fewer bytes do not pause the socket, because a paused socket does not report that its client has left.
 constexpr std::size_t kMaxWaitingBytes = 4U << 10;
+constexpr std::size_t kChunkFramingBytes = 32;  ///< the length, the line breaks and the last chunk
 constexpr Duration kIdleTimeout = std::chrono::minutes(2);
 
 }  // namespace
@@ -274,6 +275,7 @@ void Http1Session::write_response(const HttpResponse& response) {
 
 void Http1Session::write_chunk(std::string_view chunk) {
   if (!chunk.empty() && !is_head_request_) {
+    out_.reserve(out_.size() + chunk.size() + kChunkFramingBytes);  // or the line break would double the capacity
     if (has_chunks_) {
       out_.append(hex(chunk.size())).append("\r\n");
     }

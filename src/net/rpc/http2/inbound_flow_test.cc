@@ -28,6 +28,13 @@ class InboundFlowTest : public testing::SessionTest {
   }
 };
 
+TEST_F(InboundFlowTest, TheUnusedCapacityOfAnHttpBodyCounts) {
+  connect();
+  client.send_raw(client.open("/page", {{"content-type", "application/json"}}), std::string(2049, 'b'));
+  run();
+  EXPECT_GT(session->memory_use().kept, 4095U);
+}
+
 // ---- beginning
 
 TEST_F(InboundFlowTest, CallsBeginInOrderAndOnlyAStreamOvertakes) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "net/rpc/http2/inbound_flow.h"
+#include "net/rpc/request_buffer.h"
 
 namespace quorate::rpc {
 namespace {
@@ -205,7 +206,7 @@ void InboundFlow::handle_body(ServerCall& call, ByteView bytes) {
     call.http_->respond({.status = 413, .body = "Content Too Large\n"});
     return;
   }
-  body.append(bytes);
+  append_to_request(body, bytes, limits_.max_http_body_bytes);
   memory_.reserve_if_large(call);
   refuse_large_if_full(call);
 }

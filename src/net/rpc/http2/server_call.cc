@@ -9,6 +9,7 @@
 #include "base/total_size.h"
 #include "net/rpc/http2/inbound_flow.h"
 #include "net/rpc/http2/outbound_flow.h"
+#include "net/rpc/request_buffer.h"
 
 namespace quorate::rpc {
 namespace {
@@ -164,11 +165,11 @@ void ServerCall::add_metadata(std::string_view name, std::string_view value) {
 }
 
 std::size_t ServerCall::partial_bytes() const {
-  return http_ != nullptr ? http_->request.body.size() : reader_.held_bytes();
+  return http_ != nullptr ? memory_of_request(http_->request.body) : reader_.held_bytes();
 }
 
 std::size_t ServerCall::request_bytes() const {
-  return (held_.empty() ? 0 : held_.capacity()) + partial_bytes() + kept_bytes_ + passed_bytes_;
+  return memory_of_request(held_) + partial_bytes() + kept_bytes_ + passed_bytes_;
 }
 
 bool ServerCall::waits_for_client() const {

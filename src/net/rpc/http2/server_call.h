@@ -82,7 +82,7 @@ class ServerCall final : public Call {
   void add_metadata(std::string_view name, std::string_view value);
   /// The memory of the request's bytes, wherever they are.
   [[nodiscard]] std::size_t request_bytes() const;
-  /// The size of the incomplete message, or HTTP body, that has arrived so far.
+  /// The memory of the incomplete message, or HTTP body, that has arrived so far.
   [[nodiscard]] std::size_t partial_bytes() const;
   /// True if the request is incomplete, and only the client holds it up.
   [[nodiscard]] bool waits_for_client() const;

@@ -12,6 +12,7 @@
 #include <string>
 
 #include "base/bytes.h"
+#include "net/rpc/request_buffer.h"
 
 namespace quorate::rpc {
 
@@ -29,7 +30,7 @@ class FrameReader {
 
   /// True between messages: no frame or message is partly received.
   [[nodiscard]] bool at_boundary() const { return head_.empty() && !is_in_message_; }
-  [[nodiscard]] std::size_t held_bytes() const { return message_.size(); }
+  [[nodiscard]] std::size_t held_bytes() const { return memory_of_request(message_); }
 
  private:
   [[nodiscard]] bool has_head() const;

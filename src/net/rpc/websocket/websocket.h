@@ -69,7 +69,7 @@ class WebSocket final : public HttpResponder, private HttpProducer {
   /// Closes the WebSocket because the server stops, unless the handler has taken a message and so must end it itself.
   void shut_down();
   [[nodiscard]] std::size_t held_bytes() const {
-    return input_.size() + reader_.held_bytes() + (message_ ? message_->size() : 0);
+    return input_.size() + reader_.held_bytes() + (message_ ? memory_of_request(*message_) : 0);
   }
   /// The size of the message that the handler has. It may keep that until it asks for the next one.
   [[nodiscard]] std::size_t taken_bytes() const { return taken_bytes_; }
