@@ -17,9 +17,9 @@ std::uint64_t free_for_clients(const MemoryPlan& plan, const MemoryReading& read
     return reading.machine_bytes / 4;
   }
   // The plan does not know everything: fragmentation, the indexes of table files, the replicas of ranges. The last
-  // eighth is for the kernel, and for growth until the next reading.
+  // 3/16 are for the code, for the kernel, and for growth until the next reading.
   const std::uint64_t measured =
-      left_of(plan.limit_bytes / 8 * 7, left_of(reading.resident_bytes, reading.client_bytes));
+      left_of(plan.limit_bytes / 16 * 13, left_of(reading.resident_bytes, reading.client_bytes));
   return std::min(left_of(plan.pool_bytes(), reading.data_bytes), measured);
 }
 

@@ -20,7 +20,7 @@ TEST(MemoryPlanTest, ClientsGetWhatIsFree) {
   EXPECT_EQ(client_mib({}), 144U);
   EXPECT_EQ(client_mib({.data_bytes = 96U << 20}), 48U);
   EXPECT_EQ(client_mib({.data_bytes = 200U << 20}), 32U);
-  EXPECT_EQ(client_mib({.resident_bytes = 160U << 20}), 64U);
+  EXPECT_EQ(client_mib({.resident_bytes = 160U << 20}), 48U);
   EXPECT_EQ(client_mib({.client_bytes = 100U << 20, .resident_bytes = 160U << 20}), 144U);
 }
 
