@@ -14,6 +14,7 @@
 #include <string>
 #include <string_view>
 
+#include "env/address.h"
 #include "env/timer.h"
 #include "net/rpc/server.h"
 #include "ranges/tikv/api_context.h"
@@ -60,8 +61,9 @@ class SlicedResponse {
   bool has_begun_ = false;
   Ticket ticket_ = 0;
   rpc::ClientMemory::Charge slice_charge_{context_.memory, rpc::ClientMemory::Account::responses};
+  const std::string host_{env::host_of(call_.remote())};
   rpc::ClientMemory::Waiter room_{context_.memory, rpc::ClientMemory::Account::responses,
-                                  Callback<>::to<&SlicedResponse::proceed>(this)};
+                                  Callback<>::to<&SlicedResponse::proceed>(this), host_};
   std::size_t slice_bytes_ = 1U << 20;  ///< the largest so far
   env::Timer timer_{context_.loop, Callback<>::to<&SlicedResponse::proceed>(this)};
 };

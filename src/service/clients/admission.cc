@@ -103,7 +103,7 @@ Admission::Grant Admission::try_admit(const Client& client, const Demand& demand
 // ---- waiting
 
 void Admission::enqueue(const Client& client, const Demand& demand, Waiter& waiter, Callback<Grant> admitted) {
-  waiter.connection_.assign(demand.kind == Kind::page ? client.connection : std::string_view());
+  waiter.connection_.assign(client.connection);
   enqueue_in(queue_of(demand.kind).flow_of(client.user, client.connection), demand, waiter, admitted);
 }
 
@@ -151,7 +151,8 @@ bool Admission::Waiter::take(Account account, rpc::MemoryAccounts::Charge& charg
   if (bytes == 0 || charge.bytes() > 0) {
     return true;
   }
-  if (!room_.emplace(admission_->memory_, account, Callback<>::to<&Waiter::take_memory>(this)).admits(bytes)) {
+  room_.emplace(admission_->memory_, account, Callback<>::to<&Waiter::take_memory>(this), connection_);
+  if (!room_->admits(bytes)) {
     return false;
   }
   charge = {admission_->memory_, account};

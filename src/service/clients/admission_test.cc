@@ -145,6 +145,22 @@ TEST_F(AdmissionTest, ARequestThatNeedsBothAccountsTakesEachOnce) {
   EXPECT_EQ(memory.bytes(Account::responses), 100'000U);
 }
 
+TEST_F(AdmissionTest, HostsAlternateWhenResponsesWaitForMemory) {
+  const Admission::Demand whole_share{.cost = 1us, .response_bytes = kMemoryBytes};
+  rpc::MemoryAccounts::Charge unread(&memory, Account::responses);
+  unread.set(kMemoryBytes);
+  Sent& first = send("10.0.0.1:1", whole_share);
+  const Sent& second = send("10.0.0.1:2", whole_share);
+  loop.pass(1ms);
+  const Sent& of_other_host = send("10.0.0.2:1", whole_share);
+  unread.set(0);
+  loop.pass(1ms);
+  ASSERT_TRUE(first.grant);
+  first.grant = {};
+  loop.pass(1ms);
+  EXPECT_TRUE(of_other_host.grant && !second.grant);
+}
+
 TEST_F(AdmissionTest, ASmallRequestThatWasQueuedNeedsNoMemory) {
   send("a:1", {.cost = 1s});
   const Sent& small = send("a:1", {.cost = 1us});

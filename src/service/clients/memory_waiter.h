@@ -9,13 +9,17 @@
 //   1. An item that is small, compared with what is left of the overdraft, passes at once. So some always remains.
 //      The same waiters are overtaken by at most a third of the share, unless a stalled client is disconnected.
 //   2. An overdue item of any size passes while anything is left.
-//   3. All other items wait in order, until the account is below its share.
+//   3. All other items wait until the account is below its share. Hosts take turns, and the items of one host keep
+//      their order.
 // An Admission::Waiter uses it for its demand. A request that learns the size of its response only after its admission
 // uses it directly. Pure, on the loop.
 
 #include <cstddef>
+#include <string>
+#include <string_view>
 
 #include "base/callback.h"
+#include "env/address.h"
 #include "net/rpc/memory/memory_accounts.h"
 
 namespace quorate::service {
@@ -24,9 +28,13 @@ class MemoryWaiter {
  public:
   using Account = rpc::MemoryAccounts::Account;
 
-  /// If `memory` is null, there is always room. `on_room` may destroy the waiter.
-  MemoryWaiter(rpc::MemoryAccounts* memory, Account account, Callback<> on_room)
-      : memory_(memory), account_(account), on_room_(on_room), line_(memory, account, on_room) {}
+  /// If `memory` is null, there is always room. `on_room` may destroy the waiter. `remote` is "host:port".
+  MemoryWaiter(rpc::MemoryAccounts* memory, Account account, Callback<> on_room, std::string_view remote = {})
+      : memory_(memory),
+        account_(account),
+        on_room_(on_room),
+        host_(env::host_of(remote)),
+        line_(memory, account, on_room, host_) {}
 
   /// True if an item of this size may be added now. Otherwise `on_room` is called later, and should ask again.
   [[nodiscard]] bool admits(std::size_t bytes);
@@ -45,6 +53,7 @@ class MemoryWaiter {
   rpc::MemoryAccounts* const memory_;
   const Account account_;
   const Callback<> on_room_;
+  const std::string host_;
   rpc::MemoryAccounts::Waiter line_;
   bool is_overdue_ = false;
 };

@@ -24,7 +24,7 @@ class OutboundFlow {
   OutboundFlow(rpc::Output& output, QueueSlot::Queue& slices, Callback<> on_room)
       : output_(output),
         long_responses_(output, slices),
-        waiter_(memory_, rpc::ClientMemory::Account::responses, on_room) {}
+        waiter_(memory_, rpc::ClientMemory::Account::responses, on_room, output.remote()) {}
 
   // ---- adding output
   /// See FrameWriter.

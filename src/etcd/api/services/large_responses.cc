@@ -68,9 +68,8 @@ void LargeResponses::reply(Request& request, const service::Response& response) 
     call.add_part(header);
   }
   call.owner = this;
-  Response& added = responses_.add(std::make_unique<Response>(*this));
+  Response& added = responses_.add(std::make_unique<Response>(*this, call));
   added.number = ++last_number_;
-  added.call = &call;
   added.reply = response.streamed_reply;
   added.group = &request.group;
   added.revision = response.revision;

@@ -47,8 +47,10 @@ class LargeResponses final : public rpc::CallOwner {
   using Account = rpc::ClientMemory::Account;
 
   struct Response {
-    explicit Response(LargeResponses& the_owner)
-        : owner(the_owner), stall_timer(the_owner.api_.loop, Callback<>::to<&Response::on_stalled>(this)) {}
+    Response(LargeResponses& the_owner, rpc::Call& the_call)
+        : owner(the_owner),
+          call(&the_call),
+          stall_timer(the_owner.api_.loop, Callback<>::to<&Response::on_stalled>(this)) {}
     void on_room(std::uint64_t) { owner.resume(*this); }
     void on_admitted(std::uint64_t, service::Admission::Grant grant);
     void on_stalled(std::uint64_t);
@@ -66,7 +68,7 @@ class LargeResponses final : public rpc::CallOwner {
     rpc::ClientMemory::Charge held{owner.api_.config.client_memory, Account::reserved};
     rpc::ClientMemory::Charge next_chunk{owner.api_.config.client_memory, Account::responses};
     service::MemoryWaiter room{owner.api_.config.client_memory, Account::responses,
-                               Callback<>::to<&Response::on_room>(this)};
+                               Callback<>::to<&Response::on_room>(this), call->remote()};
     service::FairQueue::Permit request_permit;
     std::string user;  ///< see user_name_of()
     service::Admission::Grant chunk_grant;
