@@ -38,9 +38,10 @@ void ConditionMonitor::tick(ProgressReport progress) {
   for (std::uint32_t& penalty : own_.move_penalties) {
     penalty -= penalty > 0 ? 1 : 0;
   }
+  loop_load_.measure(node_.clock.now(), node_.loop.cpu_times());
   const bool has_slow_log = measure_writes();
   own_.has_slow_disk = slow_disk_.update(measure_engine() || has_slow_log);
-  own_.is_slow = slow_responses_.update(config_.leader_priority && responds_slowly());
+  own_.is_slow = slow_responses_.update(compares_round_trips() && responds_slowly());
   if (own_.has_slow_disk && !before.has_slow_disk) {
     node_.traces.trace({"group.disk_slow"});
   }
@@ -167,7 +168,9 @@ bool ConditionMonitor::measure_writes() {
   own_.write_latency = std::max(reported, std::exchange(write_latency_at_tick_, reported));
   const auto is_faster = [latency](const auto& peer) { return kSlowDiskFactor * peer.second.write_latency <= latency; };
   const auto faster = static_cast<std::size_t>(std::ranges::count_if(peers_, is_faster));
-  return latency >= slow_write() && faster > 0 && 2 * faster >= peers_.size();
+  // A busy loop learns late that a write has ended.
+  const Duration min_latency = loop_load_.is_busy() ? kSlowDiskFactor * slow_write() : slow_write();
+  return latency >= min_latency && faster > 0 && 2 * faster >= peers_.size();
 }
 
 Duration ConditionMonitor::slow_write() const { return std::max(config_.mesh.silence_limit / 10, kMinLatencyGain); }

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "consensus/contract/core.h"
+#include "group/conditions/loop_load.h"
 #include "group/conditions/node_condition.h"
 #include "group/conditions/write_admission.h"
 #include "group/headroom_meter.h"
@@ -79,6 +80,8 @@ class ConditionMonitor {
   [[nodiscard]] std::uint32_t move_penalty(MoveReason reason) const;
   /// True if this node has no link to `node`, but one of its peers has.
   [[nodiscard]] bool is_reachable_only_for_others(NodeId node) const;
+  /// False if round trips must not choose the leader: there are no leader priorities, or this node's loop is busy.
+  [[nodiscard]] bool compares_round_trips() const { return config_.leader_priority && !loop_load_.is_busy(); }
   /// The round-trip time between any two nodes, this one included; nullopt if they have no link. `own` is this node's
   /// current gossip.
   [[nodiscard]] std::optional<Duration> round_trip(const peer::Gossip& own, NodeId from, NodeId to) const;
@@ -158,6 +161,7 @@ class ConditionMonitor {
   int probe_ticks_ = 0;    ///< the ticks that have seen the running probe of the engine, including its first
   int stalled_ticks_ = 0;  ///< the ticks since the engine last accepted writes
   std::uint64_t engine_stall_at_ = 0;  ///< the tick that set NodeCondition::engine_stall
+  LoopLoad loop_load_;
   Hysteresis slow_disk_{3, kTicksToRecover};
   Hysteresis slow_responses_{5, kTicksToRecover};
 };

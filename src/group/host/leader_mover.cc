@@ -170,7 +170,7 @@ std::optional<Candidate> LeaderMover::candidate_of(NodeId node, const consensus:
                    .reached_members = static_cast<std::size_t>(std::ranges::count_if(members.all_nodes(), is_reached)),
                    .is_slow = condition->is_slow,
                    .priority = condition->leader_priority,
-                   .cost = config_.leader_priority ? kFar - reached : Duration()};
+                   .cost = conditions_.compares_round_trips() ? kFar - reached : Duration()};
 }
 
 bool LeaderMover::must_wait(const LeaderMove& move, const Led& led) const {
