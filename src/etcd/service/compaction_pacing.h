@@ -34,7 +34,7 @@ class CompactionPacer {
   void begin() { schedule(kFirstPause); }
   /// Like begin(), but for work that a client waits for. It gets a higher floor until nothing is left.
   void hurry() {
-    urgency_ = env::kAwaited;
+    urgency_ = std::max(urgency_, env::kAwaited);
     begin();
   }
   /// Called when a compaction is applied, so there is history to remove.
@@ -90,8 +90,11 @@ class CompactionPacer {
     }
     if (has_more) {
       const Duration took = context_.clock.now() - before;
-      const double share =
-          env::share_of(env::BackgroundWork::history_compaction, context_.replica->headroom(), urgency_);
+      const env::Headroom headroom = context_.replica->headroom();
+      // The index shrinks before its records are erased, and a restart would load those again. So a compaction that has
+      // freed scarce memory ends before new keys can fill it.
+      urgency_ = headroom.lacks_space ? 1 : urgency_;
+      const double share = env::share_of(env::BackgroundWork::history_compaction, headroom, urgency_);
       schedule(std::max(kMinPause, env::pause_after(took, share)));
       return;
     }
