@@ -4,6 +4,7 @@ or HOST:PORT to listen at. Lines on its standard input control the faults.
     delay SECONDS   each piece waits so long, in order
     delay SECONDS IP  the same, only in the connections from that address
     jitter SECONDS  each piece waits up to so much longer, still in order
+    rate MBIT       each direction of each connection carries at most so many Mbit/s
     corrupt CHANCE  flips one bit of a piece with this probability (after TCP's checksum, so it arrives)
     clear           ends all
 
@@ -22,12 +23,13 @@ class Faults:
         self.delays_by_source = {}
         self.jitter = 0.0
         self.corrupt = 0.0
+        self.mbit = 0.0
         self.random = random.Random(1)
 
     def order(self, line):
         word, *rest = line.split()
         if word == "clear":
-            self.delay = self.jitter = self.corrupt = 0.0
+            self.delay = self.jitter = self.corrupt = self.mbit = 0.0
             self.delays_by_source.clear()
         elif word == "delay" and len(rest) > 1:
             self.delays_by_source[rest[1]] = float(rest[0])
@@ -35,6 +37,8 @@ class Faults:
             self.delay = float(rest[0])
         elif word == "jitter":
             self.jitter = float(rest[0])
+        elif word == "rate":
+            self.mbit = float(rest[0])
         elif word == "corrupt":
             self.corrupt = float(rest[0])
 
@@ -47,13 +51,15 @@ class Faults:
 
 
 async def carry(faults, source, reader, writer):
-    """One direction. Each piece has its own delay, so the relay adds latency but does not limit the rate."""
+    """One direction. Each piece has its own delay, so a delay does not limit the rate."""
     pieces = asyncio.Queue(maxsize=1024)
     loop = asyncio.get_running_loop()
 
     async def receive():
         while piece := await reader.read(65536):
             await pieces.put((loop.time() + faults.delays_by_source.get(source, faults.delay) + random.uniform(0, faults.jitter), piece))
+            if faults.mbit:
+                await asyncio.sleep(8 * len(piece) / (faults.mbit * 1e6))
         await pieces.put((0, b""))
 
     receiver = asyncio.create_task(receive())

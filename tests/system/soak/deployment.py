@@ -12,7 +12,7 @@ from backups import etcdctl
 from certificates import Authority
 from cgroups import MemoryCgroup
 from etcd_client import Client
-from faults import Fault, Pause, SlowDisk
+from faults import Fault, Pause, SlowDisk, names
 from field import Field
 from processes import BINARY, Cluster, free_ports, wait_for, whole_lines
 from ranges import RangeCluster, RawAndTxnNode
@@ -78,7 +78,27 @@ class Restart(Crash):
         assert self.node.stop() == 0, f"{self.node.name} did not stop cleanly"
 
 
-MILD_FAULTS = (Crash, Restart, Pause, SlowDisk)
+class SlowLinks(Fault):
+    """Slows the connections that peers have opened to one member, or to all. It lasts long enough for their queues to fill."""
+
+    name = "slow links"
+    seconds = 20
+
+    def begin(self):
+        hit = self.field.nodes if self.rng.random() < 0.5 else [self.node]
+        round_trip_ms, mbit = self.rng.choice([20, 60, 150]), self.rng.choice([4, 10, 50])
+        self.relays = [self.field.relays[node.name] for node in hit]
+        for relay in self.relays:
+            relay.order(f"delay {round_trip_ms / 2000}")
+            relay.order(f"rate {mbit}")
+        return f"to {names(hit)}, {round_trip_ms} ms and {mbit} Mbit/s"
+
+    def end(self):
+        for relay in self.relays:
+            relay.order("clear")
+
+
+MILD_FAULTS = (Crash, Restart, Pause, SlowDisk, SlowLinks)
 
 
 class Deployment(Field):
@@ -141,6 +161,7 @@ class Deployment(Field):
 
     def __enter__(self):
         try:
+            self._relay_peers()  # outside the members' cgroups
             for node in self.nodes:
                 node.prefix = self._new_cgroup(node.name)
             self.cluster.start()
@@ -198,7 +219,7 @@ class Deployment(Field):
         fault = kind(self, self.resolve(who), random.Random(seed))
         text = fault.begin()
         try:
-            time.sleep(strike.seconds)
+            time.sleep(getattr(fault, "seconds", strike.seconds))
         finally:
             fault.end()
         self.recover(fault.may_die)
