@@ -15,7 +15,7 @@
 #   QUORATE_UNITY      related folders compiled as one file: a fifth of the compile time (on by default)
 #   QUORATE_PURE_ONLY  only the layers that need nothing but the standard library (what wasm builds)
 cmake_minimum_required(VERSION 3.25)
-project(quorate VERSION 0.6.0 LANGUAGES CXX)
+project(quorate VERSION 0.7.0 LANGUAGES CXX)
 
 if(PROJECT_IS_TOP_LEVEL)
   include(CMakeDependentOption)

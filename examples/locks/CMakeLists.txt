@@ -3,7 +3,7 @@ cmake_minimum_required(VERSION 3.16)
 project(locks LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 17)
 
-find_package(quorate 0.6 REQUIRED)
+find_package(quorate 0.7 REQUIRED)
 
 add_executable(locks main.cc)
 target_link_libraries(locks PRIVATE quorate::quorate)

@@ -4,7 +4,7 @@ cmake_minimum_required(VERSION 3.16)
 project(queue LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 17)
 
-find_package(quorate 0.6 REQUIRED)
+find_package(quorate 0.7 REQUIRED)
 find_package(SQLite3 3.35 REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(httplib REQUIRED IMPORTED_TARGET cpp-httplib)
