@@ -104,6 +104,36 @@ TEST_F(CallAdmissionTest, WithoutMemoryOnlyASmallMessageMayWait) {
   EXPECT_EQ(events, std::vector{seen});
 }
 
+TEST_F(CallAdmissionTest, AUnaryCallWaitsEvenWithoutMemoryAndIsLeftToItsHandler) {
+  struct Owner final : rpc::CallOwner {
+    void on_call_gone(rpc::Call&) override {}
+  } owner;
+  rpc::ClientMemory::Charge others(&memory, rpc::ClientMemory::Account::kept);
+  others.set(memory.limit_bytes());
+  send(open(false), "first");
+  RecordedCall& large = open(false);
+  EXPECT_EQ(large.owner, nullptr);
+  send(large, std::string(100'000, 'x'));
+  large.pause_messages();
+  loop.pass(1s);
+  EXPECT_EQ(served.size(), 2U);
+  EXPECT_TRUE(large.is_paused);
+  large.owner = &owner;
+  calls.on_writable(large);
+  EXPECT_EQ(events, std::vector<rpc::Call*>{&large});
+}
+
+TEST_F(CallAdmissionTest, WithoutAccountsALargeMessageWaits) {
+  CallAdmission unlimited(*this, admission, nullptr, loop);
+  RecordedCall stream(true, "10.0.0.1:1");
+  unlimited.on_call(stream);
+  unlimited.on_message(stream, Buffer::copy_of("first"));
+  unlimited.on_message(stream, Buffer::adopt(std::string(100'000, 'x')));
+  EXPECT_EQ(admission.waiting(), 1U);
+  loop.pass(1s);
+  EXPECT_EQ(served.size(), 2U);
+}
+
 TEST_F(CallAdmissionTest, AStreamDoesNotWaitBehindTheCallsOfItsConnection) {
   send(open(false), "call");
   RecordedCall& waiting = open(false);
