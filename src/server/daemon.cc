@@ -223,22 +223,26 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
     daemon.reset();
     return open(options, products, log, true);
   }
-  if (const std::vector<std::string> others = node::listed_non_members(*daemon->node_); !others.empty()) {
-    QUORATE_TRY(
-        node::check_no_second_cluster(*daemon->node_, query_members(others, options.peers, options.member.name)));
+  QUORATE_TRY(daemon->listen_and_start());
+  return daemon;
+}
+
+Status Daemon::listen_and_start() {
+  if (const std::vector<std::string> others = node::listed_non_members(*node_); !others.empty()) {
+    QUORATE_TRY(node::check_no_second_cluster(*node_, query_members(others, options_.peers, options_.member.name)));
   }
-  for (ServiceFrontend* front : daemon->frontends_) {
+  for (ServiceFrontend* front : frontends_) {
     QUORATE_TRY(front->listen());
   }
   // Store the new cluster id last, so that the node can still rejoin its former peers if a step above fails.
-  if (forces_new_cluster) {
-    QUORATE_TRY(daemon->resources_.directory->change_cluster(identity->cluster));
-    warn_of_new_cluster(options, identity->cluster, log);
+  if (forces_new_cluster_) {
+    QUORATE_TRY(resources_.directory->change_cluster(identity_.cluster));
+    warn_of_new_cluster(options_, identity_.cluster, log_);
   }
-  QUORATE_TRY(daemon->node_->start());
-  log.info("listening",
-           {{"clients", urls_text(options.clients.listen_urls)}, {"peers", urls_text(options.peers.listen_urls)}});
-  return daemon;
+  QUORATE_TRY(node_->start());
+  log_.info("listening",
+            {{"clients", urls_text(options_.clients.listen_urls)}, {"peers", urls_text(options_.peers.listen_urls)}});
+  return {};
 }
 
 Status Daemon::open_audit_log() {

@@ -80,6 +80,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   [[nodiscard]] Status open_records();
   Version record_cluster_version();
   [[nodiscard]] Status open_services();
+  [[nodiscard]] Status listen_and_start();
   [[nodiscard]] Result<node::NodeOptions> node_options();
   /// True if the node failed because of damaged records, and other members can send it a snapshot.
   [[nodiscard]] bool can_replace_records() const;
