@@ -103,7 +103,7 @@ class Field:
         """Everything that peers send to a node goes through a relay, which can delay or damage it."""
         for node in self.nodes:
             port = free_ports(1)[0]
-            node.peer_listen = f"http://{node.peer_host}:{port}"
+            node.peer_listen = f"{node.peer_url.rpartition(':')[0]}:{port}"
             self.relays[node.name] = Relay(node.prefix, f"{node.peer_host}:{node.peer_port}", (node.peer_host, port))
 
     def _find_clocks(self):
