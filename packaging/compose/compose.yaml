@@ -18,8 +18,8 @@ x-member: &member
     - --auto-compaction-retention=1h
     - --metrics=extensive
   healthcheck:
-    # Passes once this member has caught up with a leader. `quorate status` would fail on all members if one is down.
-    test: [CMD, quorate, range, list-nodes]
+    # A linearizable read through this member. `quorate status` would fail on all members if one is down.
+    test: [CMD, etcdctl, endpoint, health]
     interval: 5s
     timeout: 10s
     start_period: 1m
