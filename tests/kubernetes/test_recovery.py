@@ -98,7 +98,6 @@ def test_tls_and_a_lost_majority(release):
     release.delete_managed("pod", "quorate-2")  # the value is still set, and must have no effect
     poll(lambda: len(started_pods(release)) == 3, "the pod starts again")
     release.quorate("range", "recover", "--accept-data-loss", f"--user=root:{PASSWORDS['root']}")
-    release.quorate("range", "acknowledge-rollback", f"--user=root:{PASSWORDS['root']}")
     release.follow("forceNewCluster= ")
     clients.check_after("a forced cluster", 3)
 
