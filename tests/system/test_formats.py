@@ -30,7 +30,7 @@ from zookeeper_tree import Tree
 FOR_EVERY_PROTOCOL = False
 
 FORMATS = pathlib.Path(__file__).resolve().parent / "formats"
-RELEASES = ["0.6"]
+RELEASES = ["0.6", "0.7"]
 UNSUPPORTED = ["0.5"]
 ADVERTISED = "http://127.0.0.1:2380"  # part of the member's identity; never connected to
 PARTS = ("engine", "log")  # the first is written before a clean stop, and the second before a kill
