@@ -32,6 +32,9 @@ bool CopyCheck::has(const Server& server, RangeId range, LogIndex index) {
   if (status && !state_machine_of(server, range)->state().is_uninitialized()) {
     return status->last >= index;
   }
+  if (index > LogIndex(1) && !std::ranges::binary_search(server.host().absent_groups(), group_of(range))) {
+    return false;  // a split gives its child only the first state, so later entries must be in a log that was kept
+  }
   const auto origin = origins_.find(range);
   if (origin == origins_.end()) {
     return index <= LogIndex(1);  // a range without a parent is bootstrapped by its voters

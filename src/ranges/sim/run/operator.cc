@@ -285,8 +285,9 @@ void Operator::let_voters_miss_split() {
   if (!range || range->leader.is_none() || range->descriptor->voters.size() != 3) {
     return;
   }
+  const Descriptor parent = *range->descriptor;
   const Server& leader = cluster_.server(range->leader);
-  std::vector<NodeId> followers = range->descriptor->voters;
+  std::vector<NodeId> followers = parent.voters;
   std::erase(followers, leader.id());
   Server& first = cluster_.server(followers.front());
   Server& second = cluster_.server(followers.back());
@@ -299,13 +300,29 @@ void Operator::let_voters_miss_split() {
   for (const Server* other : cluster_.servers([&](const Server& one) { return &one != &leader; })) {
     cluster_.network().block(other->number(), first.number());
   }
-  for (Server* returning : {&first, &second}) {
-    cluster_.run_for(timeout * static_cast<int>(random_.between(1, 5)));
-    cluster_.start(*returning);
+  cluster_.run_for(timeout * static_cast<int>(random_.between(1, 5)));
+  cluster_.start(first);
+  cluster_.run_for(timeout * static_cast<int>(random_.between(1, 5)));
+  if (random_.chance(1, 2)) {
+    replace_voter(parent, second, leader);
   }
+  cluster_.start(second);
   cluster_.run_for(3 * timeout);
   cluster_.network().heal_all();
   cluster_.trace({"sim.split_missed"});
+}
+
+void Operator::replace_voter(const Descriptor& range, const Server& voter, const Server& requested) {
+  const Server* const spare =
+      cluster_.any<Server>(random_, [&](const Server& one) { return one.is_member() && !range.has_voter(one.id()); });
+  if (spare == nullptr) {
+    return;
+  }
+  std::vector<NodeId> voters = range.voters;
+  std::ranges::replace(voters, voter.id(), spare->id());
+  std::ranges::sort(voters);
+  send(requested, StepCommand{{.kind = Step::Kind::move, .range = range.id, .voters = voters}});
+  cluster_.run_for(cluster_.election_timeout());
 }
 
 void Operator::lose_two_servers() {

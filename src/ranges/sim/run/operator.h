@@ -22,7 +22,8 @@ class Operator {
   /// Asks `member` to drain `leaving`, and no other node, so that all others can take its replicas.
   void drain(const Server& member, const Server& leaving);
   /// Splits a range while follower A is down, then crashes follower B, which has the split in its log. Restarts A and
-  /// then B. For a while, A receives messages only from the range's leader.
+  /// then B. For a while, A receives messages only from the range's leader. In half of the runs, the range
+  /// leaves B first. B then gets no offer of a snapshot, which would make it apply the split.
   void let_voters_miss_split();
   /// Destroys two servers permanently, then runs unsafe recovery on the ranges that have lost their majority.
   void lose_two_servers();
@@ -39,6 +40,8 @@ class Operator {
   void issue_command(std::uint64_t);
   [[nodiscard]] std::optional<AdminCommand> draw_command(const KeySpace& known);
   [[nodiscard]] Step draw_move(const Descriptor& range, const std::vector<NodeView>& nodes);
+  /// Asks `requested` to move `range` from `voter` to another server, and runs the simulation for an election timeout.
+  void replace_voter(const Descriptor& range, const Server& voter, const Server& requested);
   /// Gives the command the next number, and logs it.
   void log_command(const Server& server, const std::string& text);
   [[nodiscard]] Instant deadline_on(const Server& server) const;
