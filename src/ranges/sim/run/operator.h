@@ -22,8 +22,9 @@ class Operator {
   /// Asks `member` to drain `leaving`, and no other node, so that all others can take its replicas.
   void drain(const Server& member, const Server& leaving);
   /// Splits a range while follower A is down, then crashes follower B, which has the split in its log. Restarts A and
-  /// then B. For a while, A receives messages only from the range's leader. In half of the runs, the range
-  /// leaves B first. B then gets no offer of a snapshot, which would make it apply the split.
+  /// then B. For a while, A receives messages only from the range's leader.
+  /// The offer of a snapshot makes B apply the split. So in half of the runs, the range moves away from B before B
+  /// restarts. B then gets no offer, and must not erase its replica while the child needs the keys.
   void let_voters_miss_split();
   /// Destroys two servers permanently, then runs unsafe recovery on the ranges that have lost their majority.
   void lose_two_servers();
