@@ -76,7 +76,7 @@ std::string Address::text() const {
 
 Result<Url> Url::parse(std::string_view text) {
   std::string_view rest = without_scheme(text);
-  const Url url{std::string(scheme_of(text)), std::string(rest)};
+  const Url url{lower_case(scheme_of(text)), std::string(rest)};
   if (url.is_unix()) {
     return rest.empty() ? fail(ErrorCode::invalid, "a unix socket needs a path, as in unix:///run/quorate.sock")
                         : Result<Url>(url);

@@ -6,6 +6,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
+#include "base/text.h"
 #include "env/address.h"
 #include "net/tls/certificate_chain.h"
 #include "net/tls/certificate_rules.h"
@@ -70,7 +71,7 @@ void announce_host(SSL& ssl, std::string host) {
 
 bool Security::applies_to(std::string_view endpoint) const {
   if (const std::string_view scheme = env::scheme_of(endpoint); !scheme.empty()) {
-    return scheme == "https";
+    return equals_ignore_case(scheme, "https");
   }
   return !ca_file.empty() || !cert_file.empty() || !insecure_transport;
 }
