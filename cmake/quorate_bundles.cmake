@@ -19,7 +19,7 @@ if(QUORATE_UNITY)
     consensus/paxos consensus/multipaxos consensus/zab consensus/protocols group/state_machine)
   # The first edit of a source compiles the rest of its bundle again. So group and service, which change often, are in no bundle.
   quorate_bundle(env/memory net/peer wal)
-  quorate_bundle(node/history node/health node)
+  quorate_bundle(node/history node/health node/context node)
   quorate_bundle(testing/world testing/sim)
   quorate_bundle(env/posix net/tls)
   quorate_bundle(library/state library/service)

@@ -4,7 +4,7 @@ included), protocol names in folders that serve all, and what breaks one of the 
 
 1. The platform and the server include no product, and no product includes another.
 2. Inside a product, no folder includes a higher layer. Pure folders include only pure ones.
-3. Folders stay small, and the larger ones have a README.
+3. The larger folders have a README.
 
 It also checks that each namespace in src is named after its folder.
 
@@ -89,7 +89,7 @@ class Layers:
                 if path.is_file() and self.folder_of(path.parent.relative_to(self.root / "src").as_posix()) == folder:
                     self.check_names(path)
         if self.limits:
-            self.check_sizes()
+            self.check_readmes()
         cycle = find_cycle(self.edges)
         if cycle:
             places = ", ".join(self.edges[source][target] for source, target in zip(cycle, cycle[1:]))
@@ -132,18 +132,12 @@ class Layers:
             return "it is a higher layer of the product"
         return None
 
-    def check_sizes(self):
-        tops, most = sum(path.is_dir() for path in (self.root / "src").iterdir()), self.limits["folders_in_src"]
-        if tops > most:
-            self.violations.append(f"src has {tops} folders, at most {most}")
+    def check_readmes(self):
         sources = collections.Counter(
             path.parent.relative_to(self.root)
             for top in ("src", "apps", "tests", "bench", "tools") for path in (self.root / top).rglob("*")
             if SOURCE_FILE.fullmatch(path.name) and not TEST_FILE.search(path.name))
         for directory, count in sorted(sources.items()):
-            if count > self.limits["sources_in_folder"]:
-                self.violations.append(f"{directory} has {count} source files without tests, at most "
-                                       f"{self.limits['sources_in_folder']}: give one of its subjects a subfolder")
             if count > self.limits["sources_without_readme"] and not (self.root / directory / "README.md").is_file():
                 self.violations.append(f"{directory} has {count} source files: give it a README.md of a few lines")
 

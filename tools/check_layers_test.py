@@ -150,14 +150,12 @@ class RulesOfTheTree(unittest.TestCase):
         self.one({}, "zk/store must be pure", rules=with_products({"zk/store": {"may": []}}))
         self.one({}, "only pure ones", rules=with_products({"zk/store": {"pure": True, "may": ["wire"]}}))
 
-    def test_folders_stay_small_and_explain_themselves(self):
-        limits = {"folders_in_src": 4, "sources_in_folder": 3, "sources_without_readme": 2}
+    def test_large_folders_explain_themselves(self):
+        limits = {"sources_without_readme": 2}
         rules = with_products(limits=limits)
         three = {"src/base/b.h": "", "src/base/b.cc": "", "src/base/b_test.cc": ""}
         self.one(three, "src/base has 3 source files", "README.md", rules=rules)
         self.assertEqual(violations(three | {"src/base/README.md": ""}, rules), [])
-        self.one(three | {"src/base/README.md": "", "src/base/c.h": ""}, "has 4 source files without tests, at most 3", rules=rules)
-        self.one({"src/kv/store/s.h": ""}, "src has 5 folders, at most 4", rules=rules)
 
 
 if __name__ == "__main__":

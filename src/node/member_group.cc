@@ -39,11 +39,11 @@ Ticket MemberGroup::confirm(Instant deadline, service::ResponseCallback to) {
 }
 
 Ticket MemberGroup::publish(const service::PublishedMember& member, Instant deadline, service::ResponseCallback to) {
-  const ClusterIdentity& identity = node_.identity();
+  const cluster::ClusterIdentity& identity = node_.identity();
   const auto initial_members = identity.bootstrapped ? identity.member_urls() : std::vector<consensus::MemberUrls>();
   const Version allowed = context_.config.allowed_version(context_.replica->version());
-  return engine_.write(kPublishCommand, MemberTable::publication(context_.self, allowed, member, initial_members),
-                       deadline, to,
+  return engine_.write(kPublishCommand,
+                       cluster::MemberTable::publication(context_.self, allowed, member, initial_members), deadline, to,
                        /*while_behind=*/true);
 }
 
@@ -52,7 +52,7 @@ Ticket MemberGroup::list_group(GroupId group, Instant deadline, service::Respons
   if (!has_started(context_.self) || now.is_changing_members || now.membership.is_joint()) {
     return engine_.refuse(service::Outcome::catching_up, {}, to);
   }
-  return engine_.write(kListCommand, MemberTable::listing(group, now.membership), deadline, to);
+  return engine_.write(kListCommand, cluster::MemberTable::listing(group, now.membership), deadline, to);
 }
 
 Ticket MemberGroup::change_placement(Buffer command, Instant deadline, service::ResponseCallback to) {

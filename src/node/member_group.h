@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/member_table/member_state_machine.h"
 #include "node/context/service.h"
-#include "node/member_table/member_state_machine.h"
 #include "service/cluster_members.h"
 #include "service/engine/request_engine.h"
 
@@ -24,7 +24,7 @@ class Node;
 class MemberGroup final : public Service,
                           private service::ClusterMembers,
                           private service::ServiceState,
-                          private MemberStateMachine::Observer {
+                          private cluster::MemberStateMachine::Observer {
  public:
   static constexpr GroupId kGroup{800'000};
   static constexpr Version kPlacementVersion = 3;
@@ -42,10 +42,10 @@ class MemberGroup final : public Service,
   [[nodiscard]] bool has_pending_requests() const override { return engine_.pending() > 0; }
   void shut_down() override { engine_.shut_down(); }
 
-  [[nodiscard]] const MemberTable& table() const { return state_machine_.table(); }
+  [[nodiscard]] const cluster::MemberTable& table() const { return state_machine_.table(); }
   /// Reads the table from the record store, which blocks. It may be older than table().
-  [[nodiscard]] Result<MemberTable> stored_table() const { return state_machine_.stored_table(); }
-  [[nodiscard]] const ListedGroups& listed_groups() const { return table().groups(); }
+  [[nodiscard]] Result<cluster::MemberTable> stored_table() const { return state_machine_.stored_table(); }
+  [[nodiscard]] const cluster::ListedGroups& listed_groups() const { return table().groups(); }
   /// Proposes to add `group` to listed_groups(), with the cluster's current members as its initial members. Check
   /// listed_groups() for the result, because the command has no effect if the members change meanwhile. Safe to retry.
   Ticket list_group(GroupId group, Instant deadline, service::ResponseCallback to);
@@ -92,7 +92,7 @@ class MemberGroup final : public Service,
   Node& node_;
   service::EngineContext context_;
   service::RequestEngine engine_{context_};
-  MemberStateMachine state_machine_;
+  cluster::MemberStateMachine state_machine_;
   std::function<void()> changed_ = [] {};
   std::function<Buffer(ByteView)> respond_;
   /// The time until which may_list_more() stays true. This covers the interval in which a list_group() command is

@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/text.h"
+#include "cluster/membership/unlisted_members.h"
 #include "env/remapping_store.h"
 #include "group/group_traits.h"
 #include "group/host/force_new_cluster.h"
@@ -14,7 +15,6 @@
 #include "node/copied_disks/server_list_transport.h"
 #include "node/health/link_refusals.h"
 #include "node/member_group.h"
-#include "node/membership/unlisted_members.h"
 #include "node/monitoring/history_report.h"
 #include "node/startup/damage_report.h"
 
@@ -22,7 +22,7 @@ namespace quorate::node {
 namespace {
 
 NodeOptions completed(NodeOptions options) {
-  const ClusterIdentity& identity = options.identity;
+  const cluster::ClusterIdentity& identity = options.identity;
   peer::MeshConfig& mesh = options.host.mesh;
   mesh.cluster = identity.cluster;
   mesh.self = options.core.self = identity.self;
@@ -131,29 +131,30 @@ Status Node::open(std::vector<std::unique_ptr<Service>> services) {
       member_sync_.add_disabled(group::latest_membership(options_.core.initial_membership, logged));
     }
   }
-  const std::optional<AutoJoinConfig>& listed = options_.auto_join;
-  const std::function<ServerList()> read_configured = [this] {
-    ServerList servers;
+  const std::optional<cluster::AutoJoinConfig>& listed = options_.auto_join;
+  const std::function<cluster::ServerList()> read_configured = [this] {
+    cluster::ServerList servers;
     for (const peer::MemberNames& server : events_.configured_names()) {
       servers.push_back({server.name, server.urls});
     }
     return servers;
   };
-  lookup_ = std::make_unique<NewMemberDiscovery>(context_, identity().cluster, member_sync_.members(), *host_,
-                                                 environment_.transport, listed ? listed->read_list : read_configured);
+  lookup_ = std::make_unique<cluster::NewMemberDiscovery>(context_, identity().cluster, member_sync_.members(), *host_,
+                                                          environment_.transport,
+                                                          listed ? listed->read_list : read_configured);
   const bool is_member = learn_members();
   if (listed) {
-    AutoJoinConfig config = *listed;
+    cluster::AutoJoinConfig config = *listed;
     // If the server list has none of the stored addresses, use the listed ones. Without this, a cluster started from
     // copied disks would give clients the addresses of the original servers.
     config.list_decides_addresses = config.list_decides_addresses || listed_transport_->has_only_new_addresses();
-    auto_join_ =
-        std::make_unique<AutoJoin>(context_, std::move(config), member_sync_, *host_, listed_transport_->inner());
+    auto_join_ = std::make_unique<cluster::AutoJoin>(context_, std::move(config), member_sync_, *host_,
+                                                     listed_transport_->inner());
     second_cluster_check_ = std::make_unique<SecondClusterCheck>(*this, listed_transport_->inner());
   }
   if (listed && listed->is_authoritative) {
-    unlisted_ =
-        std::make_unique<UnlistedMembers>(context_, listed->read_list, member_sync_, listed_transport_->inner());
+    unlisted_ = std::make_unique<cluster::UnlistedMembers>(context_, listed->read_list, member_sync_,
+                                                           listed_transport_->inner());
   }
   if (is_member) {
     return {};
@@ -475,7 +476,7 @@ group::JoinResponse Node::on_join_request(std::string_view question) {
     // Make the joining server wait; a member that is not stopping will add it.
     return {.join_status = group::JoinStatus::awaited};
   }
-  if (unlisted_ != nullptr && is_from_job(question)) {
+  if (unlisted_ != nullptr && cluster::is_from_job(question)) {
     return {.join_status = unlisted_->respond_to_job(question)};
   }
   return auto_join_ == nullptr ? events_.on_join_request(question) : auto_join_->consider(question);
@@ -493,7 +494,7 @@ std::vector<peer::MemberNames> Node::member_names() {
     }
   }
   std::erase_if(names, [this](const peer::MemberNames& one) {
-    return is_wildcard(one.urls) || (one.node.is_none() && auto_join_ == nullptr);
+    return cluster::is_wildcard(one.urls) || (one.node.is_none() && auto_join_ == nullptr);
   });
   return names;
 }
@@ -504,7 +505,7 @@ std::string Node::name_of(NodeId member) const {
       return name;
     }
   }
-  const MemberIdentity* const first = identity().find(member);
+  const cluster::MemberIdentity* const first = identity().find(member);
   return first == nullptr || first->name.empty() ? hex(member.value()) : first->name;
 }
 

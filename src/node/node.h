@@ -24,23 +24,27 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/discovery/new_member_discovery.h"
+#include "cluster/membership/auto_join.h"
+#include "cluster/membership/identity.h"
+#include "cluster/membership/member_sync.h"
 #include "group/host/host.h"
 #include "node/context/majority_clock.h"
 #include "node/context/service.h"
 #include "node/copied_disks/cloned_disk_guard.h"
-#include "node/discovery/new_member_discovery.h"
 #include "node/history/node_history.h"
 #include "node/interface/node_access.h"
 #include "node/interface/node_events.h"
-#include "node/membership/auto_join.h"
-#include "node/membership/identity.h"
-#include "node/membership/member_sync.h"
 #include "node/monitoring/group_observer.h"
 #include "node/monitoring/health_monitor.h"
 #include "node/serving/serving_monitor.h"
 #include "node/startup/publisher.h"
 #include "service/replicated_service.h"
 #include "service/request_budget.h"
+
+namespace quorate::cluster {
+class UnlistedMembers;
+}  // namespace quorate::cluster
 
 namespace quorate::env {
 class RemappingStore;
@@ -51,7 +55,6 @@ namespace quorate::node {
 class SecondClusterCheck;
 class ServerListTransport;
 class MemberGroup;
-class UnlistedMembers;
 
 struct GroupSpec {
   GroupId id;
@@ -156,7 +159,7 @@ class Node final : public NodeAccess, private group::HostEvents {
   [[nodiscard]] const std::vector<std::unique_ptr<Service>>& services() const override { return services_; }
   [[nodiscard]] std::vector<GroupId> groups_of(const Service& service) const override;
   [[nodiscard]] health::ElectionLog& elections_of(const Service& service) override;
-  [[nodiscard]] const MemberSync& member_sync() const override { return member_sync_; }
+  [[nodiscard]] const cluster::MemberSync& member_sync() const override { return member_sync_; }
   [[nodiscard]] const ServingMonitor& serving() const override { return serving_; }
   [[nodiscard]] history::NodeHistory& history() override { return history_; }
   [[nodiscard]] ConsistencyCheck* consistency() const override { return consistency_.get(); }
@@ -214,7 +217,7 @@ class Node final : public NodeAccess, private group::HostEvents {
   ClonedDiskGuard cloned_disk_guard_;
   history::NodeHistory history_;
   std::map<std::string, health::ElectionLog> elections_;  ///< by service
-  MemberSync member_sync_;
+  cluster::MemberSync member_sync_;
   ServingMonitor serving_;
   service::RequestBudget request_budget_;
   std::vector<std::unique_ptr<Service>> services_;
@@ -222,9 +225,9 @@ class Node final : public NodeAccess, private group::HostEvents {
   std::map<GroupId, Group> groups_;
   GroupId membership_group_;  ///< none: the members are fixed
   std::unique_ptr<group::Host> host_;
-  std::unique_ptr<AutoJoin> auto_join_;         ///< null: only operators add members
-  std::unique_ptr<UnlistedMembers> unlisted_;   ///< null without an authoritative server list
-  std::unique_ptr<NewMemberDiscovery> lookup_;  ///< null if the members are fixed
+  std::unique_ptr<cluster::AutoJoin> auto_join_;         ///< null: only operators add members
+  std::unique_ptr<cluster::UnlistedMembers> unlisted_;   ///< null without an authoritative server list
+  std::unique_ptr<cluster::NewMemberDiscovery> lookup_;  ///< null if the members are fixed
   std::unique_ptr<Publisher> publisher_;
   std::unique_ptr<SecondClusterCheck> second_cluster_check_;  ///< null without NodeOptions::auto_join
   std::unique_ptr<HealthMonitor> health_;

@@ -5,13 +5,13 @@
 #include <utility>
 
 #include "base/text.h"
+#include "cluster/discovery/forcing_order.h"
 #include "codec/field_list.h"
 #include "env/posix/process_limits.h"
 #include "env/rocksdb/store.h"
 #include "group/conditions/disk_reserve.h"
 #include "node/consistency/consistency_check.h"
 #include "node/copied_disks/second_cluster_check.h"
-#include "node/discovery/forcing_order.h"
 #include "node/member_group.h"
 #include "server/config/consensus_protocol.h"
 #include "server/config/members_file.h"
@@ -115,7 +115,7 @@ std::string advice_to_continue(const MemberOptions& member, const ClusterIdentit
   if (member.members_file.empty()) {
     return "stop all members, keep their directories, and start " + member.name + " with --force-new-cluster" + guide;
   }
-  const std::string value = member.name + "/" + std::string(node::kOrderIdPlaceholder);
+  const std::string value = member.name + "/" + std::string(cluster::kOrderIdPlaceholder);
   return "add the line `force-new-cluster " + value +
          "` to its members file, restart it, and then stop the others. If the cluster heals first, remove the line. "
          "With "
@@ -318,7 +318,7 @@ Result<node::NodeOptions> Daemon::node_options() {
                          .read_list = read_list,
                          .list_decides_addresses = !member.server_file->clients_change_members,
                          .is_authoritative = member.server_file->is_authoritative,
-                         .recovery_id = node::recovery_id_of(
+                         .recovery_id = cluster::recovery_id_of(
                              identity_.cluster, resources_.directory->data_dir_id() + refused_orders(member.data_dir)),
                          .member_command = "quorate member --endpoints=" + urls_text(options_.clients.listen_urls),
                          .restart_bootstrap = restart_bootstrap};
@@ -578,7 +578,7 @@ std::vector<health::ResourceUsage> Daemon::client_resources() const {
 
 std::vector<peer::MemberNames> Daemon::configured_names() const {
   std::vector<peer::MemberNames> names;
-  for (const node::ListedServer& server : server_list_of(options_.member.initial_cluster)) {
+  for (const cluster::ListedServer& server : server_list_of(options_.member.initial_cluster)) {
     names.push_back({NodeId(), server.name, server.urls});
   }
   return names;

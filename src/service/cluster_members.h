@@ -1,6 +1,6 @@
 #pragma once
 // The cluster's members and the cluster version. One consensus group, the membership group, stores them. All other
-// groups of a node adapt their membership to that group's (node/membership/member_sync.h).
+// groups of a node adapt their membership to that group's (cluster/membership/member_sync.h).
 //
 // Implemented by the service of that group. On the node's loop.
 

@@ -1,7 +1,7 @@
 #pragma once
 // The other groups of a node, as the service of one group sees them.
 //
-// Implemented by node::MemberSync, which outlives the services. On the node's loop.
+// Implemented by cluster::MemberSync, which outlives the services. On the node's loop.
 
 #include <optional>
 #include <string>

@@ -124,8 +124,8 @@ int MembersFileCommands::run() const {
     print_line("nothing was done: the file has the line no-bootstrap");
     return 0;
   }
-  const node::ServerList servers = server::server_list_of(file->members);
-  const std::string question = bootstraps ? node::bootstrap_request(servers) : node::removal_query(servers);
+  const cluster::ServerList servers = server::server_list_of(file->members);
+  const std::string question = bootstraps ? cluster::bootstrap_request(servers) : cluster::removal_query(servers);
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(wait_seconds_);
   std::string printed;
   int rounds_without_data = 0;

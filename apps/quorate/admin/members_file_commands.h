@@ -1,7 +1,7 @@
 #pragma once
 // `quorate member bootstrap` and `quorate member wait-removed`: the jobs of a cluster that has a --members-file. They
 // use the peer ports, so they need the members' certificate, but no user. The servers decide
-// (node/membership/unlisted_members.h).
+// (cluster/membership/unlisted_members.h).
 
 #include <string>
 

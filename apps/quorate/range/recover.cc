@@ -149,7 +149,7 @@ Result<std::vector<Recovery>> plan_recoveries(RangeClient& client, const Options
   return recoveries;
 }
 
-std::vector<NodeId> survivors_of(const node::RecoveryStep& step) {
+std::vector<NodeId> survivors_of(const cluster::RecoveryStep& step) {
   std::vector<NodeId> nodes;
   for (const consensus::MemberUrls& survivor : step.recovery.survivors) {
     nodes.push_back(survivor.node);
@@ -165,7 +165,7 @@ struct Preview {
 };
 
 /// Adds the client's current key space to `preview`.
-Status preview_recoveries(const RangeClient& client, const Survivors& survivors, const node::RecoveryStep& step,
+Status preview_recoveries(const RangeClient& client, const Survivors& survivors, const cluster::RecoveryStep& step,
                           Preview& preview) {
   const std::vector<NodeId> nodes = survivors_of(step);
   std::vector<ranges::Copy> copies;
@@ -182,7 +182,7 @@ Status preview_recoveries(const RangeClient& client, const Survivors& survivors,
     }
     std::ranges::move(own->copies, std::back_inserter(copies));
   }
-  for (const node::RecoveryStep::Group& group : step.groups) {
+  for (const cluster::RecoveryStep::Group& group : step.groups) {
     if (group.source.group != ranges::range_table_group(client.kind())) {
       continue;
     }
@@ -275,12 +275,12 @@ void print_removal(const std::string& names, std::FILE* out) {
   }
 }
 
-void print_groups(const Survivors& survivors, const node::RecoveryStep& step, std::FILE* out) {
+void print_groups(const Survivors& survivors, const cluster::RecoveryStep& step, std::FILE* out) {
   std::fprintf(out, "The cluster has lost its quorum. It continues with %s, under a new cluster ID.\n",
                survivors.names_of(survivors_of(step)).c_str());
   print_removal(survivors.names_of(step.recovery.lost), out);
   std::vector<std::vector<std::string>> rows = {{"GROUP", "CONTINUES ON", "NEWEST COPY", "MAY BE LOST"}};
-  for (const node::RecoveryStep::Group& group : step.groups) {
+  for (const cluster::RecoveryStep::Group& group : step.groups) {
     rows.push_back({group.name, survivors.names_of({group.source.node}),
                     "index " + std::to_string(group.source.end.index.value()),
                     group.has_quorum ? "nothing" : "the last writes, if only the lost nodes had them"});
@@ -323,7 +323,7 @@ bool is_whole(const Options& options) { return options.ranges.empty() && !option
 /// Recovers the membership group and the others that span all members, if one of them has lost its quorum.
 Status recover_groups(RangeClient& client, Survivors& survivors, const Options& options,
                       const std::vector<NodeId>& lost, std::FILE* out) {
-  const Result<std::optional<node::RecoveryStep>> step = node::plan_recovery_step(survivors.surveys(), lost);
+  const Result<std::optional<cluster::RecoveryStep>> step = cluster::plan_recovery_step(survivors.surveys(), lost);
   QUORATE_TRY(step);
   if (!*step) {
     return {};

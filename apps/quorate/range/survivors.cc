@@ -17,8 +17,8 @@ Survivors::Survivors(const RangeClient& client) : client_(client) {
   for (std::vector<std::string> next = client.cluster().endpoints(); !next.empty();) {
     tried.insert(next.begin(), next.end());
     survey(std::exchange(next, {}));
-    for (const node::Survey& one : surveys_) {
-      for (const node::Survey::Member& member : one.members) {
+    for (const cluster::Survey& one : surveys_) {
+      for (const cluster::Survey::Member& member : one.members) {
         const std::string endpoint = member.client_urls.empty() ? "" : endpoint_of_url(member.client_urls.front());
         if (!endpoint.empty() && !endpoints_.contains(member.node) && tried.insert(endpoint).second) {
           next.push_back(endpoint);
@@ -60,8 +60,8 @@ void Survivors::survey(const std::vector<std::string>& endpoints) {
     if (!response && response.error().lacks_rights()) {
       std::fprintf(stderr, "%s refuses this user: %s\n", endpoints[i].c_str(), response.error().text.c_str());
     }
-    std::optional<node::Survey> one = node::decode_survey(response.value_or(""));
-    if (one && std::ranges::count(surveys_, one->node, &node::Survey::node) == 0) {
+    std::optional<cluster::Survey> one = cluster::decode_survey(response.value_or(""));
+    if (one && std::ranges::count(surveys_, one->node, &cluster::Survey::node) == 0) {
       endpoints_[one->node] = endpoints[i];
       surveys_.push_back(std::move(*one));
     }
@@ -70,8 +70,8 @@ void Survivors::survey(const std::vector<std::string>& endpoints) {
 
 std::vector<NodeId> Survivors::find(std::string_view name) const {
   std::set<NodeId> found;
-  for (const node::Survey& one : surveys_) {
-    for (const node::Survey::Member& member : one.members) {
+  for (const cluster::Survey& one : surveys_) {
+    for (const cluster::Survey::Member& member : one.members) {
       if (member.name == name || hex(member.node.value()) == name) {
         found.insert(member.node);
       }
@@ -82,8 +82,8 @@ std::vector<NodeId> Survivors::find(std::string_view name) const {
 
 std::string Survivors::names_of(const std::vector<NodeId>& nodes) const {
   std::map<NodeId, std::string> known;
-  for (const node::Survey& one : surveys_) {
-    for (const node::Survey::Member& member : one.members) {
+  for (const cluster::Survey& one : surveys_) {
+    for (const cluster::Survey::Member& member : one.members) {
       if (std::ranges::count(nodes, member.node) != 0 &&
           (!known.contains(member.node) || member.name != hex(member.node.value()))) {
         known[member.node] = member.name;
@@ -109,11 +109,11 @@ Status Survivors::take_step(const std::vector<NodeId>& survivors, const std::vec
     return fail(ErrorCode::busy, std::to_string(surveys_.size()) + " of " + std::to_string(survivors.size()) +
                                      " survivors have restarted");
   }
-  const Result<std::optional<node::RecoveryStep>> step = node::plan_recovery_step(surveys_, lost);
+  const Result<std::optional<cluster::RecoveryStep>> step = cluster::plan_recovery_step(surveys_, lost);
   QUORATE_TRY(step);
   if (*step) {
     for (const NodeId receiver : (*step)->receivers) {
-      const bool has_leader = std::ranges::find(surveys_, receiver, &node::Survey::node)->logs.front().has_leader;
+      const bool has_leader = std::ranges::find(surveys_, receiver, &cluster::Survey::node)->logs.front().has_leader;
       const std::string_view method = has_leader ? service::kCommandMethod : service::kInspectMethod;
       const std::string request = group::encode_quorum_recovery((*step)->recovery);
       QUORATE_TRY(call_at(endpoint_of(receiver), server::kRecoverCall, request, method));
@@ -121,9 +121,9 @@ Status Survivors::take_step(const std::vector<NodeId>& survivors, const std::vec
     return fail(ErrorCode::busy, (*step)->recovery.is_frozen() ? "the survivors restart with a new cluster ID"
                                                                : "the survivors restart from the most recent logs");
   }
-  for (const node::Survey& one : surveys_) {
+  for (const cluster::Survey& one : surveys_) {
     const auto is_linked = [&one](NodeId other) { return one.find(other) != nullptr && one.find(other)->is_linked; };
-    const auto has_joined = [&](const node::Survey::Log& log) {
+    const auto has_joined = [&](const cluster::Survey::Log& log) {
       const bool is_recovered = one.recovery && one.recovery->source_of(log.group) != nullptr;
       return !is_recovered || (log.has_leader && one.recovery->allows_campaign(log.group, log.last));
     };

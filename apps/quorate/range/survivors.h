@@ -1,6 +1,6 @@
 #pragma once
 // The first half of `quorate range recover`: asks all members directly, and recovers the groups that span all of them.
-// node/recovery/recovery_step.h decides; this class only carries the calls. Blocking.
+// cluster/recovery/recovery_step.h decides; this class only carries the calls. Blocking.
 
 #include <map>
 #include <optional>
@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "node/recovery/recovery_step.h"
+#include "cluster/recovery/recovery_step.h"
 #include "range/client.h"
 #include "service/operator_call.h"
 
@@ -20,7 +20,7 @@ class Survivors {
   explicit Survivors(const RangeClient& client);
 
   /// Empty if no member has responded, as with release 0.6.
-  [[nodiscard]] const std::vector<node::Survey>& surveys() const { return surveys_; }
+  [[nodiscard]] const std::vector<cluster::Survey>& surveys() const { return surveys_; }
   /// The members that have this name or id.
   [[nodiscard]] std::vector<NodeId> find(std::string_view name) const;
   /// A sorted list. It leaves out the nodes that no survivor knows as members.
@@ -45,7 +45,7 @@ class Survivors {
   [[nodiscard]] Status take_step(const std::vector<NodeId>& survivors, const std::vector<NodeId>& lost);
 
   const RangeClient& client_;
-  std::vector<node::Survey> surveys_;
+  std::vector<cluster::Survey> surveys_;
   std::map<NodeId, std::string> endpoints_;  ///< of each member that has ever responded
 };
 

@@ -27,7 +27,7 @@ std::unexpected<Error> foreign_directory(const v1::Options& options, const std::
   return fail(ErrorCode::foreign, "Options::directory '" + options.directory.string() + "' " + reason);
 }
 
-Result<DataDirectory> open_as(const v1::Options& options, const node::ClusterIdentity& identity,
+Result<DataDirectory> open_as(const v1::Options& options, const cluster::ClusterIdentity& identity,
                               std::string_view protocol, std::uint64_t restored) {
   std::error_code ignored;  // on failure, DataDirectory::open() reports the error
   std::filesystem::create_directories(options.directory.parent_path(), ignored);
@@ -75,19 +75,19 @@ Result<std::uint64_t> copy_backups(const MemberConfig& config, const std::map<v1
 
 }  // namespace
 
-Result<std::optional<node::ClusterIdentity>> stored_identity(const v1::Options& options) {
+Result<std::optional<cluster::ClusterIdentity>> stored_identity(const v1::Options& options) {
   const Result<std::optional<posix::StoredIdentity>> stored = DataDirectory::look(options.directory);
   QUORATE_TRY(stored);
   if (!*stored) {
     return std::nullopt;
   }
   const auto& [who, origin, data_dir_id, required_version] = **stored;
-  node::ClusterIdentity identity{
+  cluster::ClusterIdentity identity{
       .cluster = who.cluster, .self = who.member, .bootstrapped = origin.kind == DataOrigin::Kind::bootstrapped};
   for (const DataOrigin::Member& member : origin.members) {
     identity.members.push_back({member.node, member_at(member.urls).name, copies_of(split_items(member.urls))});
   }
-  const node::MemberIdentity* const own = identity.find(identity.self);
+  const cluster::MemberIdentity* const own = identity.find(identity.self);
   if (own == nullptr || own->name.empty()) {
     return foreign_directory(options, "belongs to a server, and not to a program with the library");
   }
@@ -103,7 +103,7 @@ Result<std::optional<node::ClusterIdentity>> stored_identity(const v1::Options& 
   return identity;
 }
 
-Result<DataDirectory> open_directory(const v1::Options& options, const node::ClusterIdentity& identity) {
+Result<DataDirectory> open_directory(const v1::Options& options, const cluster::ClusterIdentity& identity) {
   Result<DataDirectory> directory = open_as(options, identity, cores_of(options).protocol, 0);
   if (std::error_code ignored; directory) {
     std::filesystem::remove_all(options.directory / kTemporaryCopy, ignored);
@@ -132,7 +132,7 @@ Status restore_directory(const v1::Options& options, const std::map<v1::GroupNum
   if (!content_of(options.directory).empty()) {
     return foreign_directory(options, "is not empty; a restore creates a new cluster");
   }
-  const node::ClusterIdentity identity = initial_member_identity(options);
+  const cluster::ClusterIdentity identity = initial_member_identity(options);
   std::uint64_t restored = 0;
   {
     const Result<DataDirectory> locked = open_as(options, identity, kRestoring, 0);

@@ -8,19 +8,19 @@
 #include <string_view>
 
 #include "base/result.h"
+#include "cluster/membership/identity.h"
 #include "env/posix/data_directory.h"
-#include "node/membership/identity.h"
 #include "quorate/options.h"
 
 namespace quorate::library {
 
 /// Reads the identity stored in the directory; nullopt if the directory is new. Fails with ErrorCode::foreign if the
 /// directory belongs to another member or was created with another protocol.
-[[nodiscard]] Result<std::optional<node::ClusterIdentity>> stored_identity(const v1::Options& options);
+[[nodiscard]] Result<std::optional<cluster::ClusterIdentity>> stored_identity(const v1::Options& options);
 
 /// Creates the directory if it is missing, locks it, and increments the incarnation.
 [[nodiscard]] Result<posix::DataDirectory> open_directory(const v1::Options& options,
-                                                          const node::ClusterIdentity& identity);
+                                                          const cluster::ClusterIdentity& identity);
 
 /// See v1::Node::restore(). After an error the directory is empty again. If the process crashes during the restore, the
 /// directory cannot be opened.

@@ -52,7 +52,7 @@ TEST_F(LibraryDirectory, RemembersWhetherItsMemberHasJoined) {
   for (const bool bootstrapped : {false, true}) {
     fs::remove_all(root);
     EXPECT_FALSE(stored_identity(options).value());
-    node::ClusterIdentity identity = initial_member_identity(options);
+    cluster::ClusterIdentity identity = initial_member_identity(options);
     identity.bootstrapped = bootstrapped;
     ASSERT_TRUE(open_directory(options, identity));
     EXPECT_EQ(stored_identity(options).value().value().bootstrapped, bootstrapped);

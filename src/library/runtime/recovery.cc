@@ -110,8 +110,8 @@ std::string describe_recovery(const Member& member) {
   return text;
 }
 
-Result<node::ClusterIdentity> identity_to_recover(const v1::Options& options) {
-  Result<std::optional<node::ClusterIdentity>> stored = stored_identity(options);
+Result<cluster::ClusterIdentity> identity_to_recover(const v1::Options& options) {
+  Result<std::optional<cluster::ClusterIdentity>> stored = stored_identity(options);
   QUORATE_TRY(stored);
   if (!*stored) {
     return fail(ErrorCode::invalid, "Options::directory '" + options.directory.string() + "' has no data to recover");
@@ -122,9 +122,9 @@ Result<node::ClusterIdentity> identity_to_recover(const v1::Options& options) {
 }  // namespace
 
 Result<std::string> recover_directory(const v1::Options& options) {
-  Result<node::ClusterIdentity> stored = identity_to_recover(options);
+  Result<cluster::ClusterIdentity> stored = identity_to_recover(options);
   QUORATE_TRY(stored);
-  node::ClusterIdentity& identity = *stored;
+  cluster::ClusterIdentity& identity = *stored;
   Result<posix::DataDirectory> directory = open_directory(options, identity);
   QUORATE_TRY(directory);
   identity.cluster = directory->cluster();
@@ -154,7 +154,7 @@ Result<std::string> recover_directory(const v1::Options& options) {
 }
 
 Result<std::string> recover_copy(const v1::Options& options) {
-  const Result<node::ClusterIdentity> identity = identity_to_recover(options);
+  const Result<cluster::ClusterIdentity> identity = identity_to_recover(options);
   QUORATE_TRY(identity);
   const Result<posix::DataDirectory> locked = open_directory(options, *identity);
   QUORATE_TRY(locked);

@@ -39,7 +39,7 @@ Status check_first_members(const v1::Options& options, const node::Node& node) {
   }
   return fail(ErrorCode::foreign, "Options::directory '" + options.directory.string() +
                                       "' was made for a new cluster of " +
-                                      join(node.identity().members, ", ", &node::MemberIdentity::name) +
+                                      join(node.identity().members, ", ", &cluster::MemberIdentity::name) +
                                       ", which Options::members and Options::join do not describe. This member has not "
                                       "participated in it: empty the directory, or use the original options");
 }
@@ -205,7 +205,7 @@ std::string Runtime::metrics() {
 void Runtime::run(std::promise<v1::Result<void>> started) {
   inbox_->become_current();
   components_ = std::make_unique<Components>();
-  v1::Result<node::ClusterIdentity> identity = find_identity();
+  v1::Result<cluster::ClusterIdentity> identity = find_identity();
   const Status running = identity ? start_member(std::move(*identity)) : Status();
   if (identity && running) {
     inbox_->open(*components_->member);
@@ -243,10 +243,10 @@ void Runtime::end_threads_and_components() {
   }
 }
 
-v1::Result<node::ClusterIdentity> Runtime::find_identity() {
+v1::Result<cluster::ClusterIdentity> Runtime::find_identity() {
   Result<std::unique_ptr<PeerTransport>> peer_transport = PeerTransport::make(
       options_, *loop_, [this](std::string line) { on_log(v1::Severity::warning, std::move(line), {}); });
-  Result<std::optional<node::ClusterIdentity>> stored = stored_identity(options_);
+  Result<std::optional<cluster::ClusterIdentity>> stored = stored_identity(options_);
   if (!peer_transport || !stored) {
     return public_error(peer_transport ? stored.error() : peer_transport.error());
   }
@@ -254,16 +254,16 @@ v1::Result<node::ClusterIdentity> Runtime::find_identity() {
   if (*stored || options_.members.size() == 1) {
     return *stored ? std::move(**stored) : initial_member_identity(options_);
   }
-  std::optional<v1::Result<node::ClusterIdentity>> reported;
+  std::optional<v1::Result<cluster::ClusterIdentity>> reported;
   const Joiner joiner(options_, *loop_, *loop_, components_->peer_transport->transport(),
-                      [&reported](v1::Result<node::ClusterIdentity> identity) { reported = std::move(identity); });
+                      [&reported](v1::Result<cluster::ClusterIdentity> identity) { reported = std::move(identity); });
   while (!reported) {
     loop_->run_once(Duration::max());
   }
   return std::move(*reported);
 }
 
-Status Runtime::start_member(node::ClusterIdentity identity) {
+Status Runtime::start_member(cluster::ClusterIdentity identity) {
   Components& components = *components_;
   Result<posix::DataDirectory> directory = open_directory(options_, identity);
   QUORATE_TRY(directory);

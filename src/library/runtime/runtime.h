@@ -101,8 +101,8 @@ class Runtime : private MemberOwner, private TraceSink {
   void run(std::promise<v1::Result<void>> started);
   void close_inbox(v1::NodeStatus last);
   void end_threads_and_components();
-  [[nodiscard]] v1::Result<node::ClusterIdentity> find_identity();
-  [[nodiscard]] Status start_member(node::ClusterIdentity identity);
+  [[nodiscard]] v1::Result<cluster::ClusterIdentity> find_identity();
+  [[nodiscard]] Status start_member(cluster::ClusterIdentity identity);
   [[nodiscard]] GroupWorkers& workers_of(v1::GroupNumber group) override;
   void on_log(v1::Severity severity, std::string line, node::Notice::Topic topic) override;
   void on_leader(v1::GroupNumber group, std::string leader) override;

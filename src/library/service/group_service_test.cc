@@ -491,13 +491,13 @@ TEST_F(UsersGroup, AnInitialMemberMayStartLateButNotWithTheJoinOption) {
   MemberProcess& late = begin_process(3);
   v1::Options options = options_of(3);
   const auto find_identity = [&] {
-    Awaited<node::ClusterIdentity> call;
+    Awaited<cluster::ClusterIdentity> call;
     const Joiner joiner(options, late.loop, late.loop, late.network, call.done());
     return await(call);
   };
   EXPECT_EQ(find_identity().value().self, initial_member_identity(options).self);
   options.join = true;
-  const v1::Result<node::ClusterIdentity> joined = find_identity();
+  const v1::Result<cluster::ClusterIdentity> joined = find_identity();
   ASSERT_FALSE(joined);
   EXPECT_TRUE(joined.error().text.contains("is an initial member")) << joined.error().text;
 }

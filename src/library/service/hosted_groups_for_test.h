@@ -11,7 +11,7 @@
 namespace quorate::library::hosted_groups_test {
 
 using namespace std::chrono_literals;
-using node::MemberTable;
+using cluster::MemberTable;
 
 struct Counter {
   explicit Counter(bool fails) {
@@ -147,7 +147,7 @@ class HostedGroups : public NewMembers {
     until([this] { return view(4).is_moving(); });
   }
   void replace(std::string_view voters, GroupId origin = {}, LogIndex origin_end = {}) {
-    node::GroupPlacement step{.wanted = {ids_of(voters), {}, {}}, .origin = origin, .origin_end = origin_end};
+    cluster::GroupPlacement step{.wanted = {ids_of(voters), {}, {}}, .origin = origin, .origin_end = origin_end};
     const std::uint64_t source = voters.empty() ? 0U : static_cast<std::uint64_t>(voters.front() - '0');
     if (source != 0 && !origin.is_none() && table().version() >= node::MemberGroup::kEndVersion &&
         nodes[source - 1].process != nullptr && has_replica(source, origin)) {

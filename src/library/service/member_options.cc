@@ -191,15 +191,16 @@ const consensus::CoreFactory& cores_of(const v1::Options& options) {
   return protocols::find(protocol_name)->cores;
 }
 
-node::ClusterIdentity initial_member_identity(const v1::Options& options) {
-  std::vector<node::BootstrapMember> initial_members;
+cluster::ClusterIdentity initial_member_identity(const v1::Options& options) {
+  std::vector<cluster::BootstrapMember> initial_members;
   for (const v1::Member& member : options.members) {
     initial_members.push_back({member.name, copies_of(split_items(urls_of(member)))});
   }
-  return node::bootstrapped_identity(initial_members, options.name, "", short_sha256);
+  return cluster::bootstrapped_identity(initial_members, options.name, "", short_sha256);
 }
 
-MemberConfig member_config(const v1::Options& options, node::ClusterIdentity identity, peer::ProcessInstance instance) {
+MemberConfig member_config(const v1::Options& options, cluster::ClusterIdentity identity,
+                           peer::ProcessInstance instance) {
   MemberConfig config{
       .node = {.identity = std::move(identity), .published = {options.name}, .cores = cores_of(options)},
       .group = {.files = {.state_machine_root = options.directory},

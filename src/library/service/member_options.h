@@ -38,7 +38,7 @@ namespace quorate::library {
 [[nodiscard]] const v1::Member& own_member(const v1::Options& options);
 [[nodiscard]] const consensus::CoreFactory& cores_of(const v1::Options& options);
 /// The identity that this member has if it is one of the cluster's initial members.
-[[nodiscard]] node::ClusterIdentity initial_member_identity(const v1::Options& options);
+[[nodiscard]] cluster::ClusterIdentity initial_member_identity(const v1::Options& options);
 
 struct MemberConfig {
   node::NodeOptions node;
@@ -46,7 +46,7 @@ struct MemberConfig {
   std::vector<v1::Member> listed{};  ///< v1::Options::members
   bool is_recovery = false;          ///< see v1::Node::recover(); the member stops when that is done
 };
-[[nodiscard]] MemberConfig member_config(const v1::Options& options, node::ClusterIdentity identity,
+[[nodiscard]] MemberConfig member_config(const v1::Options& options, cluster::ClusterIdentity identity,
                                          peer::ProcessInstance instance);
 
 }  // namespace quorate::library

@@ -58,7 +58,7 @@ Plan draw_plan(std::uint64_t seed, std::optional<v1::Protocol> protocol, std::ui
   return plan;
 }
 
-MemberConfig draw_config(const Plan& plan, const v1::Options& options, node::ClusterIdentity identity,
+MemberConfig draw_config(const Plan& plan, const v1::Options& options, cluster::ClusterIdentity identity,
                          sim::Random random) {
   const auto tenths = [&](std::uint64_t min, std::uint64_t max) {
     return plan.election_timeout * static_cast<int>(random.between(min, max)) / 10;

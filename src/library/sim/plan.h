@@ -53,7 +53,7 @@ struct Plan {
 [[nodiscard]] Plan draw_plan(std::uint64_t seed, std::optional<v1::Protocol> protocol, std::uint32_t groups);
 
 /// Draws random settings for one process. They may differ between the members of a cluster.
-[[nodiscard]] MemberConfig draw_config(const Plan& plan, const v1::Options& options, node::ClusterIdentity identity,
+[[nodiscard]] MemberConfig draw_config(const Plan& plan, const v1::Options& options, cluster::ClusterIdentity identity,
                                        sim::Random random);
 
 }  // namespace quorate::library::simulated

@@ -17,7 +17,7 @@ v1::Member member_of(NodeId server) {
   return {"n" + std::to_string(number), sim::Network::address_of(number)};
 }
 
-Server::Server(sim::Cluster& cluster, sim::Random random, node::ClusterIdentity identity, Supervisor& supervisor)
+Server::Server(sim::Cluster& cluster, sim::Random random, cluster::ClusterIdentity identity, Supervisor& supervisor)
     : sim::Server(cluster, random, std::move(identity)),
       address(member_of(id())),
       supervisor_(supervisor),
@@ -90,7 +90,7 @@ Status Server::open() {
 void Server::join(std::uint64_t) {
   joiner_.reset();
   joiner_ =
-      std::make_unique<Joiner>(options(), *env_, *env_, ports_, [this](v1::Result<node::ClusterIdentity> reported) {
+      std::make_unique<Joiner>(options(), *env_, *env_, ports_, [this](v1::Result<cluster::ClusterIdentity> reported) {
         cluster_.log_event(name() + (reported ? " has joined" : " cannot join: " + reported.error().text));
         if (reported) {
           known_identity_ = std::move(*reported);

@@ -34,7 +34,7 @@ class Supervisor;
 class Server final : public sim::Server, private MemberOwner {
  public:
   /// A server that is not an initial member uses only `identity.self`, and gets the other fields from the cluster.
-  Server(sim::Cluster& cluster, sim::Random random, node::ClusterIdentity identity, Supervisor& supervisor);
+  Server(sim::Cluster& cluster, sim::Random random, cluster::ClusterIdentity identity, Supervisor& supervisor);
   ~Server() override;
 
   /// Fills the data directory from a backup. Call before the first start.
@@ -117,7 +117,7 @@ class Server final : public sim::Server, private MemberOwner {
 
   Supervisor& supervisor_;
   const v1::Path state_machine_root_;
-  std::optional<node::ClusterIdentity> known_identity_;  ///< unset until this server has joined the cluster
+  std::optional<cluster::ClusterIdentity> known_identity_;  ///< unset until this server has joined the cluster
   /// The environment in which restore() runs. Kept afterwards, because the event queue refers to its cancelled timers.
   std::optional<sim::NodeEnv> restore_env_;
   SimulatedWorkers workers_;

@@ -54,9 +54,9 @@ Supervisor::Supervisor(const Plan& plan, std::deque<StateMachineChecker>& checke
 }
 
 Server& Supervisor::add_server(std::span<const NodeId> members, bool is_initial_member) {
-  node::ClusterIdentity identity = cluster_.next_identity(members, is_initial_member);
+  cluster::ClusterIdentity identity = cluster_.next_identity(members, is_initial_member);
   std::vector<v1::Member> listed;
-  for (node::MemberIdentity& member : identity.members) {
+  for (cluster::MemberIdentity& member : identity.members) {
     listed.push_back(member.id < identity.self ? cluster_.server<Server>(member.id).address : member_of(member.id));
     member.peer_urls = copies_of(split_items(urls_of(listed.back())));
   }

@@ -7,9 +7,9 @@
 
 #include <gtest/gtest.h>
 
+#include "cluster/membership/members_for_test.h"
 #include "codec/field_writer.h"
 #include "group/cluster_for_test.h"
-#include "node/membership/members_for_test.h"
 #include "node/node.h"
 
 namespace quorate::node::can_stop_check_test {

@@ -13,21 +13,21 @@ constexpr int kTimeoutsBetweenChecks = 3;
 }  // namespace
 
 std::vector<std::string> listed_non_members(const NodeAccess& node) {
-  const std::optional<AutoJoinConfig>& config = node.options().auto_join;
+  const std::optional<cluster::AutoJoinConfig>& config = node.options().auto_join;
   if (!config || config->is_authoritative || !node.options().cores.keeps_log()) {
     return {};
   }
-  ServerList list = config->read_list();
+  cluster::ServerList list = config->read_list();
   const service::ClusterMembers& members = node.member_sync().members();
   for (const std::vector<consensus::MemberUrls>& known : {members.urls(), node.identity().member_urls()}) {
     for (const consensus::MemberUrls& member : known) {
-      if (const ListedServer* const entry = entry_of(member, members, list)) {
+      if (const cluster::ListedServer* const entry = cluster::entry_of(member, members, list)) {
         list.erase(list.begin() + (entry - list.data()));
       }
     }
   }
   std::vector<std::string> addresses;
-  for (const ListedServer& server : list) {
+  for (const cluster::ListedServer& server : list) {
     if (server.name != node.options().published.name) {
       addresses.push_back(group::address_of({NodeId(), server.urls}));
     }
@@ -36,7 +36,7 @@ std::vector<std::string> listed_non_members(const NodeAccess& node) {
 }
 
 Status check_no_second_cluster(const NodeAccess& node, std::span<const peer::MembersQuery::Outcome> outcomes) {
-  const std::string own = urls_of(node.options().auto_join->read_list(), node.options().published.name);
+  const std::string own = cluster::urls_of(node.options().auto_join->read_list(), node.options().published.name);
   std::map<ClusterId, std::vector<std::string>> clusters;
   for (const peer::MembersQuery::Outcome& outcome : outcomes) {
     const std::optional<group::MembersReply> reply = group::members_reply_in(outcome.response);
@@ -46,7 +46,7 @@ Status check_no_second_cluster(const NodeAccess& node, std::span<const peer::Mem
     if (own.empty() || reply->listed_urls.empty()) {
       continue;
     }
-    if (!is_wildcard(own) && !has_common_url(reply->listed_urls, own)) {
+    if (!cluster::is_wildcard(own) && !cluster::has_common_url(reply->listed_urls, own)) {
       continue;
     }
     std::vector<std::string>& servers = clusters[reply->cluster];

@@ -27,7 +27,7 @@ class UnlistedStream final : public env::Stream {
   env::Timer timer_;
 };
 
-std::string listed_address(const ListedServer& server) { return group::address_of({NodeId(), server.urls}); }
+std::string listed_address(const cluster::ListedServer& server) { return group::address_of({NodeId(), server.urls}); }
 
 }  // namespace
 
@@ -59,13 +59,14 @@ std::optional<std::string> ServerListTransport::next_address(std::string_view ad
 }
 
 std::vector<std::string> ServerListTransport::candidates_for(std::string_view address) {
-  const ServerList& list = others();
+  const cluster::ServerList& list = others();
   const std::vector<consensus::MemberUrls> members = node_.host().member_urls();
   const service::PublishedMembers published = node_.member_sync().published();
   const auto line_of = [&](const consensus::MemberUrls& member) {
     const auto known = published.find(member.node);
-    const ListedServer* const named = known == published.end() ? nullptr : find_by_name(list, known->second.name);
-    return named != nullptr || member.node == node_.identity().self ? named : find_by_url(list, member.urls);
+    const cluster::ListedServer* const named =
+        known == published.end() ? nullptr : cluster::find_by_name(list, known->second.name);
+    return named != nullptr || member.node == node_.identity().self ? named : cluster::find_by_url(list, member.urls);
   };
   std::vector<std::string> candidates;
   const auto add = [&candidates](std::string_view one) {
@@ -79,14 +80,15 @@ std::vector<std::string> ServerListTransport::candidates_for(std::string_view ad
       continue;
     }
     is_stored = true;
-    if (const ListedServer* const line = line_of(member)) {
+    if (const cluster::ListedServer* const line = line_of(member)) {
       // Prefer the stored URL if it matches the list entry, because it also says whether the member uses TLS.
-      const bool is_same = has_common_url(line->urls, std::string_view(member.urls).substr(0, member.urls.find(',')));
+      const bool is_same =
+          cluster::has_common_url(line->urls, std::string_view(member.urls).substr(0, member.urls.find(',')));
       add(is_same ? std::string(address) : listed_address(*line));
     } else if (!published.contains(member.node)) {
       // After a crash, the member's name may exist only in log entries that cannot be applied until a leader is
       // elected. So try every unmatched list entry; the handshake shows which one is right.
-      for (const ListedServer& server : list) {
+      for (const cluster::ListedServer& server : list) {
         if (std::ranges::find(members, &server, line_of) == members.end()) {
           add(listed_address(server));
         }
@@ -97,7 +99,7 @@ std::vector<std::string> ServerListTransport::candidates_for(std::string_view ad
   // stored address. Do that only if the list still has one of the cluster's original addresses. Otherwise this disk may
   // have been cloned into another environment, and must not connect to the original cluster.
   // Members that have left an authoritative list need links to each other until they are removed.
-  const AutoJoinConfig& config = *node_.options().auto_join;
+  const cluster::AutoJoinConfig& config = *node_.options().auto_join;
   const bool is_only_listed = !is_stored && std::ranges::find(list, address, listed_address) != list.end();
   const auto has_left_list = [&] {
     return config.is_authoritative && is_stored && candidates.empty() && has_stored_address(members);
@@ -110,25 +112,26 @@ std::vector<std::string> ServerListTransport::candidates_for(std::string_view ad
 }
 
 /// Returns the server list without this server. It is cached, because links that are down retry many times a second.
-const ServerList& ServerListTransport::others() {
+const cluster::ServerList& ServerListTransport::others() {
   const NodeContext& context = node_.context();
   if (context.clock.now() >= read_again_at_) {
     read_again_at_ = context.clock.now() + context.election_timeout;
     others_ = node_.options().auto_join->read_list();
-    std::erase_if(others_, [this](const ListedServer& one) { return one.name == node_.options().published.name; });
+    std::erase_if(others_,
+                  [this](const cluster::ListedServer& one) { return one.name == node_.options().published.name; });
   }
   return others_;
 }
 
 bool ServerListTransport::has_first_address() {
   return std::ranges::any_of(node_.identity().member_urls(), [this](const consensus::MemberUrls& member) {
-    return find_by_url(others(), member.urls) != nullptr;
+    return cluster::find_by_url(others(), member.urls) != nullptr;
   });
 }
 
 bool ServerListTransport::has_stored_address(const std::vector<consensus::MemberUrls>& members) const {
   const auto own = std::ranges::find(members, node_.identity().self, &consensus::MemberUrls::node);
-  return own != members.end() && has_common_url(own->urls, node_.options().auto_join->own_urls);
+  return own != members.end() && cluster::has_common_url(own->urls, node_.options().auto_join->own_urls);
 }
 
 bool ServerListTransport::has_only_new_addresses() {
@@ -136,13 +139,14 @@ bool ServerListTransport::has_only_new_addresses() {
   if (members.size() <= 1 || members.size() > others().size() + 1) {
     return false;
   }
-  return !has_first_address() &&
-         std::ranges::none_of(members, [this](const auto& one) { return find_by_url(others(), one.urls) != nullptr; });
+  return !has_first_address() && std::ranges::none_of(members, [this](const auto& one) {
+    return cluster::find_by_url(others(), one.urls) != nullptr;
+  });
 }
 
 bool ServerListTransport::is_listed_alone() {
-  const ClusterIdentity& identity = node_.identity();
-  const AutoJoinConfig& config = *node_.options().auto_join;
+  const cluster::ClusterIdentity& identity = node_.identity();
+  const cluster::AutoJoinConfig& config = *node_.options().auto_join;
   const std::vector<NodeId> members = node_.member_sync().members().status().membership.all_nodes();
   if (!others().empty() || std::ranges::all_of(members, [&](NodeId member) { return member == identity.self; })) {
     return false;
@@ -150,7 +154,7 @@ bool ServerListTransport::is_listed_alone() {
   // The list names only this server, but it may just be outdated: the cluster may have grown without anyone editing the
   // list. In that case this server's listed address matches one that the cluster has stored for it.
   const auto is_own_line = [&](const consensus::MemberUrls& one) {
-    return one.node == identity.self && has_common_url(one.urls, config.own_urls);
+    return one.node == identity.self && cluster::has_common_url(one.urls, config.own_urls);
   };
   const bool has_old_line =
       !config.own_urls.ends_with(":0") && (std::ranges::any_of(identity.member_urls(), is_own_line) ||

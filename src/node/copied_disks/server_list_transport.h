@@ -16,9 +16,9 @@
 #include <vector>
 
 #include "base/time.h"
+#include "cluster/discovery/server_list.h"
 #include "consensus/contract/entry.h"
 #include "env/transport.h"
-#include "node/discovery/server_list.h"
 #include "node/interface/node_access.h"
 
 namespace quorate::node {
@@ -52,7 +52,7 @@ class ServerListTransport final : public env::Transport {
   /// The address to try next in place of `address`; nullopt if the list allows none.
   [[nodiscard]] std::optional<std::string> next_address(std::string_view address);
   /// The servers of the list except this one.
-  [[nodiscard]] const ServerList& others();
+  [[nodiscard]] const cluster::ServerList& others();
   /// True if the list still gives some other server one of the cluster's original addresses: those that the members had
   /// when this node's data directory was created.
   [[nodiscard]] bool has_first_address();
@@ -63,7 +63,7 @@ class ServerListTransport final : public env::Transport {
 
   const NodeAccess& node_;
   env::Transport& inner_;
-  ServerList others_;
+  cluster::ServerList others_;
   Instant read_again_at_ = Instant::min();
   /// The number of connection attempts for each address that has several candidates; they are tried in rotation.
   std::map<std::string, std::size_t> attempts_;

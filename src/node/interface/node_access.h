@@ -5,12 +5,12 @@
 #include <memory>
 #include <vector>
 
+#include "cluster/membership/member_sync.h"
 #include "node/context/node_view.h"
 #include "node/context/service.h"
 #include "node/health/election_log.h"
 #include "node/history/node_history.h"
 #include "node/interface/node_options.h"
-#include "node/membership/member_sync.h"
 #include "node/serving/serving_monitor.h"
 
 namespace quorate::node {
@@ -20,7 +20,7 @@ class ConsistencyCheck;
 class NodeAccess : public NodeView {
  public:
   [[nodiscard]] virtual const NodeOptions& options() const = 0;
-  [[nodiscard]] const ClusterIdentity& identity() const { return options().identity; }
+  [[nodiscard]] const cluster::ClusterIdentity& identity() const { return options().identity; }
 
   [[nodiscard]] virtual const std::vector<std::unique_ptr<Service>>& services() const = 0;
   /// The ids of the service's groups, in ascending order.
@@ -28,7 +28,7 @@ class NodeAccess : public NodeView {
   /// The elections of the service's first group.
   [[nodiscard]] virtual health::ElectionLog& elections_of(const Service& service) = 0;
 
-  [[nodiscard]] virtual const MemberSync& member_sync() const = 0;
+  [[nodiscard]] virtual const cluster::MemberSync& member_sync() const = 0;
   /// Whether each group serves its clients now.
   [[nodiscard]] virtual const ServingMonitor& serving() const = 0;
   [[nodiscard]] virtual history::NodeHistory& history() = 0;

@@ -5,18 +5,18 @@
 #include <optional>
 #include <string>
 
+#include "cluster/membership/auto_join.h"
+#include "cluster/membership/identity.h"
 #include "consensus/contract/core.h"
 #include "group/host_config.h"
 #include "node/consistency/comparison_config.h"
-#include "node/membership/auto_join.h"
-#include "node/membership/identity.h"
 #include "service/cluster_members.h"
 #include "service/service_config.h"
 
 namespace quorate::node {
 
 struct NodeOptions {
-  ClusterIdentity identity;
+  cluster::ClusterIdentity identity;
   service::PublishedMember published;  ///< this member's name and the URLs for its clients
   consensus::CoreFactory cores;        ///< the cluster's protocol
   /// The next three configs need not set the fields that derive from `identity`: the node fills those in.
@@ -26,7 +26,7 @@ struct NodeOptions {
   std::size_t cache_bytes = 96U << 20;  ///< for the cached records of all state machines together
   ComparisonConfig comparison{};
   /// Set if the servers in the operator's list join automatically. Otherwise only operators add members.
-  std::optional<AutoJoinConfig> auto_join{};
+  std::optional<cluster::AutoJoinConfig> auto_join{};
   std::string advice_after_removal{};  ///< appended to the error when a removed member is restarted
   /// Appended to the error when a node runs on a copy of a running member's directory.
   std::string advice_for_copy = "move it aside, or begin a separate cluster from a backup";

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/text.h"
-#include "node/discovery/forcing_order.h"
+#include "cluster/discovery/forcing_order.h"
 
 namespace quorate::node {
 namespace {
@@ -123,9 +123,11 @@ std::vector<health::Finding> history_findings(const NodeAccess& node) {
 std::string advice_to_continue(const NodeAccess& node, GroupId leaderless) {
   const NodeOptions& options = node.options();
   std::string advice = options.advice_to_continue;
-  for (std::size_t at = 0; options.auto_join && (at = advice.find(kOrderIdPlaceholder)) != std::string::npos;) {
-    const ForcingOrder order{leaderless, /*is_unconditional=*/true};
-    advice.replace(at, kOrderIdPlaceholder.size(), hex(id_of(order, options.auto_join->recovery_id, node.host())));
+  for (std::size_t at = 0;
+       options.auto_join && (at = advice.find(cluster::kOrderIdPlaceholder)) != std::string::npos;) {
+    const cluster::ForcingOrder order{leaderless, /*is_unconditional=*/true};
+    advice.replace(at, cluster::kOrderIdPlaceholder.size(),
+                   hex(cluster::id_of(order, options.auto_join->recovery_id, node.host())));
   }
   return advice;
 }

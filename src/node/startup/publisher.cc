@@ -99,7 +99,7 @@ void Publisher::explain(std::uint64_t) {
 }
 
 std::string Publisher::missing_majority() const {
-  const ClusterIdentity& identity = node_.identity();
+  const cluster::ClusterIdentity& identity = node_.identity();
   const consensus::Membership membership = members_.status().membership;
   const std::size_t members = membership.voters.empty() ? identity.members.size() : membership.voters.size();
   const auto counts = [&](NodeId node) { return membership.voters.empty() || membership.is_voter(node); };

@@ -8,9 +8,9 @@
 #include <functional>
 #include <string>
 
+#include "cluster/discovery/peer_probes.h"
 #include "env/timer.h"
 #include "node/context/node_context.h"
-#include "node/discovery/peer_probes.h"
 #include "node/interface/node_access.h"
 #include "service/cluster_members.h"
 
@@ -38,7 +38,7 @@ class Publisher {
   std::function<void()> published_;  ///< empty after the first success
   bool is_publishing_ = true;
   bool has_changed_ = false;  ///< the request in progress has old URLs
-  PeerProbes probes_;
+  cluster::PeerProbes probes_;
   env::Timer retry_timer_{context_.loop, Callback<>::to<&Publisher::publish>(this)};
   /// `probe_timer_` and `explain_timer_` alternate: each one's callback arms the other.
   env::Timer probe_timer_{context_.loop, Callback<>::to<&Publisher::probe_absent_peers>(this)};

@@ -4,7 +4,8 @@
 #include <utility>
 
 #include "base/match.h"
-#include "node/recovery/survey.h"
+#include "cluster/recovery/survey.h"
+#include "node/node_survey.h"
 #include "ranges/service/admin_command_executor.h"
 #include "ranges/service/descriptor_reporter.h"
 #include "ranges/service/key_space_extension.h"
@@ -22,7 +23,7 @@ namespace {
 
 constexpr int kElectionTimeoutsForFirstRange = 8;
 
-static_assert(ids_of(KeySpaceKind::transactional).first.value() == node::kRangeIdsPerKeySpace + 1);
+static_assert(ids_of(KeySpaceKind::transactional).first.value() == cluster::kRangeIdsPerKeySpace + 1);
 
 /// After a lost quorum, the range table may lack the allocation of ids that surviving ranges use. Returns an id above
 /// all of those, or none if no quorum was lost.

@@ -4,7 +4,7 @@
 //
 // Invariants:
 //   1. Only the leader of that group acts, and only while every member that has started serves ranges.
-//   2. If a file lists the servers (node/membership/auto_join.h), that file decides who votes.
+//   2. If a file lists the servers (cluster/membership/auto_join.h), that file decides who votes.
 // Pure. Owned by the key space, on the node's loop. Destroy it in node::Service::close().
 
 #include <cstdint>

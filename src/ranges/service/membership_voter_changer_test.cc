@@ -36,7 +36,7 @@ TEST(MembershipVoterChanger, ActsOnlyWhileNothingElseDecidesWhoVotes) {
       {"a file lists the roles",
        "uuu",
        {},
-       [](Leader& n) { n.options.auto_join.emplace().read_list = [] { return node::ServerList(); }; }},
+       [](Leader& n) { n.options.auto_join.emplace().read_list = [] { return cluster::ServerList(); }; }},
       {"quorum sizes fix the number of voters", "uuu", {}, set_quorum_sizes},
       {"but allow a swap", "Uu", {{.kind = Kind::demote, .node = NodeId(1), .successor = NodeId(2)}}, set_quorum_sizes},
   };
@@ -70,7 +70,7 @@ TEST(MembershipVoterChanger, ALearnerAwaitsAChangeWhileItsVoteMayBeNeeded) {
        "uuu",
        {2, 3},
        false,
-       [](Leader& n) { n.options.auto_join.emplace().read_list = [] { return node::ServerList(); }; }},
+       [](Leader& n) { n.options.auto_join.emplace().read_list = [] { return cluster::ServerList(); }; }},
   };
   for (const auto& row : rows) {
     Leader node;

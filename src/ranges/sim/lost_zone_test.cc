@@ -9,7 +9,8 @@
 
 #include <gtest/gtest.h>
 
-#include "node/recovery/recovery_step.h"
+#include "cluster/recovery/recovery_step.h"
+#include "node/node_survey.h"
 #include "ranges/sim/clients.h"
 #include "ranges/sim/scenario_for_test.h"
 #include "testing/sim/core_checks.h"
@@ -87,23 +88,23 @@ class LostZone : public Scenario, public ::testing::WithParamInterface<std::uint
     cluster.lose(one);
   }
 
-  std::vector<node::Survey> surveys() {
-    std::vector<node::Survey> all;
+  std::vector<cluster::Survey> surveys() {
+    std::vector<cluster::Survey> all;
     for (const Server* member : cluster.members()) {
-      all.push_back(node::decode_survey(node::encode_survey(node::survey_of(member->node()).value())).value());
+      all.push_back(cluster::decode_survey(cluster::encode_survey(node::survey_of(member->node()).value())).value());
     }
     return all;
   }
-  std::optional<node::RecoveryStep> plan() {
-    const Result<std::optional<node::RecoveryStep>> step = node::plan_recovery_step(surveys(), lost);
+  std::optional<cluster::RecoveryStep> plan() {
+    const Result<std::optional<cluster::RecoveryStep>> step = cluster::plan_recovery_step(surveys(), lost);
     EXPECT_TRUE(step.has_value()) << step.error().text;
     return step.value_or(std::nullopt);
   }
   /// Does what the server does for the operator's call.
   bool deliver(const group::QuorumRecovery& recovery, NodeId to) {
     Server& receiver = cluster.server(to);
-    const node::Survey own = node::survey_of(receiver.node()).value();
-    const Result<bool> is_new = node::accept_recovery(own, receiver.disk(), recovery, node::Rights::linearizable);
+    const cluster::Survey own = node::survey_of(receiver.node()).value();
+    const Result<bool> is_new = cluster::accept_recovery(own, receiver.disk(), recovery, cluster::Rights::linearizable);
     if (!is_new) {
       EXPECT_EQ(is_new.error().code, ErrorCode::busy) << is_new.error().text;
       return false;
@@ -136,7 +137,7 @@ class LostZone : public Scenario, public ::testing::WithParamInterface<std::uint
   void recover_groups() {
     core_checks().end_for_permanent_groups();
     for (int run = 0; run < 100 && !cluster.has_failed(); ++run) {
-      const std::optional<node::RecoveryStep> step = plan();
+      const std::optional<cluster::RecoveryStep> step = plan();
       if (!step) {
         return;
       }
@@ -172,16 +173,16 @@ class LostZone : public Scenario, public ::testing::WithParamInterface<std::uint
     return is_done;
   }
   /// RG-13: all survivors go on with the most recent log that any of them had in `before`.
-  void expect_most_recent_logs(const std::vector<node::Survey>& before) {
+  void expect_most_recent_logs(const std::vector<cluster::Survey>& before) {
     std::map<GroupId, EntryId> newest;
-    for (const node::Survey& survey : before) {
-      for (const node::Survey::Log& log : survey.logs) {
+    for (const cluster::Survey& survey : before) {
+      for (const cluster::Survey::Log& log : survey.logs) {
         newest[log.group] = std::ranges::max(newest[log.group], log.last, {}, group::recency_of_end);
       }
     }
-    for (const node::Survey& survey : surveys()) {
+    for (const cluster::Survey& survey : surveys()) {
       EXPECT_EQ(survey.objection, "");
-      for (const node::Survey::Log& log : survey.logs) {
+      for (const cluster::Survey::Log& log : survey.logs) {
         EXPECT_TRUE(log.has_leader && log.committed > newest[log.group].index) << survey.name << " " << log.name;
         EXPECT_EQ(log.lineage.term_at(newest[log.group].index), newest[log.group].term) << survey.name;
         EXPECT_EQ(log.membership.all_nodes().size(), cluster.servers().size()) << survey.name << " " << log.name;
@@ -197,7 +198,7 @@ class LostZone : public Scenario, public ::testing::WithParamInterface<std::uint
 
 TEST_P(LostZone, AllSurvivorsContinueFromTheNewestCopiesAndRefuseTheLostServers) {
   lose_quorum();
-  const std::vector<node::Survey> before = surveys();
+  const std::vector<cluster::Survey> before = surveys();
   RangeId highest;
   for (Server* member : cluster.members()) {
     for (const RangeId range : key_space_of(*member).local_ranges()) {
@@ -208,7 +209,7 @@ TEST_P(LostZone, AllSurvivorsContinueFromTheNewestCopiesAndRefuseTheLostServers)
   wait(20);
   expect_most_recent_logs(before);
   const RangeId next_id = key_space_of(*cluster.members().front()).range_table().next_id;
-  EXPECT_GT(next_id.value(), highest.value() + node::kRangeIdsOfLoggedSplits);
+  EXPECT_GT(next_id.value(), highest.value() + cluster::kRangeIdsOfLoggedSplits);
 
   ranges.note_survivors();
   cluster.retry("recover the ranges", timeouts(15), [this] { return recover_ranges(); });
@@ -223,7 +224,7 @@ TEST_P(LostZone, AllSurvivorsContinueFromTheNewestCopiesAndRefuseTheLostServers)
 TEST_P(LostZone, ARecoveryBeginsAgainIfItsSourceIsLostToo) {
   lose_quorum();
   core_checks().end_for_permanent_groups();
-  std::optional<node::RecoveryStep> step;
+  std::optional<cluster::RecoveryStep> step;
   for (int stage = 0; stage < 2; ++stage) {
     step = plan();
     ASSERT_TRUE(step.has_value());
@@ -238,7 +239,7 @@ TEST_P(LostZone, ARecoveryBeginsAgainIfItsSourceIsLostToo) {
     lose(cluster.server(step->recovery.sources.front().node));
   }
   wait(5);
-  const std::vector<node::Survey> before = surveys();
+  const std::vector<cluster::Survey> before = surveys();
   recover_groups();
   wait(20);
   expect_most_recent_logs(before);
@@ -252,13 +253,13 @@ TEST_P(LostZone, NoLeaderIsElectedWithoutTheSource) {
     begun.survivors.push_back({member->id(), sim::peer_url_of(member->number()), true});
   }
   insist(begun, begun.survivors.front().node);
-  const node::RecoveryStep freeze = plan().value();
+  const cluster::RecoveryStep freeze = plan().value();
   for (const NodeId receiver : freeze.receivers) {
     insist(freeze.recovery, receiver);
   }
   wait(5);
-  const std::vector<node::Survey> before = surveys();
-  const node::RecoveryStep step = plan().value();
+  const std::vector<cluster::Survey> before = surveys();
+  const cluster::RecoveryStep step = plan().value();
   const group::QuorumRecovery::Source source = step.recovery.sources.front();
   for (const NodeId receiver : step.receivers) {
     if (receiver != source.node) {

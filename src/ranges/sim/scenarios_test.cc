@@ -502,7 +502,7 @@ TEST_F(RangeScenario, AServerThatReplacesAVoterIsReadyOnlyWhenItVotesInAllGroups
   await("the new server", [&] { return server(6).is_member(); });
   ASSERT_TRUE(await("readiness", [&] { return key_space_on(6).health().not_ready.empty(); }));
 
-  const node::MemberSync& sync = server(6).node().member_sync();
+  const cluster::MemberSync& sync = server(6).node().member_sync();
   EXPECT_TRUE(sync.members().status().membership.is_voter(NodeId(6)));
   for (const service::FollowingGroup& group : sync.following()) {
     EXPECT_TRUE(group.status.membership.is_voter(NodeId(6)));

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/text.h"
-#include "node/discovery/server_list.h"
+#include "cluster/discovery/server_list.h"
 
 namespace quorate::server {
 namespace {
@@ -38,7 +38,7 @@ Status read_member(std::string_view line, MembersFile& file) {
   Result<std::vector<Url>> urls = parse_urls("members-file", line.substr(equals + 1));
   QUORATE_TRY(urls);
   for (const InitialMember& other : file.members) {
-    if (node::has_common_url(urls_text(other.peer_urls), urls_text(*urls))) {
+    if (cluster::has_common_url(urls_text(other.peer_urls), urls_text(*urls))) {
       return fail(ErrorCode::invalid, name + " has the URL of " + other.name);
     }
   }

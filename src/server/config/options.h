@@ -41,9 +41,9 @@ struct ServerFile {
   /// Returns the servers currently in the file, or nullopt if it is unreadable.
   std::function<std::optional<std::vector<InitialMember>>()> read;
   bool clients_change_members = false;  ///< clients may reconfigure the cluster, so the file may be out of date
-  bool is_authoritative = false;        ///< the file is a --members-file; see node/discovery/server_list.h
-  /// The file tells this member to force a new cluster from its data, if this is its node::recovery_id_of(). 0: it does
-  /// not.
+  bool is_authoritative = false;        ///< the file is a --members-file; see cluster/discovery/server_list.h
+  /// The file tells this member to force a new cluster from its data, if this is its cluster::recovery_id_of(). 0: it
+  /// does not.
   std::uint64_t recovery_id = 0;
 };
 

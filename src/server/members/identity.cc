@@ -28,7 +28,7 @@ std::uint64_t short_sha1(std::string_view bytes) {
 }  // namespace
 
 Result<ClusterIdentity> identify(const MemberOptions& options) {
-  std::vector<node::BootstrapMember> initial_members;
+  std::vector<cluster::BootstrapMember> initial_members;
   std::set<std::string> all_urls;
   for (const InitialMember& initial : options.initial_cluster) {
     initial_members.push_back(
@@ -40,7 +40,7 @@ Result<ClusterIdentity> identify(const MemberOptions& options) {
       }
     }
   }
-  return node::bootstrapped_identity(initial_members, options.name, options.initial_cluster_token, short_sha1);
+  return cluster::bootstrapped_identity(initial_members, options.name, options.initial_cluster_token, short_sha1);
 }
 
 ClusterIdentity identity_of(const posix::StoredIdentity& stored, const MemberOptions& options) {

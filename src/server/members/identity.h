@@ -1,18 +1,18 @@
 #pragma once
-// Derives a node's identity (node/membership/identity.h) from its flags and its data directory. As in etcd, an id is
+// Derives a node's identity (cluster/membership/identity.h) from its flags and its data directory. As in etcd, an id is
 // the first eight bytes of a SHA-1 hash, big-endian.
 
 #include <string>
 #include <vector>
 
+#include "cluster/membership/identity.h"
 #include "env/posix/data_directory.h"
-#include "node/membership/identity.h"
 #include "server/config/options.h"
 
 namespace quorate::server {
 
-using node::ClusterIdentity;
-using node::MemberIdentity;
+using cluster::ClusterIdentity;
+using cluster::MemberIdentity;
 
 /// Derives the identity of an initial member from `options`, which must have passed complete_options(). The quorum
 /// sizes are set to majorities. Fails if two members share a peer URL.

@@ -38,7 +38,7 @@ Result<MembersResponse> read_members_response(const peer::MembersQuery::Outcome&
                                                     : "did not respond like a Quorate node");
   }
   const auto name_at = [&options](const std::vector<std::string>& urls) { return find_name(urls, options); };
-  return MembersResponse{host_and_port(outcome.address), node::joined_identity(*response, options.name, name_at),
+  return MembersResponse{host_and_port(outcome.address), cluster::joined_identity(*response, options.name, name_at),
                          response->join_status};
 }
 

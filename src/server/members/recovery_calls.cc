@@ -4,16 +4,17 @@
 #include <string>
 #include <utility>
 
-#include "node/recovery/recovery_step.h"
+#include "cluster/recovery/recovery_step.h"
+#include "node/node_survey.h"
 
 namespace quorate::server {
 namespace {
 
-Result<node::Survey> survey_of_server(const node::Node& node, bool has_force_flag) {
+Result<cluster::Survey> survey_of_server(const node::Node& node, bool has_force_flag) {
   if (node.is_stopping()) {
     return fail(ErrorCode::busy, "the member is stopping");  // its logs may not show the step that it has stored
   }
-  Result<node::Survey> survey = node::survey_of(node);
+  Result<cluster::Survey> survey = node::survey_of(node);
   if (survey && has_force_flag) {  // a leftover flag is ignored only while the cluster id stays the same
     survey->objection = "must first be restarted without --force-new-cluster";
   }
@@ -26,18 +27,18 @@ void add_recovery_calls(const node::Node& node, bool has_force_flag,
                         std::function<void(const group::QuorumRecovery&)> reopen, service::OperatorCalls& calls) {
   using Done = service::OperatorCall::Done;
   const auto serve_survey = [&node, has_force_flag](const Buffer&, const Done& done) {
-    const Result<node::Survey> own = survey_of_server(node, has_force_flag);
-    done(own ? Result<std::string>(node::encode_survey(*own)) : std::unexpected(own.error()));
+    const Result<cluster::Survey> own = survey_of_server(node, has_force_flag);
+    done(own ? Result<std::string>(cluster::encode_survey(*own)) : std::unexpected(own.error()));
   };
-  const auto recover = [&node, has_force_flag, reopen = std::move(reopen)](ByteView request,
-                                                                           node::Rights rights) -> Result<std::string> {
+  const auto recover = [&node, has_force_flag, reopen = std::move(reopen)](
+                           ByteView request, cluster::Rights rights) -> Result<std::string> {
     const std::optional<group::QuorumRecovery> wanted = group::decode_quorum_recovery(request);
     if (!wanted) {
       return fail(ErrorCode::invalid, "the request is malformed");
     }
-    const Result<node::Survey> own = survey_of_server(node, has_force_flag);
+    const Result<cluster::Survey> own = survey_of_server(node, has_force_flag);
     QUORATE_TRY(own);
-    const Result<bool> is_new = node::accept_recovery(*own, node.environment().files, *wanted, rights);
+    const Result<bool> is_new = cluster::accept_recovery(*own, node.environment().files, *wanted, rights);
     QUORATE_TRY(is_new);
     if (*is_new) {
       reopen(*wanted);
@@ -46,7 +47,7 @@ void add_recovery_calls(const node::Node& node, bool has_force_flag,
   };
   const auto serve_recovery = [recover](const Buffer& request, const service::OperatorCaller& caller,
                                         const Done& done) {
-    const node::Rights rights = caller.is_root ? node::Rights::linearizable : node::Rights::local;
+    const cluster::Rights rights = caller.is_root ? cluster::Rights::linearizable : cluster::Rights::local;
     done(caller.is_local_root ? recover(request.view(), rights)
                               : fail(ErrorCode::permission_denied, "permission denied: the user needs the root role"));
   };

@@ -1,5 +1,5 @@
 #pragma once
-// The operator calls with which `quorate range recover` recovers a lost quorum (node/recovery/recovery_step.h). Both
+// The operator calls with which `quorate range recover` recovers a lost quorum (cluster/recovery/recovery_step.h). Both
 // work without a leader. Format: docs/internals/formats/operator_calls.md.
 
 #include <functional>
@@ -11,8 +11,8 @@
 
 namespace quorate::server {
 
-inline constexpr std::string_view kSurveyCall = "node/survey";  ///< response: node::Survey
-/// The request is a group::QuorumRecovery. The caller must be root; see node::Rights.
+inline constexpr std::string_view kSurveyCall = "node/survey";  ///< response: cluster::Survey
+/// The request is a group::QuorumRecovery. The caller must be root; see cluster::Rights.
 inline constexpr std::string_view kRecoverCall = "node/recover";
 
 /// `has_force_flag`: the process was started with --force-new-cluster. `reopen` is called when the node has stored a

@@ -9,10 +9,10 @@
 #include <utility>
 
 #include "base/text.h"
+#include "cluster/discovery/bootstrap.h"
+#include "cluster/discovery/forcing_order.h"
 #include "env/posix/loop.h"
 #include "env/posix/tcp_transport.h"
-#include "node/discovery/bootstrap.h"
-#include "node/discovery/forcing_order.h"
 #include "server/config/quorum_sizes.h"
 #include "server/data/wal_directory.h"
 #include "server/listen/tls_setup.h"
@@ -25,10 +25,10 @@ namespace {
 constexpr std::string_view kRemovedSuffix = ".removed-";  // followed by the member id
 constexpr char kRefusedOrdersFile[] = "/refused_orders";
 
-/// Runs a node::Bootstrap on its own loop until it has a result. If this server was removed from the cluster, `removed`
-/// is its former id, and `known` are the members that it had stored then.
-Result<node::BootstrapResult> query_other_servers(const ServerOptions& own, NodeId removed, service::StoredUrls known,
-                                                  EventLog& log) {
+/// Runs a cluster::Bootstrap on its own loop until it has a result. If this server was removed from the cluster,
+/// `removed` is its former id, and `known` are the members that it had stored then.
+Result<cluster::BootstrapResult> query_other_servers(const ServerOptions& own, NodeId removed,
+                                                     service::StoredUrls known, EventLog& log) {
   const MemberOptions& options = own.member;
   Result<std::unique_ptr<posix::EventLoop>> made = posix::EventLoop::make();
   QUORATE_TRY(made);
@@ -36,20 +36,20 @@ Result<node::BootstrapResult> query_other_servers(const ServerOptions& own, Node
   posix::TcpTransport transport(loop);
   const Result<std::unique_ptr<tls::TlsTransport>> tls = add_tls_to_join(own.peers, loop, transport);
   QUORATE_TRY(tls);
-  node::ServerList servers = server_list_of(options.initial_cluster);
-  for (node::ListedServer& server : read_server_list(options)) {  // reconfig may have added servers
-    if (node::find_by_name(servers, server.name) == nullptr) {
+  cluster::ServerList servers = server_list_of(options.initial_cluster);
+  for (cluster::ListedServer& server : read_server_list(options)) {  // reconfig may have added servers
+    if (cluster::find_by_name(servers, server.name) == nullptr) {
       servers.push_back(std::move(server));
     }
   }
-  node::BootstrapResult bootstrap_result;
-  node::Bootstrap bootstrap({removed, std::chrono::milliseconds(own.replication.election_ms), loop, loop,
-                             [&log](const node::Notice& notice) { log.log_notice(notice); }},
-                            options.name, std::move(servers), std::move(known), **tls,
-                            [&](node::BootstrapResult found) {
-                              bootstrap_result = std::move(found);
-                              loop.stop();
-                            });
+  cluster::BootstrapResult bootstrap_result;
+  cluster::Bootstrap bootstrap({removed, std::chrono::milliseconds(own.replication.election_ms), loop, loop,
+                                [&log](const node::Notice& notice) { log.log_notice(notice); }},
+                               options.name, std::move(servers), std::move(known), **tls,
+                               [&](cluster::BootstrapResult found) {
+                                 bootstrap_result = std::move(found);
+                                 loop.stop();
+                               });
   if (options.server_file->is_authoritative) {
     bootstrap.use_authoritative_list([&options] { return read_server_list(options); });
   }
@@ -62,7 +62,7 @@ Result<node::BootstrapResult> query_other_servers(const ServerOptions& own, Node
   }
   if (removed.is_none()) {
     log.info("this server has no data; querying the other servers in " +
-             node::name_of_list(options.server_file->is_authoritative));
+             cluster::name_of_list(options.server_file->is_authoritative));
   }
   loop.run();
   return bootstrap_result;
@@ -70,10 +70,10 @@ Result<node::BootstrapResult> query_other_servers(const ServerOptions& own, Node
 
 /// Returns `options` with this server's peer URLs replaced by those that the other servers list for it. A members file
 /// may also have changed during the bootstrap.
-Result<MemberOptions> options_after(const node::BootstrapResult& result, MemberOptions options) {
+Result<MemberOptions> options_after(const cluster::BootstrapResult& result, MemberOptions options) {
   if (options.server_file->is_authoritative) {
     options.initial_cluster.clear();
-    for (const node::ListedServer& server : result.servers) {
+    for (const cluster::ListedServer& server : result.servers) {
       const Result<std::vector<Url>> urls = parse_urls("members-file", server.urls);
       QUORATE_TRY(urls);
       options.initial_cluster.push_back({server.name, *urls});
@@ -117,15 +117,15 @@ Status set_aside(const std::string& directory, const std::string& suffix) {
 
 }  // namespace
 
-node::ServerList server_list_of(const std::vector<InitialMember>& members) {
-  node::ServerList servers;
+cluster::ServerList server_list_of(const std::vector<InitialMember>& members) {
+  cluster::ServerList servers;
   for (const InitialMember& line : members) {
     servers.push_back({line.name, urls_text(line.peer_urls), line.votes});
   }
   return servers;
 }
 
-node::ServerList read_server_list(const MemberOptions& options) {
+cluster::ServerList read_server_list(const MemberOptions& options) {
   const std::optional<std::vector<InitialMember>> lines = options.server_file->read();
   // The file may list no servers, if flags name them instead.
   return server_list_of(lines && !lines->empty() ? *lines : options.initial_cluster);
@@ -140,14 +140,14 @@ Result<ClusterIdentity> join_or_bootstrap(const ServerOptions& server, const con
                                           const std::optional<ClusterIdentity>& before, EventLog& log) {
   const MemberOptions& options = server.member;
   QUORATE_TRY(bootstrap_cluster(options, protocol));  // only to report configuration errors before querying others
-  const Result<node::BootstrapResult> bootstrap_result = query_other_servers(server, NodeId(), {}, log);
+  const Result<cluster::BootstrapResult> bootstrap_result = query_other_servers(server, NodeId(), {}, log);
   QUORATE_TRY(bootstrap_result);
   const Result<MemberOptions> listed = options_after(*bootstrap_result, options);
   QUORATE_TRY(listed);
   const Result<ClusterIdentity> bootstrapped = bootstrap_cluster(*listed, protocol);
   QUORATE_TRY(bootstrapped);
   if (!bootstrap_result->reported) {
-    return node::choose_identity(*bootstrapped, std::nullopt, before);
+    return cluster::choose_identity(*bootstrapped, std::nullopt, before);
   }
   const Result<MembersResponse> reported = read_members_response(*bootstrap_result->reported, *listed);
   QUORATE_TRY(reported);
@@ -162,7 +162,7 @@ Result<ClusterIdentity> join_or_bootstrap(const ServerOptions& server, const con
   QUORATE_TRY(
       check_stored_sizes(options, protocol, theirs.quorum_sizes,
                          "the servers at " + reported->by + " belong to cluster " + hex(theirs.cluster.value())));
-  return node::choose_identity(*bootstrapped, theirs, before);
+  return cluster::choose_identity(*bootstrapped, theirs, before);
 }
 
 std::uint64_t refused_orders(const std::string& data_dir) {
@@ -177,10 +177,10 @@ Result<bool> is_forced_by_file(const ServerOptions& server, const node::Node& no
     return false;
   }
   const std::uint64_t recovery_id = node.options().auto_join->recovery_id;
-  const std::optional<node::ForcingOrder> order =
-      node::find_order(options.server_file->recovery_id, recovery_id, node.host());
+  const std::optional<cluster::ForcingOrder> order =
+      cluster::find_order(options.server_file->recovery_id, recovery_id, node.host());
   if (!order) {
-    const std::uint64_t id = node::id_of(node::ForcingOrder{node::kFirstGroup}, recovery_id, node.host());
+    const std::uint64_t id = cluster::id_of(cluster::ForcingOrder{node::kFirstGroup}, recovery_id, node.host());
     log.warn(
         "force-new-cluster in the members file is ignored",
         {{"why",
@@ -189,9 +189,9 @@ Result<bool> is_forced_by_file(const ServerOptions& server, const node::Node& no
          {"next", "remove that line; only if a majority is lost now, change it to " + options.name + "/" + hex(id)}});
     return false;
   }
-  const std::string objection = node::objection_to_forcing(
-      node.identity().cluster, *order, ask_listed_servers(server, node::removal_query(read_server_list(options))),
-      ask_listed_servers(server, node::leader_query(order->group)));
+  const std::string objection = cluster::objection_to_forcing(
+      node.identity().cluster, *order, ask_listed_servers(server, cluster::removal_query(read_server_list(options))),
+      ask_listed_servers(server, cluster::leader_query(order->group)));
   if (!objection.empty()) {
     log.warn("force-new-cluster in the members file is ignored", {{"why", objection}, {"next", "remove that line"}});
   }

@@ -1,11 +1,11 @@
 #pragma once
-// Runs the I/O-free bootstrap logic (node/discovery/bootstrap.h) for a server that is listed in a ServerFile. The
+// Runs the I/O-free bootstrap logic (cluster/discovery/bootstrap.h) for a server that is listed in a ServerFile. The
 // functions that query other servers block.
 
 #include <optional>
 
+#include "cluster/discovery/server_list.h"
 #include "consensus/contract/protocol.h"
-#include "node/discovery/server_list.h"
 #include "node/node.h"
 #include "server/config/options.h"
 #include "server/logging/event_log.h"
@@ -13,10 +13,10 @@
 
 namespace quorate::server {
 
-[[nodiscard]] node::ServerList server_list_of(const std::vector<InitialMember>& members);
+[[nodiscard]] cluster::ServerList server_list_of(const std::vector<InitialMember>& members);
 
 /// The servers currently in the file. Falls back to the list from startup while the file is being rewritten.
-[[nodiscard]] node::ServerList read_server_list(const MemberOptions& options);
+[[nodiscard]] cluster::ServerList read_server_list(const MemberOptions& options);
 
 /// True if this node must first ask its peers whether a cluster exists: a configuration file lists other servers, and
 /// no flag says to join a cluster or to force a new one.
@@ -29,14 +29,14 @@ namespace quorate::server {
                                                         const std::optional<ClusterIdentity>& before, EventLog& log);
 
 /// True if the members file tells `node`, which is open, to force a new cluster, and the other servers give no reason
-/// against it. See node/discovery/forcing_order.h.
+/// against it. See cluster/discovery/forcing_order.h.
 [[nodiscard]] Result<bool> is_forced_by_file(const ServerOptions& server, const node::Node& node, EventLog& log);
 /// How many unconditional orders this data directory has refused. It is a part of the next order's id.
 [[nodiscard]] std::uint64_t refused_orders(const std::string& data_dir);
 
 /// For a server whose member `removed` was removed from the cluster. Waits indefinitely until the server is added
 /// again, unless it has a members file. Then moves the former member's data aside, so that the server restarts empty.
-/// `known`: see node::Bootstrap.
+/// `known`: see cluster::Bootstrap.
 [[nodiscard]] Status wait_until_added_again(const ServerOptions& server, NodeId removed, service::StoredUrls known,
                                             EventLog& log);
 

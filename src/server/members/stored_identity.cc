@@ -98,7 +98,7 @@ Status check_stored_identity(const MemberOptions& options, const ClusterIdentity
   QUORATE_TRY(check_owner(options, stored));
   QUORATE_TRY(check_weights(options, stored));
   if (options.server_file) {
-    return {};  // node::AutoJoin compares zoo.cfg with the current members
+    return {};  // cluster::AutoJoin compares zoo.cfg with the current members
   }
   if (const std::string text = differences(options, stored); !text.empty()) {
     log.warn("--initial-cluster is ignored because this member has data",

@@ -54,12 +54,12 @@ std::string ListedDaemon::own_urls() const {
   return file_.own_entry_is_wildcard ? "http://0.0.0.0:1" : peer_url_of(number());
 }
 
-node::ServerList ListedDaemon::read_list() const {
+cluster::ServerList ListedDaemon::read_list() const {
   if (file_.is_authoritative) {
     return cluster_.now() < is_stale_until_ ? stale_list_ : file_.servers;
   }
-  node::ServerList servers = file_.servers;
-  std::erase_if(servers, [this](const node::ListedServer& server) { return server.name == listed_name_; });
+  cluster::ServerList servers = file_.servers;
+  std::erase_if(servers, [this](const cluster::ListedServer& server) { return server.name == listed_name_; });
   servers.push_back({listed_name_, own_urls()});
   return servers;
 }
@@ -116,12 +116,12 @@ bool ListedDaemon::has_written_log() {
 }
 
 void ListedDaemon::query_others() {
-  const node::ServerList servers = file_.is_authoritative ? node::ServerList{list_entry()} : read_list();
+  const cluster::ServerList servers = file_.is_authoritative ? cluster::ServerList{list_entry()} : read_list();
   bootstrap_ =
-      std::make_unique<node::Bootstrap>(node::NodeContext{removed_, cluster_.election_timeout(), *env_, *env_,
-                                                          [this](const node::Notice& notice) { on_notice(notice); }},
-                                        listed_name_, servers, known_members_, *transport_,
-                                        [this](const node::BootstrapResult& result) { on_bootstrapped(result); });
+      std::make_unique<cluster::Bootstrap>(node::NodeContext{removed_, cluster_.election_timeout(), *env_, *env_,
+                                                             [this](const node::Notice& notice) { on_notice(notice); }},
+                                           listed_name_, servers, known_members_, *transport_,
+                                           [this](const cluster::BootstrapResult& result) { on_bootstrapped(result); });
   if (file_.is_authoritative) {
     bootstrap_->use_authoritative_list([this] { return read_list(); });
   }
@@ -130,7 +130,7 @@ void ListedDaemon::query_others() {
   }
 }
 
-void ListedDaemon::on_bootstrapped(const node::BootstrapResult& result) {
+void ListedDaemon::on_bootstrapped(const cluster::BootstrapResult& result) {
   if (!removed_.is_none()) {
     restart_after(Duration(), Start::as_new_member);
     return;
@@ -140,27 +140,27 @@ void ListedDaemon::on_bootstrapped(const node::BootstrapResult& result) {
   restart_after(Duration(), Start::to_open_node);
 }
 
-node::ClusterIdentity ListedDaemon::identity_after(const node::BootstrapResult& result) const {
-  std::vector<node::BootstrapMember> initial_members;
-  for (const node::ListedServer& server : file_.is_authoritative ? result.servers : read_list()) {
+cluster::ClusterIdentity ListedDaemon::identity_after(const cluster::BootstrapResult& result) const {
+  std::vector<cluster::BootstrapMember> initial_members;
+  for (const cluster::ListedServer& server : file_.is_authoritative ? result.servers : read_list()) {
     initial_members.push_back({server.name, {server.name == listed_name_ ? result.own_urls : server.urls}});
   }
   const auto name_at = [&](const std::vector<std::string>& urls) {
-    return node::has_common_url(urls.front(), result.own_urls) ? listed_name_ : "";
+    return cluster::has_common_url(urls.front(), result.own_urls) ? listed_name_ : "";
   };
-  std::optional<node::ClusterIdentity> reported;
+  std::optional<cluster::ClusterIdentity> reported;
   if (result.reported) {
-    reported =
-        node::joined_identity(*group::decode_members_reply(result.reported->response->view()), listed_name_, name_at);
+    reported = cluster::joined_identity(*group::decode_members_reply(result.reported->response->view()), listed_name_,
+                                        name_at);
   }
-  return node::choose_identity(node::bootstrapped_identity(initial_members, listed_name_, "", id_of), reported,
-                               identity_);
+  return cluster::choose_identity(cluster::bootstrapped_identity(initial_members, listed_name_, "", id_of), reported,
+                                  identity_);
 }
 
 Status ListedDaemon::start_node(bool forces_new_cluster) {
   node::NodeOptions options = draw_node_options();
   // An empty server that reaches no server with data founds a second cluster, which lacks a majority
-  // (node/discovery/bootstrap.h).
+  // (cluster/discovery/bootstrap.h).
   file_.cluster = file_.cluster.is_none() ? identity_->cluster : file_.cluster;
   has_checked_cores = identity_->cluster == file_.cluster;
   if (!has_checked_cores) {

@@ -137,7 +137,7 @@ void ServerListOperator::exchange_server(ListedDaemon& host) {
 
 void ServerListOperator::remove_server(ListedDaemon& host) {
   remove_member(host);
-  std::erase_if(file.servers, [&](const node::ListedServer& server) { return server.name == host.listed_name(); });
+  std::erase_if(file.servers, [&](const cluster::ListedServer& server) { return server.name == host.listed_name(); });
   cluster_.end(host, true);
   host.install("");
 }
@@ -227,7 +227,7 @@ ListedDaemon& ServerListOperator::list_new_server() {
 }
 
 void ServerListOperator::set_address(const ListedDaemon& host) {
-  *std::ranges::find(file.servers, host.listed_name(), &node::ListedServer::name) = host.list_entry();
+  *std::ranges::find(file.servers, host.listed_name(), &cluster::ListedServer::name) = host.list_entry();
 }
 
 /// Retries the removal until it succeeds. An attempt may remove the member even though its response is lost; the

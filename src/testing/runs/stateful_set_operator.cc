@@ -33,7 +33,7 @@ void StatefulSetOperator::install() {
   check_clusters();
   was_requested_ = true;
   retry("create the cluster", [this] {
-    return std::ranges::count(ask(node::bootstrap_request(file.servers)), group::JoinStatus::member) > 0;
+    return std::ranges::count(ask(cluster::bootstrap_request(file.servers)), group::JoinStatus::member) > 0;
   });
   for (ListedDaemon* pod : pods()) {
     wait_until_ready(*pod);
@@ -74,7 +74,7 @@ void StatefulSetOperator::scale_to(std::uint32_t replicas) {
   cluster_.log_event("the operator scales to " + std::to_string(replicas) + " replicas");
   set_file(replicas);
   retry("see the other members removed", [this] {
-    const std::vector<group::JoinStatus> responses = ask(node::removal_query(file.servers));
+    const std::vector<group::JoinStatus> responses = ask(cluster::removal_query(file.servers));
     return std::ranges::count(responses, group::JoinStatus::member) > 0 &&
            std::ranges::count(responses, group::JoinStatus::awaited) == 0;
   });

@@ -63,13 +63,13 @@ std::vector<NodeId> Cluster::initial_members() const {
   return ids;
 }
 
-node::ClusterIdentity Cluster::next_identity(std::span<const NodeId> members, bool is_initial_member) const {
-  node::ClusterIdentity identity{.cluster = ClusterId(1),
-                                 .self = next_id(),
-                                 .members = {},
-                                 .quorum_sizes = settings_.core.quorum_sizes,
-                                 .weights = settings_.weights,
-                                 .bootstrapped = is_initial_member};
+cluster::ClusterIdentity Cluster::next_identity(std::span<const NodeId> members, bool is_initial_member) const {
+  cluster::ClusterIdentity identity{.cluster = ClusterId(1),
+                                    .self = next_id(),
+                                    .members = {},
+                                    .quorum_sizes = settings_.core.quorum_sizes,
+                                    .weights = settings_.weights,
+                                    .bootstrapped = is_initial_member};
   std::size_t voters = 3;
   if (!settings_.has_learners) {
     voters = members.size();

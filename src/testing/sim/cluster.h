@@ -108,7 +108,7 @@ class Cluster final : public TraceSink {
   [[nodiscard]] std::uint32_t host_count() const { return static_cast<std::uint32_t>(servers_.size()); }
   [[nodiscard]] NodeId next_id() const { return NodeId(host_count() + 1); }
   /// The identity of the next server to be added, whose id must be in `members`.
-  [[nodiscard]] node::ClusterIdentity next_identity(std::span<const NodeId> members, bool is_initial_member) const;
+  [[nodiscard]] cluster::ClusterIdentity next_identity(std::span<const NodeId> members, bool is_initial_member) const;
   /// The ids 1 to NodeSettings::node_count.
   [[nodiscard]] std::vector<NodeId> initial_members() const;
 

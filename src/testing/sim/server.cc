@@ -35,7 +35,7 @@ std::string short_name_of(NodeId member) {
   return member.value() <= UINT8_MAX ? "n" + std::to_string(member.value()) : hex(member.value()).substr(0, 4);
 }
 
-Server::Server(Cluster& cluster, Random random, std::optional<node::ClusterIdentity> identity)
+Server::Server(Cluster& cluster, Random random, std::optional<cluster::ClusterIdentity> identity)
     : cluster_(cluster),
       random_(random),
       identity_(std::move(identity)),

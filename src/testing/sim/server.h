@@ -29,7 +29,7 @@ class Cluster;
 class Server : public node::NodeEvents, public TraceSink {
  public:
   /// A server without an identity gets one when it joins. Cluster::add() calls this.
-  Server(Cluster& cluster, Random random, std::optional<node::ClusterIdentity> identity);
+  Server(Cluster& cluster, Random random, std::optional<cluster::ClusterIdentity> identity);
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
@@ -127,7 +127,7 @@ class Server : public node::NodeEvents, public TraceSink {
 
   Cluster& cluster_;
   Random random_;
-  std::optional<node::ClusterIdentity> identity_;  ///< treated as a part of the disk
+  std::optional<cluster::ClusterIdentity> identity_;  ///< treated as a part of the disk
   std::unique_ptr<NodeDirectory> directory_;
   std::unique_ptr<NodeEnv> env_;  ///< null while no process runs, as is transport_
   std::unique_ptr<env::Transport> transport_;

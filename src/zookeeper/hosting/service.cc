@@ -89,8 +89,8 @@ std::optional<std::uint64_t> find_server_id(const server::ServiceContext& contex
                          ? context.member.name
                          : context.node.member_sync().members().published_name(member).value_or("");
   if (name.empty()) {
-    const node::ServerList servers = server::read_server_list(context.member);
-    const node::ListedServer* const listed = node::find_by_url(servers, address);
+    const cluster::ServerList servers = server::read_server_list(context.member);
+    const cluster::ListedServer* const listed = cluster::find_by_url(servers, address);
     name = listed == nullptr ? "" : listed->name;
   }
   std::uint64_t id = 0;

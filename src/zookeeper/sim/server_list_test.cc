@@ -106,7 +106,7 @@ TEST_P(ListedServers, PodsThatLoseAMajorityOfTheVolumesWaitAndCreateNoCluster) {
   set_operator->delete_volume(*pods[0]);
   set_operator->delete_volume(*pods[1]);
   const std::string request =
-      node::bootstrap_request({pods[0]->list_entry(), pods[1]->list_entry(), pods[2]->list_entry()});
+      cluster::bootstrap_request({pods[0]->list_entry(), pods[1]->list_entry(), pods[2]->list_entry()});
   for (int i = 0; i < 20; ++i, wait(1)) {  // as after `helm install` over a volume that attaches late
     EXPECT_EQ(pods[i % 2]->respond_to_job(request), group::JoinStatus::no_data);
   }

@@ -23,6 +23,7 @@
 
 #include "base/text.h"
 #include "base/version.h"
+#include "cluster/member_table/member_state_machine.h"
 #include "codec/added_fields.h"
 #include "consensus/contract/membership_codec.h"
 #include "consensus/multipaxos/acceptor_state.h"
@@ -46,7 +47,6 @@
 #include "net/peer/framing/frame.h"
 #include "net/peer/handshake.h"
 #include "net/peer/heartbeat.h"
-#include "node/member_table/member_state_machine.h"
 #include "ranges/mvcc/records.h"
 #include "ranges/store/request.h"
 #include "ranges/transactions/messages.h"
@@ -533,7 +533,7 @@ void add_store(std::vector<Format>& formats) {
 // ---- the member table -----------------------------------------------------------------------------------
 
 /// The member table's state machine, which reads and writes its record as part of a snapshot.
-class TableOfMembers final : public node::MemberStateMachine::Observer {
+class TableOfMembers final : public cluster::MemberStateMachine::Observer {
  public:
   void apply(const Buffer& request) {
     group::Work work;
@@ -562,7 +562,7 @@ class TableOfMembers final : public node::MemberStateMachine::Observer {
   fakes::TestEntropy entropy_{1};
   env::MemoryRecords memory_;
   env::MemoryRecordStore records_{memory_, loop_, loop_, entropy_};
-  node::MemberStateMachine state_machine_{GroupId(3), records_, *this};
+  cluster::MemberStateMachine state_machine_{GroupId(3), records_, *this};
 };
 
 void add_member_table(std::vector<Format>& formats) {
@@ -572,9 +572,9 @@ void add_member_table(std::vector<Format>& formats) {
   };
   TableOfMembers table;
   const std::vector<consensus::MemberUrls> initial_members{{NodeId(1), "a"}, {NodeId(2), "b"}};
-  table.apply(node::MemberTable::publication(NodeId(1), 1, {"n", {"c"}}, initial_members));
+  table.apply(cluster::MemberTable::publication(NodeId(1), 1, {"n", {"c"}}, initial_members));
   formats.push_back({"member_table.record", table.record(LogIndex(300)), record_again});
-  table.apply(node::MemberTable::listing(GroupId(7), {.voters = {NodeId(1)}, .learners = {NodeId(2)}}));
+  table.apply(cluster::MemberTable::listing(GroupId(7), {.voters = {NodeId(1)}, .learners = {NodeId(2)}}));
   formats.push_back({"member_table.record_with_group", table.record(LogIndex(300)), record_again});
 }
 

@@ -39,16 +39,16 @@ Result<std::uint64_t> BackupRestorer::begin(const std::map<v1::GroupNumber, v1::
 }
 
 Status BackupRestorer::write_member_table() {
-  const node::ClusterIdentity& identity = config_.node.identity;
-  node::MemberTable table;
+  const cluster::ClusterIdentity& identity = config_.node.identity;
+  cluster::MemberTable table;
   // With no node id, this command publishes no member's attributes; it only stores the initial members' URLs.
-  table.apply(node::MemberTable::publication(NodeId(), 0, {}, identity.member_urls()).view());
+  table.apply(cluster::MemberTable::publication(NodeId(), 0, {}, identity.member_urls()).view());
   for (const GroupId group : groups_) {
-    table.apply(node::MemberTable::listing(group, identity.first_membership()).view());
+    table.apply(cluster::MemberTable::listing(group, identity.first_membership()).view());
   }
   env::RecordBatch batch;
-  node::MemberStateMachine::put_record({node::MemberGroup::kGroup, group::kFirstGeneration},
-                                       group::kRestoredEntry.index, table, batch);
+  cluster::MemberStateMachine::put_record({node::MemberGroup::kGroup, group::kFirstGeneration},
+                                          group::kRestoredEntry.index, table, batch);
   return records_->write(std::move(batch));
 }
 

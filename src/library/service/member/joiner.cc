@@ -9,7 +9,7 @@
 namespace quorate::library {
 
 Joiner::Joiner(const v1::Options& options, env::Loop& loop, const env::Clock& clock, env::Transport& transport,
-               Done<node::ClusterIdentity> done)
+               Done<cluster::ClusterIdentity> done)
     : loop_(loop),
       clock_(clock),
       transport_(transport),
@@ -35,7 +35,7 @@ void Joiner::send_query(std::uint64_t) {
 /// Reports the result, or schedules another query. A joining node retries even after a refusal: if it replaces a member
 /// of the same name, the refusing peer may not have applied that member's removal yet.
 void Joiner::on_responses() {
-  v1::Result<node::ClusterIdentity> identity = read_responses();
+  v1::Result<cluster::ClusterIdentity> identity = read_responses();
   if (identity || as_initial_member_ || clock_.now() >= deadline_) {
     done_(std::move(identity));
   } else {
@@ -43,9 +43,9 @@ void Joiner::on_responses() {
   }
 }
 
-v1::Result<node::ClusterIdentity> Joiner::read_responses() const {
+v1::Result<cluster::ClusterIdentity> Joiner::read_responses() const {
   const auto name_at = [](const std::vector<std::string>& urls) { return member_at(join(urls, ",")).name; };
-  std::optional<node::ClusterIdentity> found;
+  std::optional<cluster::ClusterIdentity> found;
   std::vector<std::string> reasons;
   for (const peer::MembersQuery::Outcome& outcome : members_query_->outcomes()) {
     const auto response = group::members_reply_in(outcome.response);
@@ -54,7 +54,7 @@ v1::Result<node::ClusterIdentity> Joiner::read_responses() const {
                         (outcome.response ? "sent an unreadable response" : outcome.response.error().text));
       continue;
     }
-    node::ClusterIdentity reported = node::joined_identity(*response, self_.name, name_at);
+    cluster::ClusterIdentity reported = cluster::joined_identity(*response, self_.name, name_at);
     if (response->join_status == group::JoinStatus::not_listed) {
       return v1::Error{v1::ErrorCode::refused,
                        "member '" + self_.name +

@@ -14,13 +14,13 @@
 #include <string>
 #include <vector>
 
+#include "cluster/membership/identity.h"
 #include "env/clock.h"
 #include "env/loop.h"
 #include "env/timer.h"
 #include "env/transport.h"
 #include "library/service/group_service.h"
 #include "net/peer/members_query.h"
-#include "node/membership/identity.h"
 #include "quorate/options.h"
 
 namespace quorate::library {
@@ -30,22 +30,22 @@ class Joiner {
   /// Starts joining the cluster immediately. `done` is called once, at the latest shortly after Options::timeout.
   /// Destroy this object after that call.
   Joiner(const v1::Options& options, env::Loop& loop, const env::Clock& clock, env::Transport& transport,
-         Done<node::ClusterIdentity> done);
+         Done<cluster::ClusterIdentity> done);
 
  private:
   void send_query(std::uint64_t);
   void on_responses();
-  [[nodiscard]] v1::Result<node::ClusterIdentity> read_responses() const;
+  [[nodiscard]] v1::Result<cluster::ClusterIdentity> read_responses() const;
 
   env::Loop& loop_;
   const env::Clock& clock_;
   env::Transport& transport_;
   const v1::Member self_;
   /// The identity to use if no other member reports one. Unset if Options::join is true.
-  const std::optional<node::ClusterIdentity> as_initial_member_;
+  const std::optional<cluster::ClusterIdentity> as_initial_member_;
   const Duration election_timeout_;
   const Instant deadline_;
-  Done<node::ClusterIdentity> done_;
+  Done<cluster::ClusterIdentity> done_;
   std::vector<std::string> addresses_;
   std::unique_ptr<peer::MembersQuery> members_query_;
   env::Timer timer_{loop_, Callback<>::to<&Joiner::send_query>(this)};

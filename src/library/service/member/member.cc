@@ -104,14 +104,14 @@ void Member::announce_address(std::uint64_t) {
 /// Waits until the stored table and all logs have only this member. The next start then refuses the former members from
 /// its first moment, before one of them can overwrite the forced changes.
 void Member::await_recovery(std::uint64_t) {
-  const Result<node::MemberTable> stored = node_.member_group()->stored_table();
+  const Result<cluster::MemberTable> stored = node_.member_group()->stored_table();
   if (!stored) {
     on_failed(stored.error());
     return;
   }
   bool is_done = stored->members() == std::vector{node_.identity().self};
   for (const auto& [id, first_members] : node_.member_group()->listed_groups()) {
-    const node::GroupPlacement* const placed = stored->placement_of(id);
+    const cluster::GroupPlacement* const placed = stored->placement_of(id);
     is_done &= (placed != nullptr && placed->is_deleted()) || take_over(id);
   }
   if (is_done) {
@@ -140,8 +140,8 @@ bool Member::take_over(GroupId id) {
     return status.role == consensus::Role::leader && status.commit == status.last;
   }
   node_.member_group()->change_placement(
-      status.last.is_none() ? node::MemberTable::placing(id, group.epoch(), {})
-                            : node::MemberTable::replacing(id, group.epoch(), successor_of(id), {.origin = id}),
+      status.last.is_none() ? cluster::MemberTable::placing(id, group.epoch(), {})
+                            : cluster::MemberTable::replacing(id, group.epoch(), successor_of(id), {.origin = id}),
       step_deadline(node_.context()), {});
   return false;
 }

@@ -80,7 +80,7 @@ void MemberGroups::start(const std::function<void()>& ready) {
 node::ReplicaFacts MemberGroups::facts_of(GroupId id) const {
   using enum node::ReplicaFacts::Placement;
   const NodeId self = node_.identity().self;
-  const node::GroupPlacement* const placed = table().placement_of(id);
+  const cluster::GroupPlacement* const placed = table().placement_of(id);
   if (placed == nullptr || replicas_.stage_of(id) == ReplicaStage::logged) {
     return {.placement = here};  // a logged replica runs first, because the table may be older than it
   }
@@ -104,13 +104,13 @@ node::Proof MemberGroups::proof_for(GroupId id) const {
   if (replica == nullptr || !replicas_.needs_proofs()) {
     return node::Proof::given;
   }
-  const node::GroupPlacement& placed = *table().placement_of(id);
+  const cluster::GroupPlacement& placed = *table().placement_of(id);
   if (placed.is_deleted() && placed.end.empty()) {
     // An operator has deleted the group, unless the cluster version kept a recovery from storing the end. A recovered
     // timeline has no first members.
     const auto successor = table().groups().find(successor_of(id));
     const auto is_earlier_end = [&](const auto& one) {
-      const node::GroupPlacement* const other = table().placement_of(one.first);
+      const cluster::GroupPlacement* const other = table().placement_of(one.first);
       return number_of(one.first) == number_of(id) && other != nullptr && !other->end.empty();
     };
     const bool is_recovered = successor != table().groups().end() && successor->second.voters.empty() &&
@@ -210,7 +210,7 @@ Status MemberGroups::start_replica(GroupId id) {
 
 /// Writes the first state of a recovered group. Its log begins only when that is durable, so a crash repeats the work.
 void MemberGroups::seed_replica(GroupId id) {
-  const node::GroupPlacement& placed = *table().placement_of(id);
+  const cluster::GroupPlacement& placed = *table().placement_of(id);
   GroupService* const origin = running_service(placed.origin);
   if (const Instant now = node_.context().clock.now(); now < next_seedings_[id]) {
     schedule_tick(next_seedings_[id] - now);

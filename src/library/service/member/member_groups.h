@@ -127,7 +127,7 @@ class MemberGroups final : public node::Service, private LocalReplicas {
   [[nodiscard]] bool has_data(GroupId id) const override;
   [[nodiscard]] bool is_table_current() const override { return is_table_current_; }
 
-  [[nodiscard]] const node::MemberTable& table() const { return node_.member_group()->table(); }
+  [[nodiscard]] const cluster::MemberTable& table() const { return node_.member_group()->table(); }
   /// An empty replica if none has started.
   [[nodiscard]] const Replica& replica_of(GroupId id) const;
   /// The same for the group's newest timeline.

@@ -10,8 +10,8 @@
 namespace quorate::library {
 namespace {
 
+using cluster::MemberTable;
 using node::MemberGroup;
-using node::MemberTable;
 
 v1::Error waiting_for(std::string reason) { return {v1::ErrorCode::not_done, std::move(reason)}; }
 
@@ -155,7 +155,7 @@ v1::Result<void> GroupAdmin::advance_placement(Call& call, const GroupView& grou
   if (!target) {
     return target.error();
   }
-  const node::GroupPlacement* const placed = group.placed;
+  const cluster::GroupPlacement* const placed = group.placed;
   const bool deletes = target->voters.empty();
   if (placed != nullptr && placed->is_lost()) {  // settling releases the copies
     return deletes ? propose(call, group, MemberTable::settling(group.id, group.epoch()))
@@ -248,7 +248,7 @@ v1::Result<ReplicaReports> GroupAdmin::take_reports(Call& call, const GroupView&
   return *reports;
 }
 
-v1::Error GroupAdmin::replace(Call& call, const GroupView& group, const node::GroupPlacement& first) {
+v1::Error GroupAdmin::replace(Call& call, const GroupView& group, const cluster::GroupPlacement& first) {
   if (timeline_of(group.id) >= kLastTimeline) {
     return {v1::ErrorCode::refused,
             "a group can be recovered or created again only " + std::to_string(kLastTimeline) + " times"};

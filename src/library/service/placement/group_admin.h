@@ -63,7 +63,7 @@ class GroupAdmin {
   [[nodiscard]] v1::Result<void> advance_placement(Call& call, const GroupView& group);
   [[nodiscard]] v1::Result<void> advance_recovery(Call& call, const GroupView& group);
   [[nodiscard]] v1::Result<ReplicaReports> take_reports(Call& call, const GroupView& group);
-  [[nodiscard]] v1::Error replace(Call& call, const GroupView& group, const node::GroupPlacement& first);
+  [[nodiscard]] v1::Error replace(Call& call, const GroupView& group, const cluster::GroupPlacement& first);
   [[nodiscard]] v1::Error propose(Call& call, const GroupView& group, Buffer command);
   void on_response(std::uint64_t ticket, const service::Response& response);
 

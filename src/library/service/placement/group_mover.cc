@@ -55,7 +55,7 @@ bool GroupMover::demote(NodeId member) {
   bool has_proposed = false;
   for (const auto& [group, placed] : members().table().placements()) {
     if (const std::optional<consensus::Membership> target = demoted(placed.wanted, member)) {
-      members().change_placement(node::MemberTable::placing(group, placed.epoch, *target, placed.wanted),
+      members().change_placement(cluster::MemberTable::placing(group, placed.epoch, *target, placed.wanted),
                                  step_deadline(context_), {});
       has_proposed = true;
     }
@@ -76,7 +76,7 @@ void GroupMover::on_tick(std::uint64_t) {
     }
     if (placed.leaving.contains(context_.self) && !replicas_.has_data(group)) {
       moves_[group].has_step = true;
-      members().change_placement(node::MemberTable::releasing(group, placed.epoch, context_.self),
+      members().change_placement(cluster::MemberTable::releasing(group, placed.epoch, context_.self),
                                  step_deadline(context_),
                                  ResponseCallback::to<&GroupMover::on_step_ended>(this, group.value()));
     } else if (must_lead_move(group)) {
@@ -88,7 +88,7 @@ void GroupMover::on_tick(std::uint64_t) {
 }
 
 bool GroupMover::must_lead_move(GroupId group) const {
-  const node::GroupPlacement& placed = placement_of(group);
+  const cluster::GroupPlacement& placed = placement_of(group);
   if (replicas_.running_service(group) == nullptr || placed.is_deleted()) {
     return false;
   }
@@ -97,7 +97,7 @@ bool GroupMover::must_lead_move(GroupId group) const {
 }
 
 void GroupMover::begin_step(GroupId group, Move& move) {
-  const node::GroupPlacement& placed = placement_of(group);
+  const cluster::GroupPlacement& placed = placement_of(group);
   const Term term = node_.host().status(group).term;
   if (move.epoch != placed.epoch || move.term != term) {
     move = {.epoch = placed.epoch, .term = term, .min_applied = replicas_.running_service(group)->status().applied};
@@ -185,7 +185,7 @@ void GroupMover::on_table_confirmed(std::uint64_t id, const service::Response& r
 
 void GroupMover::on_members_confirmed(std::uint64_t id, const service::Response& response) {
   const GroupId group(id);
-  const node::GroupPlacement& placed = placement_of(group);
+  const cluster::GroupPlacement& placed = placement_of(group);
   if (may_continue(group, response) && service::is_in_step(node_.host().status(group), placed.wanted)) {
     settle(group);
   } else {
@@ -194,7 +194,7 @@ void GroupMover::on_members_confirmed(std::uint64_t id, const service::Response&
 }
 
 void GroupMover::settle(GroupId group) {
-  members().change_placement(node::MemberTable::settling(group, moves_.at(group).epoch), step_deadline(context_),
+  members().change_placement(cluster::MemberTable::settling(group, moves_.at(group).epoch), step_deadline(context_),
                              ResponseCallback::to<&GroupMover::on_step_ended>(this, group.value()));
 }
 

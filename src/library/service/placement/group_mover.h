@@ -1,5 +1,5 @@
 #pragma once
-// Moves groups to the members that the member table wants (node/member_table/group_placement.h).
+// Moves groups to the members that the member table wants (cluster/member_table/group_placement.h).
 //
 //   each new host        starts an empty replica (member_groups.h)
 //   the group's leader   takes the stages of node/replicas/move_stages.h, and records `settled`
@@ -55,7 +55,7 @@ class GroupMover {
   };
 
   [[nodiscard]] node::MemberGroup& members() const { return *node_.member_group(); }
-  [[nodiscard]] const node::GroupPlacement& placement_of(GroupId group) const {
+  [[nodiscard]] const cluster::GroupPlacement& placement_of(GroupId group) const {
     return *members().table().placement_of(group);
   }
   void schedule_tick(Duration delay);

@@ -83,7 +83,7 @@ std::string line_of(const v1::ReplicaStatus& replica) {
 
 }  // namespace
 
-GroupView::GroupView(const node::MemberTable& member_table, v1::GroupNumber number)
+GroupView::GroupView(const cluster::MemberTable& member_table, v1::GroupNumber number)
     : table(member_table), id(group_of(number)) {
   while (table.groups().contains(successor_of(id))) {
     id = successor_of(id);

@@ -14,7 +14,7 @@
 namespace quorate::library {
 
 struct GroupView {
-  GroupView(const node::MemberTable& member_table, v1::GroupNumber number);
+  GroupView(const cluster::MemberTable& member_table, v1::GroupNumber number);
 
   [[nodiscard]] std::uint64_t epoch() const { return placed == nullptr ? 0 : placed->epoch; }
   [[nodiscard]] bool is_host(NodeId member) const { return placed == nullptr || placed->is_host(member); }
@@ -34,9 +34,9 @@ struct GroupView {
   /// True if this timeline is the result of the plan with this id.
   [[nodiscard]] bool follows_plan(std::uint64_t plan) const;
 
-  const node::MemberTable& table;
+  const cluster::MemberTable& table;
   GroupId id;
-  const node::GroupPlacement* placed = nullptr;  ///< null if all members host the group
+  const cluster::GroupPlacement* placed = nullptr;  ///< null if all members host the group
 };
 
 }  // namespace quorate::library

@@ -16,8 +16,8 @@ class GroupRecoveryPlan : public testing::Test {
     for (std::uint64_t id = 1; id <= 5; ++id) {
       urls.push_back({all.voters.emplace_back(id), urls_of({std::to_string(id), "host:" + std::to_string(id)})});
     }
-    apply(node::MemberTable::publication(NodeId(), 0, {}, urls));
-    apply(node::MemberTable::placing(kOld, 0, all));
+    apply(cluster::MemberTable::publication(NodeId(), 0, {}, urls));
+    apply(cluster::MemberTable::placing(kOld, 0, all));
   }
 
   void apply(const Buffer& command) {
@@ -25,7 +25,7 @@ class GroupRecoveryPlan : public testing::Test {
     EXPECT_TRUE(table.load(table.save().view()));
   }
   void recover_on(std::uint64_t source, std::uint64_t end) {
-    apply(node::MemberTable::replacing(
+    apply(cluster::MemberTable::replacing(
         view().id, view().epoch(), successor_of(view().id),
         {.wanted = {.voters = {NodeId(source)}}, .origin = kOld, .origin_end = LogIndex(end)}));
   }
@@ -48,8 +48,8 @@ class GroupRecoveryPlan : public testing::Test {
     report(member, log.size(), slots.lineage.last().term.value()).slots = slots;
   }
   void move_to(const consensus::Membership& hosts) {
-    apply(node::MemberTable::placing(view().id, view().epoch(), hosts));
-    apply(node::MemberTable::settling(view().id, view().epoch()));
+    apply(cluster::MemberTable::placing(view().id, view().epoch(), hosts));
+    apply(cluster::MemberTable::settling(view().id, view().epoch()));
   }
   [[nodiscard]] bool plan_says(std::string_view words) const { return plan().value().description.contains(words); }
   [[nodiscard]] GroupView view() const { return {table, 7}; }
@@ -57,7 +57,7 @@ class GroupRecoveryPlan : public testing::Test {
 
   static constexpr GroupId kOld = group_of(7);
   consensus::Membership all;
-  node::MemberTable table;
+  cluster::MemberTable table;
   ReplicaReports reports;
 };
 
@@ -135,7 +135,7 @@ TEST_F(GroupRecoveryPlan, TheSourceCanChangeOnlyUntilTheRecoveryHasSettled) {
   recover_on(2, 10);
   EXPECT_TRUE(view().follows_plan(second) && !view().follows_plan(first));
 
-  apply(node::MemberTable::settling(view().id, view().epoch()));
+  apply(cluster::MemberTable::settling(view().id, view().epoch()));
   recover_on(1, 5);
   EXPECT_TRUE(view().follows_plan(second) && !view().is_recovering());
   EXPECT_EQ(view().id, group_of(7, 2));
@@ -165,7 +165,7 @@ TEST_F(GroupRecoveryPlan, ARecoveryIsContinuedOnlyWithTheSameCopy) {
 
 TEST_F(GroupRecoveryPlan, ACompletedRecoveryIsNotContinued) {
   recover_on(1, 20);
-  apply(node::MemberTable::settling(view().id, view().epoch()));
+  apply(cluster::MemberTable::settling(view().id, view().epoch()));
   report(1, 20, 2);
   EXPECT_FALSE(view().follows_plan(plan().value().id));
 }
@@ -224,7 +224,7 @@ TEST_F(GroupRecoveryPlan, WarnsOfADoubtfulSource) {
   report(1, 20, 2).members = {};
   EXPECT_TRUE(plan_says("far behind"));
   report(1, 20, 2);
-  apply(node::MemberTable::replacing(kOld, view().epoch(), successor_of(kOld), {.origin = kOld}));
+  apply(cluster::MemberTable::replacing(kOld, view().epoch(), successor_of(kOld), {.origin = kOld}));
   EXPECT_TRUE(plan_says("far behind"));
 }
 

@@ -33,7 +33,7 @@ group::SlotTerms read_slots(codec::Reader& in) {
 }  // namespace
 
 void ReplicaSurvey::ask(GroupId group, const std::vector<NodeId>& members, std::function<void(ReplicaReports)> done) {
-  const node::GroupPlacement* const placed = node_.member_group()->table().placement_of(group);
+  const cluster::GroupPlacement* const placed = node_.member_group()->table().placement_of(group);
   codec::Writer out;
   out.u64(group.value());
   out.u64(placed == nullptr ? 0 : placed->origin.value());

@@ -87,7 +87,7 @@ class Platform : private node::NodeEvents, private wal::LogEvents {
     options.host.log.segment_bytes = 16U << 10;
     options.host.engine_flush_interval = 1h;
     if (!disk.members_file.empty()) {
-      node::ServerList list;
+      cluster::ServerList list;
       for (const NodeId id : nodes_of(disk.members_file)) {
         list.push_back({options.identity.find(id)->name, options.identity.find(id)->peer_urls.front()});
       }

@@ -1,0 +1,74 @@
+#pragma once
+// Removes the members that an authoritative server list does not name. This is how a cluster shrinks when its size is
+// declared, as for a StatefulSet. A member that is merely down is never removed.
+//
+// Each server has its own copy of the list, and the copies change at different times. A leader with a stale copy must
+// not remove a member that was just added. So it first asks the others whether they still list that member.
+//
+// Invariants:
+//   1. A member is removed only if every listed server is a voter, and no server that responds lists the member.
+//   2. Members are removed one at a time, with the checks of any other removal.
+//   3. A member that this process has never seen listed may be new. It is removed only if it responds, or all others
+//   do.
+// Owned by the node, on its loop. Design: docs/internals/decisions/members-file.md.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/discovery/server_list.h"
+#include "cluster/membership/member_sync.h"
+#include "env/timer.h"
+#include "env/transport.h"
+#include "group/host/member_url_table.h"
+#include "net/peer/members_query.h"
+#include "node/context/node_context.h"
+
+namespace quorate::cluster {
+
+class UnlistedMembers {
+ public:
+  /// `transport` connects to other members. All references must outlive this object.
+  UnlistedMembers(node::NodeContext context, std::function<ServerList()> read_list, const MemberSync& member_sync,
+                  env::Transport& transport);
+  ~UnlistedMembers();
+  UnlistedMembers(const UnlistedMembers&) = delete;
+  UnlistedMembers& operator=(const UnlistedMembers&) = delete;
+
+  /// True if this node's list did not name `member` when it was last read, at most an election timeout ago.
+  [[nodiscard]] bool contains(NodeId member) const;
+  /// The response to a bootstrap_request() or a removal_query(). See server_list.h.
+  [[nodiscard]] group::JoinStatus respond_to_job(std::string_view question) const;
+
+ private:
+  /// In the order of removal: disconnected members first, because the others may be needed for a quorum until then.
+  [[nodiscard]] std::vector<NodeId> find_unlisted(const ServerList& list) const;
+  [[nodiscard]] bool do_all_vote(const ServerList& list) const;
+  void on_tick(std::uint64_t);
+  void ask_others_about(NodeId member, const ServerList& list);
+  void on_responses(NodeId member);
+  [[nodiscard]] bool may_be_new(NodeId member) const;
+  void note_listed(const ServerList& list);
+  void report_delay(std::string why);
+  void on_removed(std::uint64_t, const service::Response& response);
+
+  const node::NodeContext context_;
+  const std::function<ServerList()> read_list_;
+  const MemberSync& member_sync_;
+  service::ClusterMembers& members_;
+  env::Transport& transport_;
+  std::vector<NodeId> unlisted_;
+  std::unique_ptr<peer::MembersQuery> members_query_;
+  bool is_querying_ = false;
+  std::set<NodeId> once_listed_;  ///< the members that this process has seen in its list
+  Ticket removing_ = 0;
+  std::string removed_name_;  ///< of the member that `removing_` removes
+  std::string refused_name_;  ///< of the last member whose removal was reported as refused
+  env::Timer tick_timer_{context_.loop, Callback<>::to<&UnlistedMembers::on_tick>(this)};
+};
+
+}  // namespace quorate::cluster
