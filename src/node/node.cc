@@ -6,11 +6,13 @@
 #include "base/assert.h"
 #include "base/text.h"
 #include "cluster/membership/unlisted_members.h"
+#include "cluster/start/new_member.h"
 #include "env/remapping_store.h"
 #include "group/group_traits.h"
 #include "group/host/force_new_cluster.h"
 #include "group/range_groups.h"
 #include "node/consistency/consistency_check.h"
+#include "node/copied_disks/member_move.h"
 #include "node/copied_disks/second_cluster_check.h"
 #include "node/copied_disks/server_list_transport.h"
 #include "node/health/link_refusals.h"
@@ -29,7 +31,8 @@ NodeOptions completed(NodeOptions options) {
   mesh.checks_history &= options.cores.commits_by_quorum;  // other protocols lose committed entries by design
   mesh.consensus = options.cores.protocol;
   mesh.quorum_sizes = options.core.quorum_sizes = options.service.quorum_sizes = identity.quorum_sizes;
-  options.host.member_urls = identity.member_urls();
+  const std::vector<consensus::MemberUrls> first_urls = identity.member_urls();  // later entries override these
+  options.host.member_urls.insert(options.host.member_urls.begin(), first_urls.begin(), first_urls.end());
   options.core.initial_membership = identity.first_membership();
   return options;
 }
@@ -47,15 +50,11 @@ Node::Node(NodeOptions options, const group::Environment& environment, NodeEvent
       records_(std::make_unique<env::RemappingStore>(environment.records)),
       listed_transport_(options_.auto_join ? std::make_unique<ServerListTransport>(*this, environment.transport)
                                            : nullptr),
+      move_(options_.new_addresses.empty() ? nullptr : std::make_unique<MemberMove>(*this, events, environment)),
       clock_(environment.clock, options_.identity.self, [this] { return clock_sources(); }),
-      environment_{clock_,
-                   environment.loop,
-                   environment.entropy,
-                   environment.files,
-                   listed_transport_ != nullptr ? *listed_transport_ : environment.transport,
-                   *records_,
-                   environment.traces,
-                   environment.compressor},
+      plain_transport_(environment.transport),
+      environment_{clock_,           environment.loop, environment.entropy, environment.files,
+                   link_transport(), *records_,        environment.traces,  environment.compressor},
       events_(events),
       context_{options_.identity.self, options_.core.election_timeout, clock_, environment.loop,
                [&events](const Notice& notice) { events.on_notice(notice); }},
@@ -76,7 +75,17 @@ Node::Node(NodeOptions options, const group::Environment& environment, NodeEvent
   options_.service.request_budget = &request_budget_;
 }
 
+env::Transport& Node::link_transport() const {
+  if (listed_transport_ != nullptr) {
+    return *listed_transport_;
+  }
+  return move_ != nullptr ? *move_ : plain_transport_;
+}
+
 Node::~Node() {
+  if (move_ != nullptr) {
+    move_->stop();
+  }
   health_.reset();
   consistency_.reset();
   publisher_.reset();
@@ -148,13 +157,11 @@ Status Node::open(std::vector<std::unique_ptr<Service>> services) {
     // If the server list has none of the stored addresses, use the listed ones. Without this, a cluster started from
     // copied disks would give clients the addresses of the original servers.
     config.list_decides_addresses = config.list_decides_addresses || listed_transport_->has_only_new_addresses();
-    auto_join_ = std::make_unique<cluster::AutoJoin>(context_, std::move(config), member_sync_, *host_,
-                                                     listed_transport_->inner());
-    second_cluster_check_ = std::make_unique<SecondClusterCheck>(*this, listed_transport_->inner());
+    auto_join_ =
+        std::make_unique<cluster::AutoJoin>(context_, std::move(config), member_sync_, *host_, plain_transport_);
   }
   if (listed && listed->is_authoritative) {
-    unlisted_ = std::make_unique<cluster::UnlistedMembers>(context_, listed->read_list, member_sync_,
-                                                           listed_transport_->inner());
+    unlisted_ = std::make_unique<cluster::UnlistedMembers>(context_, listed->read_list, member_sync_, plain_transport_);
   }
   if (is_member) {
     return {};
@@ -187,9 +194,16 @@ void Node::report_recovery() const {
   }
 }
 
-bool Node::must_separate() const {
-  return auto_join_ != nullptr && !options_.auto_join->is_authoritative && !is_removed_ &&
-         options_.cores.uses_members_before_commit && listed_transport_->is_listed_alone();
+cluster::LogFacts Node::log_facts() const {
+  if (membership_group_.is_none()) {
+    return {.cluster = identity().cluster,
+            .current = cluster::current_members(identity(), consensus::Membership(), identity().member_urls())};
+  }
+  const consensus::CoreStatus status = member_sync_.members().status();
+  const bool has_entries = !status.term.is_none() || !status.last.is_none();
+  return {.cluster = identity().cluster,
+          .current = cluster::current_members(identity(), member_sync_.members()),
+          .has_history = has_entries || status.uncertain_tail || status.loss.kind != consensus::Loss::Kind::none};
 }
 
 Status Node::check_quarantine() const {
@@ -218,8 +232,14 @@ Status Node::start() {
   member_sync_.start([this] { on_part_ready(); });
   if (membership_group_.is_none()) {
     start_services();
-  } else {
-    publisher_ = std::make_unique<Publisher>(*this, membership_group_, [this] { start_services(); });
+    return {};
+  }
+  publisher_ = std::make_unique<Publisher>(*this, membership_group_, [this] { start_services(); });
+  if (options_.auto_join || !options_.start.lists_only_itself()) {
+    second_cluster_check_ = std::make_unique<SecondClusterCheck>(*this, plain_transport_);
+  }
+  if (move_ != nullptr) {
+    move_->start();
   }
   return {};
 }
@@ -479,7 +499,19 @@ group::JoinResponse Node::on_join_request(std::string_view question) {
   if (unlisted_ != nullptr && cluster::is_from_job(question)) {
     return {.join_status = unlisted_->respond_to_job(question)};
   }
-  return auto_join_ == nullptr ? events_.on_join_request(question) : auto_join_->consider(question);
+  if (membership_group_.is_none()) {
+    return {};
+  }
+  if (auto response = cluster::respond_to_founder(question, member_sync_.members(), *host_)) {
+    return *std::move(response);
+  }
+  if (auto_join_ != nullptr) {
+    return auto_join_->consider(question);
+  }
+  if (cluster::is_name(question)) {
+    return {.listed_urls = cluster::urls_of(options_.start.listed, question)};
+  }
+  return events_.on_join_request(question);
 }
 
 /// Returns the members' names and URLs: as stored, as listed in zoo.cfg, and as other nodes report them. The stored
@@ -487,6 +519,9 @@ group::JoinResponse Node::on_join_request(std::string_view question) {
 std::vector<peer::MemberNames> Node::member_names() {
   std::vector<peer::MemberNames> names =
       auto_join_ != nullptr ? auto_join_->listed_names() : events_.configured_names();
+  if (move_ != nullptr) {
+    std::ranges::move(move_->listed_names(), std::back_inserter(names));
+  }
   for (const consensus::MemberUrls& member : host_->member_urls()) {
     names.push_back({member.node, name_of(member.node), member.urls});
     if (lookup_ != nullptr) {
@@ -541,6 +576,9 @@ void Node::check_stop(NodeId member, CanStopCheck::Done done) {
 
 void Node::begin_graceful_stop() {
   is_stopping_ = true;
+  if (move_ != nullptr) {
+    move_->stop();
+  }
   auto_join_.reset();
   unlisted_.reset();
   lookup_.reset();

@@ -52,6 +52,7 @@ class RemappingStore;
 
 namespace quorate::node {
 
+class MemberMove;
 class SecondClusterCheck;
 class ServerListTransport;
 class MemberGroup;
@@ -82,9 +83,8 @@ class Node final : public NodeAccess, private group::HostEvents {
   /// Recovers the log and opens the services; blocks meanwhile. Fails with ErrorCode::foreign if the data belongs to a
   /// removed member, or to other services.
   [[nodiscard]] Status open(std::vector<std::unique_ptr<Service>> services);
-  /// After open(): true if the operator's list has only this server, and the stored membership has other members. The
-  /// caller must then discard this Node and open a new one, with HostConfig::force_new_cluster and a new cluster id.
-  [[nodiscard]] bool must_separate() const;
+  /// After open(): what the decision on the start needs to know (cluster/start/start_decision.h).
+  [[nodiscard]] cluster::LogFacts log_facts() const;
   /// Listens for peers, and starts the groups and the services. Fails with ErrorCode::foreign if this directory was
   /// refused as a copy (cloned_disk_guard.h).
   [[nodiscard]] Status start();
@@ -190,6 +190,8 @@ class Node final : public NodeAccess, private group::HostEvents {
   void on_removed(std::string_view reason) override;
   [[nodiscard]] std::vector<peer::MemberNames> member_names() override;
 
+  /// The transport of the links. It may redirect connections to the listed addresses.
+  [[nodiscard]] env::Transport& link_transport() const;
   [[nodiscard]] group::GroupConfig config_of(const GroupSpec& group) const;
   [[nodiscard]] Status check_membership_owner(bool is_own_group) const;
   /// Passes the member list stored in the membership group to the group host. Returns false if this node is no longer a
@@ -210,7 +212,9 @@ class Node final : public NodeAccess, private group::HostEvents {
   const Incarnation incarnation_;
   const std::unique_ptr<env::RemappingStore> records_;
   const std::unique_ptr<ServerListTransport> listed_transport_;  ///< null without NodeOptions::auto_join
+  const std::unique_ptr<MemberMove> move_;                       ///< null without NodeOptions::new_addresses
   MajorityClock clock_;
+  env::Transport& plain_transport_;
   const group::Environment environment_;
   NodeEvents& events_;
   const NodeContext context_;
@@ -229,7 +233,7 @@ class Node final : public NodeAccess, private group::HostEvents {
   std::unique_ptr<cluster::UnlistedMembers> unlisted_;   ///< null without an authoritative server list
   std::unique_ptr<cluster::NewMemberDiscovery> lookup_;  ///< null if the members are fixed
   std::unique_ptr<Publisher> publisher_;
-  std::unique_ptr<SecondClusterCheck> second_cluster_check_;  ///< null without NodeOptions::auto_join
+  std::unique_ptr<SecondClusterCheck> second_cluster_check_;  ///< null if no other server is listed
   std::unique_ptr<HealthMonitor> health_;
   std::unique_ptr<ConsistencyCheck> consistency_;
   std::unique_ptr<CanStopCheck> stop_check_;  ///< null if no group has a log

@@ -11,9 +11,7 @@
 #include "env/rocksdb/store.h"
 #include "group/conditions/disk_reserve.h"
 #include "node/consistency/consistency_check.h"
-#include "node/copied_disks/second_cluster_check.h"
 #include "node/member_group.h"
-#include "server/config/consensus_protocol.h"
 #include "server/config/members_file.h"
 #include "server/config/node_config.h"
 #include "server/data/rejoin.h"
@@ -22,7 +20,8 @@
 #include "server/members/can_stop.h"
 #include "server/members/compare_calls.h"
 #include "server/members/demote_call.h"
-#include "server/members/identity_resolution.h"
+#include "server/members/local_facts.h"
+#include "server/members/one_time_flag.h"
 #include "server/members/recovery_calls.h"
 #include "server/members/server_file_bootstrap.h"
 #include "server/members_port.h"
@@ -42,57 +41,6 @@ constexpr Duration kStopStep = std::chrono::milliseconds(10);           // polli
 // A stopping node stays this long after it has led, to reject the writes that followers have already forwarded to it.
 // With Multi-Paxos, they cannot resend a write without that rejection.
 constexpr Duration kLeaderLinger = std::chrono::milliseconds(500);
-
-// This file exists if the last start used --force-new-cluster. It holds the cluster id, so it is ignored after a
-// restore, which changes that id.
-constexpr std::string_view kForcedStartFile = "forced_start";
-
-std::string forced_start_record(ClusterId cluster) { return "cluster " + hex(cluster.value()) + "\n"; }
-
-/// True if --force-new-cluster is still set from the earlier start that created `cluster`, as kForcedStartFile records.
-/// Otherwise deletes that file and returns false.
-Result<bool> repeats_forced_start(env::FileSystem& files, ClusterId cluster, bool has_flag) {
-  const Result<std::unique_ptr<env::File>> file = files.open(kForcedStartFile, env::OpenMode::existing);
-  if (!file && file.error().code == ErrorCode::not_found) {
-    return false;
-  }
-  QUORATE_TRY(file);
-  const std::string record = forced_start_record(cluster);
-  const Result<std::string> stored = (*file)->read(0, record.size());
-  QUORATE_TRY(stored);
-  if (has_flag && *stored == record) {
-    return true;
-  }
-  QUORATE_TRY(files.remove(kForcedStartFile));
-  QUORATE_TRY(files.sync_directory(""));
-  return false;
-}
-
-Status record_forced_start(env::FileSystem& files, ClusterId cluster) {
-  const Result<std::unique_ptr<env::File>> file = files.open(kForcedStartFile, env::OpenMode::create_new);
-  QUORATE_TRY(file);
-  QUORATE_TRY((*file)->write(0, forced_start_record(cluster)));
-  QUORATE_TRY((*file)->sync());
-  return files.sync_directory("");
-}
-
-/// True if --force-new-cluster is left over from an earlier start. Logs why.
-Result<bool> ignores_force_flag(const ServerOptions& options, NodeResources& resources, bool had_data, EventLog& log) {
-  const bool is_forced = options.member.force_new_cluster;
-  const Result<bool> is_repeated = repeats_forced_start(*resources.files, resources.directory->cluster(), is_forced);
-  QUORATE_TRY(is_repeated);
-  if (*is_repeated) {
-    // Members may have been added since the last forced start, and forcing a new cluster again would drop them.
-    log.warn("--force-new-cluster is ignored because the previous start already used it",
-             {{"next", "remove the flag; to force a new cluster again, delete '" + options.member.data_dir + "/" +
-                           std::string(kForcedStartFile) + "' and restart with the flag"}});
-  } else if (is_forced && !had_data) {
-    // The flag is left over from a former cluster, and must not split this one at a later start either.
-    QUORATE_TRY(record_forced_start(*resources.files, resources.directory->cluster()));
-    log.warn("--force-new-cluster is ignored because this member has no data", {{"next", "remove the flag"}});
-  }
-  return *is_repeated || (is_forced && !had_data);
-}
 
 /// A fork in a group of which this member knows no leader. A side with a leader is never given up.
 std::optional<peer::Divergence> fork_to_give_up(const group::Host& host) {
@@ -124,21 +72,13 @@ std::string advice_to_continue(const MemberOptions& member, const ClusterIdentit
          member.name + guide;
 }
 
-void warn_of_new_cluster(const ServerOptions& options, ClusterId cluster, EventLog& log) {
-  const bool has_forcing_line = options.member.server_file && options.member.server_file->recovery_id != 0;
-  const bool is_forced = options.member.force_new_cluster;
-  std::string next_step = "no action needed; to rejoin the other servers, restore their zoo.cfg entries and move '" +
-                          options.member.data_dir + "' aside";
-  if (has_forcing_line) {
-    next_step = "remove the line from the members file; empty servers now join by themselves";
-  } else if (is_forced) {
-    next_step = "remove the flag; a former member can rejoin only with an empty data directory";
-  }
-  log.warn(is_forced || has_forcing_line ? "--force-new-cluster: this is now the only member"
-                                         : "zoo.cfg lists no other server: this is now the only member",
+void warn_of_new_cluster(const MemberOptions& member, ClusterId cluster, EventLog& log) {
+  log.warn("--force-new-cluster: this is now the only member",
            {{"cluster", hex(cluster.value())},
             {"means", "the cluster has a new ID, so the former members reject this member"},
-            {"next", next_step}});
+            {"next", member.force_new_cluster
+                         ? "remove the flag; a former member can rejoin only with an empty data directory"
+                         : "remove the line from the members file; empty servers now join by themselves"}});
 }
 
 }  // namespace
@@ -146,98 +86,71 @@ void warn_of_new_cluster(const ServerOptions& options, ClusterId cluster, EventL
 // ---- start ----------------------------------------------------------------------------------------------
 
 Daemon::Daemon(const ServerOptions& options, std::span<Product* const> products, const consensus::Protocol& protocol,
-               ClusterIdentity identity, NodeResources resources, EventLog& log)
+               cluster::Opening opening, NodeResources resources, EventLog& log)
     : options_(options),
       products_(products),
       protocol_(protocol),
-      identity_(std::move(identity)),
+      opening_(std::move(opening)),
       log_(log),
       resources_(std::move(resources)),
       loop_(*resources_.loop) {}
 
 Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::span<Product* const> products,
+                                             const consensus::Protocol& protocol,
+                                             const cluster::StartSettings& settings, cluster::Opening opening,
                                              EventLog& log) {
-  return open(options, products, log, options.member.force_new_cluster);
-}
-
-Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::span<Product* const> products,
-                                             EventLog& log, bool forces_new_cluster) {
-  const Result<const consensus::Protocol*> protocol = choose_protocol(options.member);
-  QUORATE_TRY(protocol);
-  const bool had_data = is_bootstrapped(options.member.data_dir);
-  Result<ClusterIdentity> identity = find_identity(options, **protocol, log);
-  QUORATE_TRY(identity);
-  if (!identity->bootstrapped && !(*protocol)->keeps_log()) {
-    return fail(ErrorCode::invalid, "the members of a " + std::string((*protocol)->name()) +
-                                        " cluster are fixed at bootstrap, so a node cannot join later; create a new "
-                                        "cluster with all members in --initial-cluster");
-  }
-  Result<NodeResources> resources = open_node_resources(options.member, *identity, **protocol, log);
+  Result<NodeResources> resources = open_node_resources(options.member, opening.identity, protocol, log);
   QUORATE_TRY(resources);
   if (is_rejoin_requested(options.member.data_dir) && !has_open_fork(options.member.data_dir)) {
     QUORATE_TRY(rejoin(options.member.data_dir, *resources->files));
     log.warn("this member rejoins; its quarantined data was moved to a subdirectory of the data directory");
   }
-  const bool is_forced = options.member.force_new_cluster;
-  const Result<bool> ignores_flag = ignores_force_flag(options, *resources, had_data, log);
-  QUORATE_TRY(ignores_flag);
-  forces_new_cluster = forces_new_cluster && !*ignores_flag;
-  if (forces_new_cluster) {
-    identity->cluster = ClusterId(posix::SystemEntropy().between(1, UINT64_MAX - 1));
+  if (opening.forces_new_cluster) {
+    opening.identity.cluster = ClusterId(posix::SystemEntropy().between(1, UINT64_MAX - 1));
   }
-  std::unique_ptr<Daemon> daemon(new Daemon(options, products, **protocol, *identity, std::move(*resources), log));
-  daemon->forces_new_cluster_ = forces_new_cluster;
+  std::unique_ptr<Daemon> daemon(
+      new Daemon(options, products, protocol, std::move(opening), std::move(*resources), log));
   QUORATE_TRY(daemon->open_audit_log());
-  Status opened = daemon->open_node();
-  if (!opened && daemon->can_replace_records()) {
-    QUORATE_TRY(daemon->quarantine_records(opened.error()));
-    opened = daemon->open_node();
+  daemon->ended_ = daemon->open_node(settings);
+  if (!daemon->has_damaged_records()) {
+    QUORATE_TRY(daemon->ended_);
   }
-  QUORATE_TRY(opened);
-  Result<bool> is_ordered = false;
-  if (had_data && !forces_new_cluster) {
-    is_ordered = is_forced_by_file(options, *daemon->node_, log);
-  }
-  QUORATE_TRY(is_ordered);
-  if (*is_ordered) {
-    daemon.reset();
-    return open(options, products, log, true);
-  }
-  const std::optional<EntrySkip>& skip = options.member.skip_entry;
-  if (skip && is_due(*skip, *daemon->resources_.directory)) {
-    const bool is_forcing = is_forced || forces_new_cluster;
-    if (!had_data || is_forcing || !(*protocol)->keeps_log()) {
-      return fail(ErrorCode::invalid, "--skip-entry needs a member with a log, and excludes --force-new-cluster");
-    }
-    QUORATE_TRY(check_skip(*skip, *daemon->node_));
-    daemon->close();
-    daemon->resources_.files.reset();  // ends the background work on the log's files
-    QUORATE_TRY(skip_entries(*skip, *daemon->resources_.directory, log));
-    daemon.reset();
-    return open(options, products, log, false);
-  }
-  if (skip) {
-    log.warn("--skip-entry has been used, or names another cluster", {{"next", "remove the flag"}});
-  }
-  if (!forces_new_cluster && !is_forced && daemon->node_->must_separate()) {
-    daemon.reset();
-    return open(options, products, log, true);
-  }
-  QUORATE_TRY(daemon->listen_and_start());
   return daemon;
 }
 
-Status Daemon::listen_and_start() {
-  if (const std::vector<std::string> others = node::listed_non_members(*node_); !others.empty()) {
-    QUORATE_TRY(node::check_no_second_cluster(*node_, query_members(others, options_.peers, options_.member.name)));
+cluster::LogFacts Daemon::log_facts() const {
+  if (!ended_) {
+    // Without a readable log nobody knows who could repair the records, so their damage is reported.
+    Result<cluster::CurrentMembers> logged = read_logged_members(options_.member, identity_);
+    return {.current = std::move(logged).value_or(cluster::CurrentMembers()), .records = ended_};
+  }
+  cluster::LogFacts facts = node_->log_facts();
+  add_listed_names(facts.current, options_.member);
+  facts.is_skip_due = options_.member.skip_entry && is_due(*options_.member.skip_entry, *resources_.directory);
+  return facts;
+}
+
+Status Daemon::skip_entries() {
+  QUORATE_TRY(check_skip(*options_.member.skip_entry, *node_));
+  close();
+  resources_.files.reset();  // ends the background work on the log's files
+  return server::skip_entries(*options_.member.skip_entry, *resources_.directory, log_);
+}
+
+Status Daemon::start(bool has_data) {
+  const MemberOptions& member = options_.member;
+  QUORATE_TRY(OneTimeFlag::force_new_cluster(member, resources_.directory->cluster()).on_start(has_data, log_));
+  QUORATE_TRY(OneTimeFlag::force_new_peer_urls(member).on_start(has_data, log_));
+  if (member.skip_entry) {
+    log_.warn("--skip-entry has been used, or names another cluster", {{"next", "remove the flag"}});
   }
   for (ServiceFrontend* front : frontends_) {
     QUORATE_TRY(front->listen());
   }
   // Store the new cluster id last, so that the node can still rejoin its former peers if a step above fails.
-  if (forces_new_cluster_) {
+  if (opening_.forces_new_cluster) {
     QUORATE_TRY(resources_.directory->change_cluster(identity_.cluster));
-    warn_of_new_cluster(options_, identity_.cluster, log_);
+    warn_of_new_cluster(member, identity_.cluster, log_);
   }
   QUORATE_TRY(node_->start());
   log_.info("listening",
@@ -255,17 +168,19 @@ Status Daemon::open_audit_log() {
   return {};
 }
 
-void Daemon::tick_audit_log(std::uint64_t) {
+void Daemon::on_second(std::uint64_t) {
   audit_log_->tick();
-  (void)loop_.arm(loop_.now() + std::chrono::seconds(1), Callback<>::to<&Daemon::tick_audit_log>(this));
+  if (was_ready_) {
+    last_members_.update(node_->log_facts().current);
+  }
+  (void)loop_.arm(loop_.now() + std::chrono::seconds(1), Callback<>::to<&Daemon::on_second>(this));
 }
 
-Status Daemon::open_node() {
+Status Daemon::open_node(const cluster::StartSettings& settings) {
   Result<node::NodeOptions> options = node_options();
   QUORATE_TRY(options);
+  options->start = settings;
   QUORATE_TRY(open_records());
-  faults_.reset();
-  peers_.reset();
   transport_ = std::make_unique<posix::TcpTransport>(loop_, kConnectTime + options->core.election_timeout);
   transport_->accept_below(descriptor_ceilings(posix::descriptor_limit()).peers);
   TlsTransportOrError peers = add_peer_tls(options_.peers, options_.member.data_dir, loop_, *transport_, log_);
@@ -287,19 +202,21 @@ Result<node::NodeOptions> Daemon::node_options() {
   QUORATE_TRY(names);
   node::NodeOptions options = node_options_of(options_);
   options.identity = identity_;
+  options.host.member_urls = last_members_.found().value_or(cluster::CurrentMembers()).urls();
+  options.new_addresses = opening_.new_addresses;
   options.cores = protocol_.cores;
   options.host.mesh.instance = resources_.instance;
-  options.host.force_new_cluster = forces_new_cluster_;
+  options.host.force_new_cluster = opening_.forces_new_cluster;
   options.advice_to_continue = advice_to_continue(options_.member, identity_);
   const auto can_commit_alone = [&] {
     return protocol_.keeps_log() && !protocol_.cores.uses_members_before_commit && identity_.quorum_sizes.fit(1);
   };
-  options.host.commits_forced_change = forces_new_cluster_ && can_commit_alone();
+  options.host.commits_forced_change = opening_.forces_new_cluster && can_commit_alone();
   options.host.records_quarantined =
       std::ranges::any_of(*names, [](const std::string& name) { return name.starts_with(kQuarantined); });
   if (const MemberOptions& member = options_.member; member.server_file) {
     const auto restart_bootstrap = [this] {
-      if (queries_peers_before_bootstrap(options_.member) && is_unused(options_.member.data_dir)) {
+      if (cluster::searches_peers(node_->options().start) && is_unused(options_.member.data_dir)) {
         log_.info("this server has no data and was rejected by a peer; restarting bootstrap");
         next_action_ = NextAction::restart_bootstrap;
       }
@@ -447,16 +364,13 @@ Status Daemon::open_services() {
   return node_->open(std::move(services));
 }
 
-/// True if the records are damaged and can be replaced with a snapshot from a leader. That is impossible if this node
-/// is the only voter, because no other node can become the leader.
-bool Daemon::can_replace_records() const {
-  return (read_damaged_records_ || (node_ != nullptr && node_->found_damaged_records())) &&
-         identity_.first_membership().voters != std::vector<NodeId>{identity_.self};
+bool Daemon::has_damaged_records() const {
+  return read_damaged_records_ || (node_ != nullptr && node_->found_damaged_records());
 }
 
-Status Daemon::quarantine_records(const Error& reason) {
+Status Daemon::set_records_aside(const Error& reason) {
+  QUORATE_TRY(last_members_.write(log_facts().current));  // the repair may drop log entries with URLs
   close();
-  read_damaged_records_ = false;
   const std::string aside = kQuarantined + std::to_string(resources_.directory->incarnation().value());
   QUORATE_TRY(resources_.files->rename(kEngineDirectory, aside));
   QUORATE_TRY(resources_.files->sync_directory(""));
@@ -483,25 +397,23 @@ void Daemon::close() {
 Status Daemon::run() {
   client_memory_.set_max_write_bytes(node_->options().service.max_forwarded_bytes());
   resource_monitor_ = std::make_unique<ResourceMonitor>(options_, loop_, node_->host(), client_memory_, connections_);
-  tick_audit_log(0);
+  on_second(0);
   watch_for_stop(0);
   loop_.run();
   if (ended_) {
+    if (was_ready_) {
+      last_members_.update(node_->log_facts().current);
+    }
     log_.info("stopped");
-  } else if (can_replace_records()) {
-    QUORATE_TRY(quarantine_records(ended_.error()));  // so that the next start fetches the state from other members
+  } else if (has_damaged_records() && cluster::can_be_repaired(identity_.self, log_facts().current)) {
+    QUORATE_TRY(set_records_aside(ended_.error()));  // so that the next start fetches the state from other members
   }
   return ended_;
 }
 
 void Daemon::on_ready() {
-  // Record the use of --force-new-cluster only now: a forced start that stops before the new membership is committed
-  // must be repeated.
-  if (forces_new_cluster_ && options_.member.force_new_cluster) {
-    if (const Status recorded = record_forced_start(*resources_.files, identity_.cluster); !recorded) {
-      log_.warn("failed to record the use of --force-new-cluster",
-                {{"error", recorded.error().text}, {"next", "remove the flag before the next start"}});
-    }
+  if (opening_.forces_new_cluster) {
+    OneTimeFlag::force_new_cluster(options_.member, identity_.cluster).record_use(log_);
   }
   if (protocol_.keeps_log()) {
     log_.info("published local member to cluster through raft", {{"local-member-id", hex(identity_.self.value())}});
@@ -510,6 +422,13 @@ void Daemon::on_ready() {
   resources_.systemd->ready();
   was_ready_ = true;
   crash_record_.end_later();
+}
+
+void Daemon::on_moved() {
+  OneTimeFlag::force_new_peer_urls(options_.member).record_use(log_);
+  if (!opening_.forces_new_cluster) {
+    log_.info("the members have the peer URLs of --initial-cluster now", {{"next", "remove --force-new-peer-urls"}});
+  }
 }
 
 void Daemon::on_failed(const Error& reason) {
@@ -558,7 +477,7 @@ void Daemon::on_removed(std::string_view reason) {
   const auto may_be_added_again = [&] {
     return member.server_file->clients_change_members || member.server_file->is_authoritative || !was_ready_;
   };
-  if (queries_peers_before_bootstrap(member) && may_be_added_again()) {
+  if (cluster::searches_peers(node_->options().start) && may_be_added_again()) {
     next_action_ = NextAction::wait_until_added;
   }
 }

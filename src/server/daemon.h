@@ -11,12 +11,14 @@
 #include <string>
 #include <vector>
 
+#include "cluster/start/start_decision.h"
 #include "env/memory/record_store.h"
 #include "env/posix/entropy.h"
 #include "env/posix/tcp_transport.h"
 #include "env/zstd/compressor.h"
 #include "net/tls/transport.h"
 #include "server/faults/fault_file.h"
+#include "server/members/last_members.h"
 #include "server/metrics/trace_counts.h"
 #include "server/process/crash_record.h"
 #include "server/product.h"
@@ -26,13 +28,30 @@ namespace quorate::server {
 
 class Daemon final : private node::NodeEvents, private TraceSink {
  public:
-  /// `options` must have passed complete_options(). All arguments outlive the daemon. An error says what failed, why,
-  /// and what to do.
+  /// Locks the data directory and opens the node, for a Starter. It succeeds with damaged records too: see log_facts().
+  /// `options`, `products` and `log` outlive the daemon. An error says what failed, why, and what to do.
   [[nodiscard]] static Result<std::unique_ptr<Daemon>> open(const ServerOptions& options,
-                                                            std::span<Product* const> products, EventLog& log);
+                                                            std::span<Product* const> products,
+                                                            const consensus::Protocol& protocol,
+                                                            const cluster::StartSettings& settings,
+                                                            cluster::Opening opening, EventLog& log);
   ~Daemon() override { close(); }
   Daemon(const Daemon&) = delete;
   Daemon& operator=(const Daemon&) = delete;
+
+  // ---- between open() and run()
+
+  [[nodiscard]] cluster::LogFacts log_facts() const;
+  /// Only if the records are not damaged.
+  [[nodiscard]] const node::Node& node() const { return *node_; }
+  /// Renames the record store's directory, so that the next daemon creates an empty one. Closes the node.
+  [[nodiscard]] Status set_records_aside(const Error& reason);
+  /// Carries out --skip-entry. Closes the node.
+  [[nodiscard]] Status skip_entries();
+  /// Opens the ports, and starts the node. `has_data`: the member had a log before open().
+  [[nodiscard]] Status start(bool has_data);
+
+  // ---- after start()
 
   /// Serves until stop(). Returns an error if the node could not continue.
   [[nodiscard]] Status run();
@@ -52,13 +71,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   };
 
   Daemon(const ServerOptions& options, std::span<Product* const> products, const consensus::Protocol& protocol,
-         ClusterIdentity identity, NodeResources resources, EventLog& log);
-
-  /// Opens the data directory and creates the daemon. If `forces_new_cluster`, this member permanently leaves its peers
-  /// and starts a cluster with a new id.
-  [[nodiscard]] static Result<std::unique_ptr<Daemon>> open(const ServerOptions& options,
-                                                            std::span<Product* const> products, EventLog& log,
-                                                            bool forces_new_cluster);
+         cluster::Opening opening, NodeResources resources, EventLog& log);
 
   // node::NodeEvents
   void on_notice(const node::Notice& notice) override { log_.log_notice(notice); }
@@ -66,6 +79,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   void on_failed(const Error& reason) override;
   void on_must_restart(const Error& reason) override;
   void on_removed(std::string_view reason) override;
+  void on_moved() override;
   void on_link_event(NodeId peer, peer::LinkEvent update) override;
   [[nodiscard]] std::vector<peer::MemberNames> configured_names() const override;
   [[nodiscard]] history::Reading read_syncs() override;
@@ -75,17 +89,13 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   void trace(const TraceEvent& event) override { traces_.count(event); }
 
   [[nodiscard]] Status open_audit_log();
-  void tick_audit_log(std::uint64_t);
-  [[nodiscard]] Status open_node();
+  void on_second(std::uint64_t);
+  [[nodiscard]] Status open_node(const cluster::StartSettings& settings);
   [[nodiscard]] Status open_records();
   Version record_cluster_version();
   [[nodiscard]] Status open_services();
-  [[nodiscard]] Status listen_and_start();
   [[nodiscard]] Result<node::NodeOptions> node_options();
-  /// True if the node failed because of damaged records, and other members can send it a snapshot.
-  [[nodiscard]] bool can_replace_records() const;
-  /// Renames the record store's directory, so that the next open creates an empty store.
-  [[nodiscard]] Status quarantine_records(const Error& reason);
+  [[nodiscard]] bool has_damaged_records() const;
   void close();
 
   [[nodiscard]] NextAction next_action() const { return stop_requested_ ? NextAction::exit : next_action_; }
@@ -103,13 +113,15 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   const ServerOptions& options_;
   const std::span<Product* const> products_;
   const consensus::Protocol& protocol_;
-  const ClusterIdentity identity_;
+  const cluster::Opening opening_;
+  const ClusterIdentity& identity_ = opening_.identity;
   EventLog& log_;
   // The following members are constructed in this order, and destroyed in reverse order.
   std::unique_ptr<AuditLog> audit_log_;
   NodeResources resources_;
   posix::EventLoop& loop_;
   CrashRecord crash_record_{resources_, log_};
+  LastMembers last_members_{options_.member.data_dir, resources_.directory->data_dir_id()};
   posix::SystemEntropy entropy_;
   const std::unique_ptr<env::Compressor> compressor_ = env::make_zstd_compressor(loop_.shared_task_runner());
   TraceCounts traces_;
@@ -128,14 +140,13 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   std::vector<ServiceFrontend*> frontends_;
   std::unique_ptr<ResourceMonitor> resource_monitor_;  ///< null until run()
 
-  Status ended_;
+  Status ended_;  ///< an error: the node has failed, or could not be opened
   std::atomic<bool> stop_requested_{false};
   Instant stop_began_{};
   /// A former leader that is stopping keeps running until this time.
   Instant lingers_until_{};
   Instant next_eviction_log_{};
   NextAction next_action_ = NextAction::exit;
-  bool forces_new_cluster_ = false;
   bool was_ready_ = false;
   bool is_removed_ = false;
   bool read_damaged_records_ = false;  ///< the node failed because its records were unreadable

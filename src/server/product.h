@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/start/start_facts.h"
 #include "server/config/flag.h"
 #include "server/config/options.h"
 #include "server/hosted_service.h"
@@ -29,6 +30,9 @@ class Product {
   [[nodiscard]] virtual std::vector<std::string> without_effect() const { return {}; }
   /// Fails if the product does not support the data in the directory. Changes nothing, and may block.
   [[nodiscard]] virtual Status check_data(const ServerOptions& /*server*/) const { return {}; }
+  /// Data that the original would serve with these settings, outside the data directory. Changes nothing, and may
+  /// block.
+  [[nodiscard]] virtual std::vector<cluster::OtherData> other_data(const ServerOptions& /*server*/) const { return {}; }
   /// Does blocking work before the data directory is opened. `all`: the program's products, including this one.
   [[nodiscard]] virtual Status prepare(const ServerOptions& /*server*/, std::span<Product* const> /*all*/,
                                        EventLog& /*log*/) {

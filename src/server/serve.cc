@@ -6,7 +6,6 @@
 #include <cstdio>
 #include <cstdlib>
 #include <iterator>
-#include <ranges>
 #include <utility>
 #include <vector>
 
@@ -17,9 +16,10 @@
 #include "env/posix/process_limits.h"
 #include "server/config/flag_parser.h"
 #include "server/config/server_flags.h"
-#include "server/daemon.h"
 #include "server/logging/crash_report.h"
 #include "server/logging/event_log.h"
+#include "server/members/other_data.h"
+#include "server/starter.h"
 
 namespace quorate::server {
 namespace {
@@ -73,7 +73,7 @@ void log_flag_warnings(ParsedFlags parsed, const Program& program, const ClientO
 Status complete_with_retries(const Program& program, ServerOptions& options, EventLog& log) {
   constexpr int kMaxAttempts = 30;
   if (options.member.data_dir.empty()) {
-    options.member.data_dir = options.member.name + std::string(program.data_suffix);
+    set_default_data_dir(options.member, program.data_suffix);
   }
   const auto complete = [&]() -> Status {
     for (Product* product : program.products) {
@@ -101,8 +101,8 @@ Error with_directory(Error error, const std::string& directory) {
 }
 
 /// Opens a node and runs it. Returns true if the process must open the node again afterwards.
-Result<bool> run_node(const Program& program, const ServerOptions& options, EventLog& log) {
-  Result<std::unique_ptr<Daemon>> daemon = Daemon::open(options, program.products, log);
+Result<bool> run_node(Starter& starter) {
+  Result<std::unique_ptr<Daemon>> daemon = starter.start();
   QUORATE_TRY(daemon);
   g_daemon = daemon->get();
   std::signal(SIGTERM, on_signal);
@@ -132,15 +132,10 @@ int serve(const Program& program, const ServerOptions& options, EventLog& log) {
   if (const Status supported = check_data(program, options); !supported) {
     return end_with(supported.error(), log);  // before a product changes the directory
   }
-  // The first product may replace the data directory, so it runs last, after the others had a chance to fail.
-  for (Product* product : std::views::reverse(program.products)) {
-    if (const Status prepared = product->prepare(options, program.products, log); !prepared) {
-      return end_with(prepared.error(), log);
-    }
-  }
+  Starter starter(options, program.products, log);
   Result<bool> goes_on = true;
   while (goes_on && *goes_on) {
-    goes_on = run_node(program, options, log);
+    goes_on = run_node(starter);
   }
   return goes_on ? 0 : end_with(with_directory(goes_on.error(), options.member.data_dir), log);
 }

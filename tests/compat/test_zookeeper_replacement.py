@@ -132,7 +132,7 @@ def test_copies_with_a_file_of_their_own_are_a_separate_system(tmp_path, start, 
         original.process.send_signal(signal.SIGSTOP)
         subprocess.run(["cp", "-a", original.folder / "data" / "quorate", copy.folder / "data"], check=True)
         original.process.send_signal(signal.SIGCONT)
-        copy.flags = QUICK
+        copy.flags = [*QUICK, "--force-new-cluster"] if copies == 1 else QUICK
     first = ensemble.servers[0]
     first.end()
     start(*test.servers)
@@ -181,18 +181,18 @@ def test_a_server_does_not_serve_beside_a_second_cluster_of_its_zoo_cfg(tmp_path
     assert first.process.wait(60) != 0
     assert "have founded a second cluster" in first.log() and first.log().count("ready to serve client requests") == 1
 
-    for server in new:  # it also notices a cluster that was unreachable at its start
+    for server in new:  # it also waits for servers that are unreachable at its start
         server.process.send_signal(signal.SIGSTOP)
-    start(first)
+    first.start()
+    wait_for(lambda: "waiting for the other servers of zoo.cfg" in first.log(), 60, "it waits")
     for server in new:
         server.process.send_signal(signal.SIGCONT)
-    assert first.process.wait(60) != 0
+    assert first.process.wait(60) != 0 and first.log().count("ready to serve client requests") == 1
 
     for server in new:  # as the error says
         server.end()
         shutil.rmtree(server.folder / "data" / "quorate")
-    start(first)
-    start(*new)
+    start(first, *new)
     ensemble.assert_one_cluster(3)
 
 

@@ -155,7 +155,7 @@ def test_flags_for_a_new_cluster_do_not_matter_later(tmp_path):
         for node in cluster.nodes:
             node.stop()
         cluster.start()
-        assert f"with {added.name}={added.peer_url}" in first.log()
+        assert "--initial-cluster is ignored" not in first.log(), "the list has the current members"
         assert len(members(cluster)) == 3
         for node in (first, second):
             node.stop()

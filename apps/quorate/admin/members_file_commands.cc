@@ -12,8 +12,7 @@
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
 #include "server/config/members_file.h"
-#include "server/members/identity_resolution.h"
-#include "server/members/members_response.h"
+#include "server/members/peer_queries.h"
 #include "server/members/server_file_bootstrap.h"
 
 namespace quorate {
@@ -58,7 +57,7 @@ Result<JobRound> ask_listed_servers(const server::MembersFile& file, const serve
       round.statuses.push_back(response->join_status);
       state = describe_job_status(response->join_status);
     }
-    states.push_back(server::host_and_port(outcome.address) + " " + state);
+    states.push_back(cluster::display_address(outcome.address) + " " + state);
   }
   std::ranges::sort(states);
   round.text = join(states, "; ");

@@ -62,19 +62,25 @@ group::JoinResponse AutoJoin::consider(std::string_view question) {
     return *std::move(response);
   }
   if (is_name(question)) {
-    return {.listed_urls = urls_of(config_.read_list(), question)};
+    return {.join_status = has_no_data() ? JoinStatus::no_data : JoinStatus::unknown,
+            .listed_urls = urls_of(config_.read_list(), question)};
   }
   return {.join_status = join_status_of(question),
           .listed_urls =
               config_.is_authoritative ? hex(id_of(ForcingOrder{node::kFirstGroup}, config_.recovery_id, host_)) : ""};
 }
 
-JoinStatus AutoJoin::join_status_of(std::string_view urls) {
+bool AutoJoin::has_no_data() const {
   const consensus::CoreStatus status = members_.status();
-  if (is_empty(status) && std::ranges::all_of(member_sync_.following(), is_empty, &service::FollowingGroup::status) &&
-      !status.membership.all_nodes().empty()) {
+  return is_empty(status) && !status.membership.all_nodes().empty() &&
+         std::ranges::all_of(member_sync_.following(), is_empty, &service::FollowingGroup::status);
+}
+
+JoinStatus AutoJoin::join_status_of(std::string_view urls) {
+  if (has_no_data()) {
     return JoinStatus::no_data;
   }
+  const consensus::CoreStatus status = members_.status();
   const std::vector<MemberUrls> members = members_.urls();
   const auto known = std::ranges::find_if(members, [urls](const auto& one) { return has_common_url(one.urls, urls); });
   const bool has_not_started = known != members.end() && !members_.published_name(known->node);

@@ -72,6 +72,7 @@ class AutoJoin {
   [[nodiscard]] std::vector<peer::MemberNames> listed_names() const;
 
  private:
+  [[nodiscard]] bool has_no_data() const;
   [[nodiscard]] group::JoinStatus join_status_of(std::string_view urls);
   /// The member at another address that `server` should replace: the one with the same name, or else one that never
   /// started and is no longer listed. None if there is no such member.

@@ -91,16 +91,21 @@ ClusterIdentity joined_identity(const group::MembersReply& response, std::string
   return identity;
 }
 
-ClusterIdentity choose_identity(const ClusterIdentity& as_initial_member,
-                                const std::optional<ClusterIdentity>& reported,
-                                const std::optional<ClusterIdentity>& before) {
-  if (!reported) {
-    // A node that has joined never bootstraps another cluster.
-    return before && !before->bootstrapped ? *before : as_initial_member;
+std::string weights_text(const ClusterIdentity& identity) {
+  std::string text;
+  const quorum::VoterWeight* before = nullptr;
+  for (const quorum::VoterWeight& one : identity.weights) {
+    const MemberIdentity* const member = identity.find(one.node);
+    const bool has_name = member != nullptr && !member->name.empty();
+    if (before != nullptr && before->group == one.group) {
+      text += ", ";
+    } else {
+      text += (text.empty() ? "group " : "; group ") + std::to_string(one.group) + ": ";
+    }
+    text += (has_name ? member->name : hex(one.node.value())) + " has " + std::to_string(one.weight);
+    before = &one;
   }
-  // An initial member that starts late keeps its bootstrap identity, so it has the same initial members as the others.
-  return reported->cluster == as_initial_member.cluster && reported->self == as_initial_member.self ? as_initial_member
-                                                                                                    : *reported;
+  return text.empty() ? "majorities" : text;
 }
 
 }  // namespace quorate::cluster

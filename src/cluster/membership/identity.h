@@ -70,11 +70,7 @@ using NameAt = std::function<std::string(const std::vector<std::string>& peer_ur
 [[nodiscard]] ClusterIdentity joined_identity(const group::MembersReply& response, std::string_view own_name,
                                               const NameAt& name_at);
 
-/// Chooses the identity at the end of the bootstrap (bootstrap.h). `as_initial_member`: the identity from the
-/// operator's list. `reported`: the identity from a cluster with data, if one has responded. `before`: the identity
-/// stored by an earlier start that ended before any data was received.
-[[nodiscard]] ClusterIdentity choose_identity(const ClusterIdentity& as_initial_member,
-                                              const std::optional<ClusterIdentity>& reported,
-                                              const std::optional<ClusterIdentity>& before);
+/// Formats the weights as "group 0: server.1 has 3, server.2 has 1; group 1: ...", or "majorities" if there are none.
+[[nodiscard]] std::string weights_text(const ClusterIdentity& identity);
 
 }  // namespace quorate::cluster

@@ -15,7 +15,7 @@
 #include "server/data/etcd_fence.h"
 #include "server/data/unused_directory.h"
 #include "server/data/wal_directory.h"
-#include "server/members/stored_identity.h"
+#include "server/members/local_facts.h"
 
 namespace quorate::etcd {
 namespace {
@@ -265,13 +265,7 @@ class RestoredFolder {
                       ". To bootstrap a cluster with only the restored keys, run: " + restore_command());
     }
     // Check the identity against the flags now, because every later start will make the same check.
-    if (options_.initial_cluster_state == "new") {
-      server::ClusterIdentity kept = *source->identity;
-      for (server::MemberIdentity& member : kept.members) {
-        member.name = server::name_of(member.peer_urls, options_);
-      }
-      QUORATE_TRY(server::check_stored_identity(options_, kept, log_));
-    }
+    QUORATE_TRY(server::check_new_identity(options_, *source->identity));
     for (const char* folder : {kUnfinishedFolder, kBuiltFolder, kMovingFolder}) {
       if (path_exists(data_ / folder)) {
         // Rename first, so that a crash cannot leave a half-removed folder under a name that marks it as complete.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "cluster/start/start_decision.h"
 #include "library/runtime/data_directory.h"
 #include "library/runtime/group_handle.h"
 #include "library/runtime/metrics.h"
@@ -27,21 +28,13 @@ v1::Error thread_error(const std::system_error& refused) {
 /// Fails if the options describe other initial members than the directory was bootstrapped with, and this member has
 /// not taken part in the cluster yet. The user has probably corrected a wrong member list, and that correction must not
 /// be silently ignored.
-Status check_first_members(const v1::Options& options, const node::Node& node) {
-  const consensus::CoreStatus cluster = node.member_sync().members().status();
-  const bool has_begun = !cluster.term.is_none() || !cluster.last.is_none() || cluster.uncertain_tail ||
-                         cluster.loss.kind != consensus::Loss::Kind::none;
-  if (has_begun || !node.identity().bootstrapped) {
-    return {};
-  }
-  if (!options.join && node.identity().member_urls() == initial_member_identity(options).member_urls()) {
-    return {};
-  }
-  return fail(ErrorCode::foreign, "Options::directory '" + options.directory.string() +
-                                      "' was made for a new cluster of " +
-                                      join(node.identity().members, ", ", &cluster::MemberIdentity::name) +
-                                      ", which Options::members and Options::join do not describe. This member has not "
-                                      "participated in it: empty the directory, or use the original options");
+/// The last round of the decision on the start. The node itself asks the listed members that it does not know.
+Status confirm_start(const node::Node& node) {
+  QUORATE_TRY(cluster::decide_start({.settings = node.options().start,
+                                     .disk = {.state = cluster::DiskState::used, .identity = node.identity()},
+                                     .log = node.log_facts(),
+                                     .peers = std::vector<cluster::PeerReport>()}));
+  return {};
 }
 
 std::shared_ptr<ThreadPool> make_file_pool(std::string name, const v1::Options& options) {
@@ -251,8 +244,8 @@ v1::Result<cluster::ClusterIdentity> Runtime::find_identity() {
     return public_error(peer_transport ? stored.error() : peer_transport.error());
   }
   components_->peer_transport = std::move(*peer_transport);
-  if (*stored || options_.members.size() == 1) {
-    return *stored ? std::move(**stored) : initial_member_identity(options_);
+  if (*stored) {
+    return std::move(**stored);
   }
   std::optional<v1::Result<cluster::ClusterIdentity>> reported;
   const Joiner joiner(options_, *loop_, *loop_, components_->peer_transport->transport(),
@@ -285,7 +278,7 @@ Status Runtime::start_member(cluster::ClusterIdentity identity) {
                                                   components.peer_transport->transport(), *components.records, *this},
                                static_cast<MemberOwner&>(*this));
   QUORATE_TRY(components.member->start());
-  return check_first_members(options_, components.member->node());
+  return confirm_start(components.member->node());
 }
 
 Runtime::GroupWorkers& Runtime::workers_of(v1::GroupNumber group) {

@@ -199,6 +199,19 @@ cluster::ClusterIdentity initial_member_identity(const v1::Options& options) {
   return cluster::bootstrapped_identity(initial_members, options.name, "", short_sha256);
 }
 
+cluster::StartSettings start_settings_of(const v1::Options& options) {
+  cluster::StartSettings settings{.source = cluster::MemberSource::library,
+                                  .name = options.name,
+                                  .data_dir = options.directory.string(),
+                                  .founder = initial_member_identity(options),
+                                  .joins = options.join};
+  for (const v1::Member& member : options.members) {
+    settings.listed.push_back({member.name, urls_of(member)});
+  }
+  settings.own_urls = cluster::urls_of(settings.listed, options.name);
+  return settings;
+}
+
 MemberConfig member_config(const v1::Options& options, cluster::ClusterIdentity identity,
                            peer::ProcessInstance instance) {
   MemberConfig config{
@@ -212,6 +225,7 @@ MemberConfig member_config(const v1::Options& options, cluster::ClusterIdentity 
                 .bootstraps_with_majority = options.bootstrap_with_majority},
       .listed = options.members};
   node::NodeOptions& node = config.node;
+  node.start = start_settings_of(options);
   node.advice_after_removal =
       "move the directory aside, call Node::add_member, and open an empty one with Options::join";
   node.core.campaigns_at_once = node.identity.bootstrapped && node.identity.members.front().id == node.identity.self;

@@ -39,6 +39,7 @@ namespace quorate::library {
 [[nodiscard]] const consensus::CoreFactory& cores_of(const v1::Options& options);
 /// The identity that this member has if it is one of the cluster's initial members.
 [[nodiscard]] cluster::ClusterIdentity initial_member_identity(const v1::Options& options);
+[[nodiscard]] cluster::StartSettings start_settings_of(const v1::Options& options);
 
 struct MemberConfig {
   node::NodeOptions node;

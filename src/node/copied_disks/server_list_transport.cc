@@ -2,61 +2,12 @@
 
 #include <algorithm>
 
-#include "env/timer.h"
-
 namespace quorate::node {
 namespace {
-
-/// A stub stream for an address that is not in the server list. It fails without using the network.
-class UnlistedStream final : public env::Stream {
- public:
-  UnlistedStream(const NodeContext& context, env::StreamEvents& events)
-      : events_(events), timer_(context.loop, Callback<>::to<&UnlistedStream::report>(this)) {
-    timer_.arm(context.clock.now());
-  }
-
-  void send(std::span<const Buffer> /*chunks*/) override {}
-  [[nodiscard]] std::size_t unsent_bytes() const override { return 0; }
-
- private:
-  void report(std::uint64_t) {
-    events_.on_closed(env::CloseReason::unreachable, "is not in the list of servers, and has not connected");
-  }
-
-  env::StreamEvents& events_;
-  env::Timer timer_;
-};
 
 std::string listed_address(const cluster::ListedServer& server) { return group::address_of({NodeId(), server.urls}); }
 
 }  // namespace
-
-std::unique_ptr<env::Stream> ServerListTransport::connect(std::string_view address, env::StreamEvents& events) {
-  const std::optional<std::string> listed = next_address(address);
-  return listed ? inner_.connect(*listed, events) : std::make_unique<UnlistedStream>(node_.context(), events);
-}
-
-std::unique_ptr<env::Stream> ServerListTransport::connect_at(std::string_view ip, std::string_view address,
-                                                             env::StreamEvents& events) {
-  const std::optional<std::string> listed = next_address(address);
-  return listed ? inner_.connect_at(ip, *listed, events) : std::make_unique<UnlistedStream>(node_.context(), events);
-}
-
-std::unique_ptr<env::Stream> ServerListTransport::connect_through(env::Transport& carrier, std::string_view address,
-                                                                  env::StreamEvents& events) {
-  const std::optional<std::string> listed = next_address(address);
-  return listed ? inner_.connect_through(carrier, *listed, events)
-                : std::make_unique<UnlistedStream>(node_.context(), events);
-}
-
-std::optional<std::string> ServerListTransport::next_address(std::string_view address) {
-  const std::vector<std::string> candidates = candidates_for(address);
-  if (candidates.empty()) {
-    return std::nullopt;
-  }
-  const std::size_t attempt = candidates.size() == 1 ? 0 : attempts_[std::string(address)]++;
-  return candidates[attempt % candidates.size()];
-}
 
 std::vector<std::string> ServerListTransport::candidates_for(std::string_view address) {
   const cluster::ServerList& list = others();
@@ -142,24 +93,6 @@ bool ServerListTransport::has_only_new_addresses() {
   return !has_first_address() && std::ranges::none_of(members, [this](const auto& one) {
     return cluster::find_by_url(others(), one.urls) != nullptr;
   });
-}
-
-bool ServerListTransport::is_listed_alone() {
-  const cluster::ClusterIdentity& identity = node_.identity();
-  const cluster::AutoJoinConfig& config = *node_.options().auto_join;
-  const std::vector<NodeId> members = node_.member_sync().members().status().membership.all_nodes();
-  if (!others().empty() || std::ranges::all_of(members, [&](NodeId member) { return member == identity.self; })) {
-    return false;
-  }
-  // The list names only this server, but it may just be outdated: the cluster may have grown without anyone editing the
-  // list. In that case this server's listed address matches one that the cluster has stored for it.
-  const auto is_own_line = [&](const consensus::MemberUrls& one) {
-    return one.node == identity.self && cluster::has_common_url(one.urls, config.own_urls);
-  };
-  const bool has_old_line =
-      !config.own_urls.ends_with(":0") && (std::ranges::any_of(identity.member_urls(), is_own_line) ||
-                                           std::ranges::any_of(node_.member_sync().members().urls(), is_own_line));
-  return !has_old_line || (config.list_decides_addresses && identity.members.size() > 1);
 }
 
 }  // namespace quorate::node

@@ -25,6 +25,8 @@ class NodeEvents {
   virtual void on_refusal(peer::RefusalCode /*code*/, bool /*is_ours*/) {}
   /// Called once, when this node has been removed from the cluster.
   virtual void on_removed(std::string_view reason) = 0;
+  /// Called once, when the cluster has stored NodeOptions::new_addresses.
+  virtual void on_moved() {}
   virtual void on_link_event(NodeId /*peer*/, peer::LinkEvent /*event*/) {}
   /// Handles an empty server's request to join; see group::HostEvents. Not called if the node has
   /// NodeOptions::auto_join.

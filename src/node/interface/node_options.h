@@ -7,6 +7,7 @@
 
 #include "cluster/membership/auto_join.h"
 #include "cluster/membership/identity.h"
+#include "cluster/start/start_facts.h"
 #include "consensus/contract/core.h"
 #include "group/host_config.h"
 #include "node/consistency/comparison_config.h"
@@ -25,6 +26,8 @@ struct NodeOptions {
   service::ServiceConfig service;
   std::size_t cache_bytes = 96U << 20;  ///< for the cached records of all state machines together
   ComparisonConfig comparison{};
+  cluster::StartSettings start{};       ///< the settings from which the start was decided
+  cluster::ServerList new_addresses{};  ///< see cluster::Opening
   /// Set if the servers in the operator's list join automatically. Otherwise only operators add members.
   std::optional<cluster::AutoJoinConfig> auto_join{};
   std::string advice_after_removal{};  ///< appended to the error when a removed member is restarted

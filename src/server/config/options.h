@@ -19,6 +19,9 @@
 
 namespace quorate::server {
 
+/// The peer URL of a member that advertises none.
+inline constexpr std::string_view kDefaultPeerUrl = "http://localhost:2380";
+
 /// The entries that --skip-entry names.
 struct EntrySkip {
   ClusterId cluster;
@@ -51,14 +54,17 @@ struct ServerFile {
 struct MemberOptions {
   std::string name = "default";
   std::string data_dir;
-  std::string wal_dir;  ///< the WAL directory; empty: the WAL's current location, or else the data directory
+  std::string other_default_dir;  ///< set if `data_dir` is a default; see members/other_data.h
+  std::string replaced_data_dir;  ///< no cluster is founded while this directory has files
+  std::string wal_dir;            ///< the WAL directory; empty: the WAL's current location, or else the data directory
   std::vector<Url> advertise_peer_urls;
   std::vector<InitialMember> initial_cluster;
   std::string initial_cluster_token = "etcd-cluster";
   std::string initial_cluster_state = "new";
   /// --join: client addresses of a running cluster. The node learns the membership from that cluster.
   std::vector<std::string> join;
-  bool force_new_cluster = false;  ///< start a single-member cluster from this member's data
+  bool force_new_cluster = false;    ///< start a single-member cluster from this member's data
+  bool force_new_peer_urls = false;  ///< the members have moved to the URLs of `initial_cluster`
   std::optional<EntrySkip> skip_entry{};
   std::string consensus;  ///< the protocol; empty: that of the data directory, or the default
   /// The quorum size of each phase; 0 means a majority. Unset: the stored size, or a majority in a new cluster.

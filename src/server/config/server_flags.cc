@@ -349,6 +349,15 @@ Flags member_flags(MemberOptions& options) {
            "force a new single-member cluster from this member's data, after all other members are permanently lost; "
            "remove the flag after the first start; not with Basic Paxos or quorum sizes above 1",
            options.force_new_cluster),
+      flag("force-new-peer-urls", "false",
+           "give the members the peer URLs of --initial-cluster, after all have moved with their data; start each "
+           "member "
+           "once with it; Quorate only",
+           options.force_new_peer_urls),
+      flag("replaced-data-dir", "",
+           "data directory of an etcd that this member replaces; no empty cluster is created while it has files; "
+           "Quorate only",
+           options.replaced_data_dir),
       {"skip-entry", "",
        "discard a log entry that crashes the members, given as CLUSTER/GROUP/INDEX[-LAST] as in their logs; its writes "
        "are lost; start every member with the same value; Quorate only",

@@ -23,22 +23,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Runs WAL recovery as at startup, without writing.
-Result<wal::Recovery> recover_dry_run(const std::string& path) {
-  Result<std::unique_ptr<posix::EventLoop>> loop = posix::EventLoop::make();
-  QUORATE_TRY(loop);
-  const Result<std::unique_ptr<posix::PosixFiles>> files = posix::PosixFiles::open(path, **loop);
-  QUORATE_TRY(files);
-  DryRunFileSystem unchanged(**files);
-  posix::SystemEntropy entropy;
-  wal::Recovery recovery;
-  const wal::LogOptions options{.recovered_kind = static_cast<std::uint8_t>(consensus::EntryKind::configuration)};
-  const Result<std::unique_ptr<wal::Log>> log =
-      wal::Log::open(unchanged, **loop, **loop, entropy, "log", options, recovery);
-  QUORATE_TRY(log);
-  return recovery;
-}
-
 Status read_log(StoppedDirectory& found) {
   const Result<wal::Recovery> recovered = recover_dry_run(found.path);
   QUORATE_TRY(recovered);
@@ -85,6 +69,21 @@ Status check_is_free(const std::string& path) {
 }
 
 }  // namespace
+
+Result<wal::Recovery> recover_dry_run(const std::string& path) {
+  Result<std::unique_ptr<posix::EventLoop>> loop = posix::EventLoop::make();
+  QUORATE_TRY(loop);
+  const Result<std::unique_ptr<posix::PosixFiles>> files = posix::PosixFiles::open(path, **loop);
+  QUORATE_TRY(files);
+  DryRunFileSystem unchanged(**files);
+  posix::SystemEntropy entropy;
+  wal::Recovery recovery;
+  const wal::LogOptions options{.recovered_kind = static_cast<std::uint8_t>(consensus::EntryKind::configuration)};
+  const Result<std::unique_ptr<wal::Log>> log =
+      wal::Log::open(unchanged, **loop, **loop, entropy, "log", options, recovery);
+  QUORATE_TRY(log);
+  return recovery;
+}
 
 std::optional<std::vector<GroupId>> groups_in_log(const std::string& path) {
   const Result<wal::Recovery> recovery = recover_dry_run(path);

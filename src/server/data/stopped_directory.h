@@ -15,6 +15,7 @@
 #include "base/result.h"
 #include "env/posix/data_directory.h"
 #include "node/health/report.h"
+#include "wal/log.h"
 
 namespace quorate::server {
 
@@ -36,6 +37,9 @@ struct StoppedDirectory {
 /// Inspects the data directory of a stopped node. Fails with not_found if it does not exist, busy if a process is using
 /// it, and io if it is unreadable.
 [[nodiscard]] Result<StoppedDirectory> inspect_stopped_directory(const std::string& path);
+
+/// Runs WAL recovery as at startup, without writing.
+[[nodiscard]] Result<wal::Recovery> recover_dry_run(const std::string& path);
 
 /// The groups that have data in the WAL, sorted by id. Returns nullopt if the WAL is missing or too damaged to tell.
 [[nodiscard]] std::optional<std::vector<GroupId>> groups_in_log(const std::string& path);

@@ -8,6 +8,8 @@
 
 #include "base/assert.h"
 #include "base/text.h"
+#include "server/config/quorum_sizes.h"
+#include "server/config/url_comparison.h"
 
 namespace quorate::server {
 namespace {
@@ -43,6 +45,18 @@ Result<ClusterIdentity> identify(const MemberOptions& options) {
   return cluster::bootstrapped_identity(initial_members, options.name, options.initial_cluster_token, short_sha1);
 }
 
+Result<ClusterIdentity> bootstrap_cluster(const MemberOptions& options, const consensus::Protocol& protocol) {
+  Result<ClusterIdentity> identity = identify(options);
+  if (!identity) {
+    return identity;
+  }
+  const Result<quorum::PhaseSizes> sizes =
+      sizes_of_new_cluster(options, protocol, identity->first_membership().voters.size());
+  QUORATE_TRY(sizes);
+  identity->quorum_sizes = *sizes;
+  return identity;
+}
+
 ClusterIdentity identity_of(const posix::StoredIdentity& stored, const MemberOptions& options) {
   ClusterIdentity identity{.cluster = stored.who.cluster,
                            .self = stored.who.member,
@@ -68,23 +82,6 @@ posix::DataOrigin origin_of(const ClusterIdentity& identity) {
   return origin;
 }
 
-std::string weights_text(const ClusterIdentity& identity) {
-  std::string text;
-  const quorum::VoterWeight* before = nullptr;
-  for (const quorum::VoterWeight& one : identity.weights) {
-    const MemberIdentity* const member = identity.find(one.node);
-    const bool has_name = member != nullptr && !member->name.empty();
-    if (before != nullptr && before->group == one.group) {
-      text += ", ";
-    } else {
-      text += (text.empty() ? "group " : "; group ") + std::to_string(one.group) + ": ";
-    }
-    text += (has_name ? member->name : hex(one.node.value())) + " has " + std::to_string(one.weight);
-    before = &one;
-  }
-  return text.empty() ? "majorities" : text;
-}
-
 std::string name_of(const std::vector<std::string>& urls, const MemberOptions& options) {
   for (const InitialMember& initial : options.initial_cluster) {
     for (const Url& url : initial.peer_urls) {
@@ -94,6 +91,20 @@ std::string name_of(const std::vector<std::string>& urls, const MemberOptions& o
     }
   }
   return {};
+}
+
+std::string resolve_name(const std::vector<std::string>& urls, const MemberOptions& options) {
+  std::string name = name_of(urls, options);
+  for (auto url = urls.begin(); name.empty() && url != urls.end(); ++url) {
+    const Result<Url> reported = parse_url("initial-cluster", *url);
+    const auto member = std::ranges::find_if(options.initial_cluster, [&](const InitialMember& initial) {
+      return reported && std::ranges::any_of(initial.peer_urls, [&](const Url& own) {
+               return is_same_address(own, *reported).value_or(false);
+             });
+    });
+    name = member == options.initial_cluster.end() ? "" : member->name;
+  }
+  return name;
 }
 
 }  // namespace quorate::server

@@ -13,8 +13,7 @@
 #include "codec/field_writer.h"
 #include "codec/proto_fields.h"
 #include "net/client/rpc_client.h"
-#include "server/members/identity_resolution.h"
-#include "server/members/members_response.h"
+#include "server/members/peer_queries.h"
 
 namespace quorate::server {
 namespace {
@@ -201,13 +200,12 @@ class SelfJoin {
   [[nodiscard]] Result<ClusterIdentity> query_peers(const std::vector<std::string>& addresses,
                                                     const std::vector<DescribedMember>& described) const {
     Result<ClusterIdentity> best = fail(ErrorCode::io, "no member has started");
-    for (const peer::MembersQuery::Outcome& outcome : query_members(addresses, server_.peers)) {
-      const Result<MembersResponse> reply = read_members_response(outcome, own_);
-      if (!reply && !best) {
-        best = fail(ErrorCode::io,
-                    "no peer port is reachable: " + host_and_port(outcome.address) + " " + reply.error().text);
-      } else if (reply && (!best || best->self.is_none())) {
-        best = reply->identity;
+    for (const cluster::PeerReport& report : read_reports(query_members(addresses, server_.peers), own_)) {
+      if (!report.reply && !best) {
+        best = fail(ErrorCode::io, "no peer port is reachable: " + cluster::display_address(report.address) + " " +
+                                       report.reply.error().text);
+      } else if (report.reply && (!best || best->self.is_none())) {
+        best = report.identity;
       }
     }
     if (best && !best->self.is_none()) {

@@ -16,7 +16,6 @@
 #include "server/config/quorum_sizes.h"
 #include "server/data/etcd_fence.h"
 #include "server/data/wal_directory.h"
-#include "server/members/identity_resolution.h"
 #include "wal/log.h"
 
 namespace quorate::server {

@@ -13,11 +13,9 @@
 #include "cluster/discovery/forcing_order.h"
 #include "env/posix/loop.h"
 #include "env/posix/tcp_transport.h"
-#include "server/config/quorum_sizes.h"
 #include "server/data/wal_directory.h"
 #include "server/listen/tls_setup.h"
-#include "server/members/identity_resolution.h"
-#include "server/members/members_response.h"
+#include "server/members/peer_queries.h"
 
 namespace quorate::server {
 namespace {
@@ -131,38 +129,19 @@ cluster::ServerList read_server_list(const MemberOptions& options) {
   return server_list_of(lines && !lines->empty() ? *lines : options.initial_cluster);
 }
 
-bool queries_peers_before_bootstrap(const MemberOptions& options) {
-  return options.server_file && options.initial_cluster_state == "new" &&
-         (options.initial_cluster.size() > 1 || options.server_file->is_authoritative);
-}
-
-Result<ClusterIdentity> join_or_bootstrap(const ServerOptions& server, const consensus::Protocol& protocol,
-                                          const std::optional<ClusterIdentity>& before, EventLog& log) {
-  const MemberOptions& options = server.member;
-  QUORATE_TRY(bootstrap_cluster(options, protocol));  // only to report configuration errors before querying others
-  const Result<cluster::BootstrapResult> bootstrap_result = query_other_servers(server, NodeId(), {}, log);
-  QUORATE_TRY(bootstrap_result);
-  const Result<MemberOptions> listed = options_after(*bootstrap_result, options);
+Status search_listed_servers(const ServerOptions& server, const consensus::Protocol& protocol,
+                             cluster::StartFacts& facts, EventLog& log) {
+  const Result<cluster::BootstrapResult> found = query_other_servers(server, NodeId(), {}, log);
+  QUORATE_TRY(found);
+  const Result<MemberOptions> listed = options_after(*found, server.member);
   QUORATE_TRY(listed);
-  const Result<ClusterIdentity> bootstrapped = bootstrap_cluster(*listed, protocol);
-  QUORATE_TRY(bootstrapped);
-  if (!bootstrap_result->reported) {
-    return cluster::choose_identity(*bootstrapped, std::nullopt, before);
+  facts.settings.listed = server_list_of(listed->initial_cluster);
+  facts.settings.founder = bootstrap_cluster(*listed, protocol);
+  facts.peers.emplace();
+  if (found->reported) {
+    facts.peers = read_reports(std::span(&*found->reported, 1), *listed);
   }
-  const Result<MembersResponse> reported = read_members_response(*bootstrap_result->reported, *listed);
-  QUORATE_TRY(reported);
-  const ClusterIdentity& theirs = reported->identity;
-  if (theirs.self.is_none()) {  // that server does not use a zoo.cfg
-    return fail(ErrorCode::foreign,
-                "the server at " + reported->by +
-                    " belongs to an existing cluster that does not include this server. Nothing was changed. Add this "
-                    "server to it, then restart: quorate member --endpoints=HOST:PORT add " +
-                    options.name + " " + bootstrap_result->own_urls);
-  }
-  QUORATE_TRY(
-      check_stored_sizes(options, protocol, theirs.quorum_sizes,
-                         "the servers at " + reported->by + " belong to cluster " + hex(theirs.cluster.value())));
-  return cluster::choose_identity(*bootstrapped, theirs, before);
+  return {};
 }
 
 std::uint64_t refused_orders(const std::string& data_dir) {
@@ -173,9 +152,6 @@ std::uint64_t refused_orders(const std::string& data_dir) {
 
 Result<bool> is_forced_by_file(const ServerOptions& server, const node::Node& node, EventLog& log) {
   const MemberOptions& options = server.member;
-  if (!options.server_file || options.server_file->recovery_id == 0) {
-    return false;
-  }
   const std::uint64_t recovery_id = node.options().auto_join->recovery_id;
   const std::optional<cluster::ForcingOrder> order =
       cluster::find_order(options.server_file->recovery_id, recovery_id, node.host());

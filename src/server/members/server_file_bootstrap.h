@@ -2,9 +2,8 @@
 // Runs the I/O-free bootstrap logic (cluster/discovery/bootstrap.h) for a server that is listed in a ServerFile. The
 // functions that query other servers block.
 
-#include <optional>
-
 #include "cluster/discovery/server_list.h"
+#include "cluster/start/start_facts.h"
 #include "consensus/contract/protocol.h"
 #include "node/node.h"
 #include "server/config/options.h"
@@ -18,17 +17,12 @@ namespace quorate::server {
 /// The servers currently in the file. Falls back to the list from startup while the file is being rewritten.
 [[nodiscard]] cluster::ServerList read_server_list(const MemberOptions& options);
 
-/// True if this node must first ask its peers whether a cluster exists: a configuration file lists other servers, and
-/// no flag says to join a cluster or to force a new one.
-[[nodiscard]] bool queries_peers_before_bootstrap(const MemberOptions& options);
+/// Carries out cluster::StartStep::search_peers, and adds the result to `facts`. If the cluster of the listed servers
+/// has data, it waits without a time limit until this server is added.
+[[nodiscard]] Status search_listed_servers(const ServerOptions& server, const consensus::Protocol& protocol,
+                                           cluster::StartFacts& facts, EventLog& log);
 
-/// Joins the cluster of the listed servers, or bootstraps a new one. If the cluster already has data, waits
-/// indefinitely to be added. `before`: the identity stored by an earlier start that received no data.
-[[nodiscard]] Result<ClusterIdentity> join_or_bootstrap(const ServerOptions& server,
-                                                        const consensus::Protocol& protocol,
-                                                        const std::optional<ClusterIdentity>& before, EventLog& log);
-
-/// True if the members file tells `node`, which is open, to force a new cluster, and the other servers give no reason
+/// True if the order in the members file is meant for `node`, which is open, and the other servers give no reason
 /// against it. See cluster/discovery/forcing_order.h.
 [[nodiscard]] Result<bool> is_forced_by_file(const ServerOptions& server, const node::Node& node, EventLog& log);
 /// How many unconditional orders this data directory has refused. It is a part of the next order's id.

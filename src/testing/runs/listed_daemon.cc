@@ -1,5 +1,6 @@
 #include "testing/runs/listed_daemon.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -51,14 +52,17 @@ group::JoinStatus ListedDaemon::respond_to_job(const std::string& question) {
 }
 
 std::string ListedDaemon::own_urls() const {
+  if (wrong_list && wrong_list->empty()) {
+    return "http://localhost:0";
+  }
   return file_.own_entry_is_wildcard ? "http://0.0.0.0:1" : peer_url_of(number());
 }
 
 cluster::ServerList ListedDaemon::read_list() const {
-  if (file_.is_authoritative) {
+  if (file_.is_authoritative()) {
     return cluster_.now() < is_stale_until_ ? stale_list_ : file_.servers;
   }
-  cluster::ServerList servers = file_.servers;
+  cluster::ServerList servers = wrong_list.value_or(file_.servers);
   std::erase_if(servers, [this](const cluster::ListedServer& server) { return server.name == listed_name_; });
   servers.push_back({listed_name_, own_urls()});
   return servers;
@@ -66,23 +70,58 @@ cluster::ServerList ListedDaemon::read_list() const {
 
 // ---- the process ----------------------------------------------------------------------------------------
 
-/// If the server was removed, or has no identity or log on its disk, it first asks the others for its identity.
 Status ListedDaemon::open() {
   const Start reason = std::exchange(next_start_, Start::by_operator);
   removed_ = reason == Start::to_ask_again ? removed_ : NodeId();
-  const auto knows_identity = [&] {
-    return removed_.is_none() && identity_ && (directory_->has_rejoined || has_written_log());
-  };
-  if (reason == Start::to_open_node || knows_identity()) {
-    return start_node(false);
+  if (!removed_.is_none()) {
+    search_peers();
+    return {};
   }
-  query_others();
+  if (reason != Start::to_continue) {
+    gather_facts();
+  }
+  const Result<cluster::StartPlan> plan = follow_decision();
+  if (plan && cluster::is_final(plan->step)) {
+    return {};
+  }
+  const bool may_be_refused = wrong_list || is_copy;
+  if (!plan && (plan.error().code != ErrorCode::foreign || !may_be_refused)) {
+    return std::unexpected(plan.error());
+  }
+  if (is_member()) {
+    renew_process();  // clients must not see a node that has not started
+  }
+  if (!plan) {
+    last_error = plan.error().text;
+    cluster_.log_event(name() + " refuses to start: " + last_error);
+    cluster_.trace({"sim.start_refused"});
+  } else if (plan->step == cluster::StartStep::search_peers) {
+    search_peers();
+  } else if (plan->step == cluster::StartStep::ask_peers) {
+    ask_peers(*plan);
+  } else {
+    QUORATE_ASSERT(plan->step == cluster::StartStep::wait, "the other steps need a server's files", number());
+    restart_after(cluster_.election_timeout() / 4, Start::by_operator);
+  }
   return {};
 }
 
 void ListedDaemon::close() {
   Daemon::close();
   bootstrap_.reset();
+  query_.reset();
+}
+
+/// A node is ready once its cluster has committed its start, so each cluster with a ready node acknowledges writes.
+void ListedDaemon::on_ready() {
+  const bool was_never_told = wrong_list && is_copy;
+  if (was_never_told) {
+    return;
+  }
+  file_.serving = file_.serving.is_none() ? identity_->cluster : file_.serving;
+  if (identity_->cluster != file_.serving) {
+    cluster_.fail_always("I-25: " + name() + " was told to be one cluster with the others, and serves another one");
+  }
 }
 
 void ListedDaemon::restart_after(Duration delay, Start reason) {
@@ -104,7 +143,8 @@ void ListedDaemon::on_removed(std::string_view reason) {
   known_members_ = node().member_sync().members().stored_urls();
   cluster_.log_event(name() + " was removed: " + std::string(reason));
   // First it responds to its last requests.
-  restart_after(cluster_.election_timeout() / 20, file_.is_authoritative ? Start::as_new_member : Start::to_ask_again);
+  restart_after(cluster_.election_timeout() / 20,
+                file_.is_authoritative() ? Start::as_new_member : Start::to_ask_again);
 }
 
 bool ListedDaemon::has_written_log() {
@@ -115,14 +155,59 @@ bool ListedDaemon::has_written_log() {
   return !is_readable || !recovery.groups.empty();
 }
 
-void ListedDaemon::query_others() {
-  const cluster::ServerList servers = file_.is_authoritative ? cluster::ServerList{list_entry()} : read_list();
+// ---- the facts ------------------------------------------------------------------------------------------
+
+cluster::StartSettings ListedDaemon::settings_with(cluster::ServerList servers) const {
+  std::vector<cluster::BootstrapMember> founders;
+  for (const cluster::ListedServer& server : servers) {
+    founders.push_back({server.name, {server.urls}});
+  }
+  return {.source = file_.source,
+          .name = listed_name_,
+          .data_dir = name(),
+          .own_urls = own_urls(),
+          .listed = std::move(servers),
+          .founder = cluster::bootstrapped_identity(founders, listed_name_, "", id_of),
+          .forces_new_cluster = is_forced,
+          .forces_peer_urls = forces_peer_urls};
+}
+
+void ListedDaemon::gather_facts() {
+  facts_ = {.settings = settings_with(read_list())};
+  if (!identity_) {
+    return;
+  }
+  const bool is_used = directory_->has_rejoined || has_written_log();
+  facts_.disk = {.state = is_used ? cluster::DiskState::used : cluster::DiskState::unused, .identity = *identity_};
+  for (cluster::MemberIdentity& member : facts_.disk.identity.members) {
+    const cluster::ListedServer* const line = cluster::find_by_url(facts_.settings.listed, member.peer_urls.front());
+    member.name = line == nullptr ? "" : line->name;
+  }
+}
+
+void ListedDaemon::take_reports(std::span<const peer::MembersQuery::Outcome> outcomes) {
+  const std::string own = cluster::urls_of(facts_.settings.listed, listed_name_);
+  facts_.peers = cluster::read_reports(outcomes, listed_name_, [&](const std::vector<std::string>& urls) {
+    return cluster::has_common_url(urls.front(), own) ? listed_name_ : "";
+  });
+  restart_after(Duration(), Start::to_continue);
+}
+
+void ListedDaemon::ask_peers(const cluster::StartPlan& plan) {
+  query_ =
+      std::make_unique<peer::MembersQuery>(*env_, *env_, *transport_, [this] { take_reports(query_->outcomes()); });
+  query_->join_as(plan.question);
+  query_->send_query(plan.addresses, 2 * cluster_.election_timeout());
+}
+
+void ListedDaemon::search_peers() {
+  const cluster::ServerList servers = file_.is_authoritative() ? cluster::ServerList{list_entry()} : read_list();
   bootstrap_ =
       std::make_unique<cluster::Bootstrap>(node::NodeContext{removed_, cluster_.election_timeout(), *env_, *env_,
                                                              [this](const node::Notice& notice) { on_notice(notice); }},
                                            listed_name_, servers, known_members_, *transport_,
                                            [this](const cluster::BootstrapResult& result) { on_bootstrapped(result); });
-  if (file_.is_authoritative) {
+  if (file_.is_authoritative()) {
     bootstrap_->use_authoritative_list([this] { return read_list(); });
   }
   if (removed_.is_none()) {
@@ -135,30 +220,19 @@ void ListedDaemon::on_bootstrapped(const cluster::BootstrapResult& result) {
     restart_after(Duration(), Start::as_new_member);
     return;
   }
-  identity_ = identity_after(result);
-  cluster_.log_event(name() + (result.reported ? " joins as " : " founds a cluster as ") + short_name_of(id()));
-  restart_after(Duration(), Start::to_open_node);
+  cluster::ServerList servers = file_.is_authoritative() ? result.servers : read_list();
+  std::ranges::find(servers, listed_name_, &cluster::ListedServer::name)->urls = result.own_urls;
+  facts_.settings = settings_with(std::move(servers));
+  cluster_.log_event(name() + (result.reported ? " joins a cluster" : " founds a cluster"));
+  take_reports(result.reported ? std::span(&*result.reported, 1) : std::span<const peer::MembersQuery::Outcome>());
 }
 
-cluster::ClusterIdentity ListedDaemon::identity_after(const cluster::BootstrapResult& result) const {
-  std::vector<cluster::BootstrapMember> initial_members;
-  for (const cluster::ListedServer& server : file_.is_authoritative ? result.servers : read_list()) {
-    initial_members.push_back({server.name, {server.name == listed_name_ ? result.own_urls : server.urls}});
+node::NodeOptions ListedDaemon::options_for(const cluster::Opening& opening) {
+  // The checks of a rollback force a start too. They follow the survivor under its old cluster id.
+  if (opening.forces_new_cluster && (is_copy || !is_forced)) {
+    identity_->cluster = ClusterId(random_.next());
   }
-  const auto name_at = [&](const std::vector<std::string>& urls) {
-    return cluster::has_common_url(urls.front(), result.own_urls) ? listed_name_ : "";
-  };
-  std::optional<cluster::ClusterIdentity> reported;
-  if (result.reported) {
-    reported = cluster::joined_identity(*group::decode_members_reply(result.reported->response->view()), listed_name_,
-                                        name_at);
-  }
-  return cluster::choose_identity(cluster::bootstrapped_identity(initial_members, listed_name_, "", id_of), reported,
-                                  identity_);
-}
-
-Status ListedDaemon::start_node(bool forces_new_cluster) {
-  node::NodeOptions options = draw_node_options();
+  node::NodeOptions options = Daemon::options_for(opening);
   // An empty server that reaches no server with data founds a second cluster, which lacks a majority
   // (cluster/discovery/bootstrap.h).
   file_.cluster = file_.cluster.is_none() ? identity_->cluster : file_.cluster;
@@ -167,19 +241,13 @@ Status ListedDaemon::start_node(bool forces_new_cluster) {
     options.cores = cluster_.settings().factory;
   }
   options.published = {listed_name_};
-  options.host.force_new_cluster |= forces_new_cluster;
-  options.auto_join = {.own_urls = own_urls(),
-                       .read_list = [this] { return read_list(); },
-                       .is_authoritative = file_.is_authoritative,
-                       .restart_bootstrap = [this] { restart_after(Duration(), Start::to_ask_again); }};
-  QUORATE_TRY(open_node(std::move(options)));
-  if (forces_new_cluster || is_forced || !node().must_separate()) {
-    return node().start();
+  if (file_.source != cluster::MemberSource::flags) {
+    options.auto_join = {.own_urls = own_urls(),
+                         .read_list = [this] { return read_list(); },
+                         .is_authoritative = file_.is_authoritative(),
+                         .restart_bootstrap = [this] { restart_after(Duration(), Start::to_ask_again); }};
   }
-  renew_process();
-  identity_->cluster = ClusterId(random_.next());
-  cluster_.log_event(name() + " is alone in its list, and leaves the others");
-  return start_node(true);
+  return options;
 }
 
 }  // namespace quorate::sim

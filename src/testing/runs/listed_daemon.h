@@ -1,5 +1,6 @@
 #pragma once
-// A simulated server that is configured by a list of servers, as in a zoo.cfg. It runs the real cluster::Bootstrap.
+// A simulated server that is configured by a list of servers, as in a zoo.cfg. It follows the steps of
+// cluster::decide_start(), and runs the real cluster::Bootstrap.
 //
 // It has no fixed identity. With an empty disk it asks the listed servers for one. After its removal it waits until it
 // is added again. Its host can be reused for another server.
@@ -7,7 +8,8 @@
 
 #include <cstdint>
 #include <memory>
-#include <set>
+#include <optional>
+#include <span>
 #include <string>
 
 #include "cluster/discovery/bootstrap.h"
@@ -20,8 +22,11 @@ namespace quorate::sim {
 struct ServerListFile {
   cluster::ServerList servers{};
   bool own_entry_is_wildcard = false;  ///< each server's file has 0.0.0.0 instead of its own address
-  bool is_authoritative = false;       ///< a members file, not a zoo.cfg
-  ClusterId cluster{};                 ///< the first cluster that a server has founded from this file
+  cluster::MemberSource source = cluster::MemberSource::server_list;
+  ClusterId cluster{};  ///< the first cluster that a server has founded from this file
+  ClusterId serving{};  ///< the cluster of the first server that has become ready with this file
+
+  [[nodiscard]] bool is_authoritative() const { return source == cluster::MemberSource::members_file; }
 };
 
 class ListedDaemon final : public Daemon {
@@ -40,28 +45,40 @@ class ListedDaemon final : public Daemon {
   [[nodiscard]] const std::string& listed_name() const { return listed_name_; }
   [[nodiscard]] cluster::ListedServer list_entry() const { return {listed_name_, peer_url_of(number())}; }
   [[nodiscard]] bool waits_to_be_added() const { return is_running() && !removed_.is_none(); }
+  /// Changes the name with which the server starts, but not its disk.
+  void rename(std::string listed_name) { listed_name_ = std::move(listed_name); }
+
+  /// If set, the server reads this list instead of the file. An empty one lacks even the server's own line. A start
+  /// that is then refused sets `last_error`, and is no violation.
+  std::optional<cluster::ServerList> wrong_list;
+  bool forces_peer_urls = false;  ///< it starts as with --force-new-peer-urls, until the move is done
 
  private:
   /// Why a process starts.
   enum class Start : std::uint8_t {
     by_operator,
     to_ask_again,  ///< the server was removed, or must repeat its bootstrap
-    to_open_node,  ///< the bootstrap has found the identity
+    to_continue,   ///< the peers have responded, so the decision goes on
     as_new_member  ///< the removed server was added again, and discards its data
   };
 
   [[nodiscard]] Status open() override;
   void close() override;
+  [[nodiscard]] node::NodeOptions options_for(const cluster::Opening& opening) override;
+  void on_ready() override;
+  void on_moved() override { forces_peer_urls = false; }
   void on_removed(std::string_view reason) override;
 
   /// The file as this server sees it. Only an authoritative list may lack this server.
   [[nodiscard]] cluster::ServerList read_list() const;
   [[nodiscard]] std::string own_urls() const;
   [[nodiscard]] bool has_written_log();
-  void query_others();
+  [[nodiscard]] cluster::StartSettings settings_with(cluster::ServerList servers) const;
+  void gather_facts();
+  void ask_peers(const cluster::StartPlan& plan);
+  void search_peers();
   void on_bootstrapped(const cluster::BootstrapResult& result);
-  [[nodiscard]] cluster::ClusterIdentity identity_after(const cluster::BootstrapResult& result) const;
-  [[nodiscard]] Status start_node(bool forces_new_cluster);
+  void take_reports(std::span<const peer::MembersQuery::Outcome> outcomes);
   void restart_after(Duration delay, Start reason);
   void restart(std::uint64_t reason);
 
@@ -73,6 +90,7 @@ class ListedDaemon final : public Daemon {
   NodeId removed_;                     ///< this server's former id, once it has learned of its removal
   service::StoredUrls known_members_;  ///< those that this server had stored when it was removed
   std::unique_ptr<cluster::Bootstrap> bootstrap_;
+  std::unique_ptr<peer::MembersQuery> query_;
 };
 
 }  // namespace quorate::sim

@@ -12,6 +12,7 @@ using service::MemberChange;
 constexpr std::size_t kMaxServers = 5;
 constexpr std::uint32_t kHosts = 7;
 constexpr int kElectionTimeoutsForATestSystem = 60;
+constexpr int kElectionTimeoutsOfAMistake = 12;
 
 bool has_unknown_result(std::optional<service::Outcome> outcome) {
   return !outcome || outcome == service::Outcome::timed_out || outcome == service::Outcome::timed_out_leader_lost ||
@@ -53,9 +54,14 @@ void ServerListOperator::work_until(Instant end) {
 void ServerListOperator::work() {
   ListedDaemon& host = *cluster_.any<ListedDaemon>(random_);
   const std::size_t servers = file.servers.size();
-  const std::uint64_t choice = random_.between(0, 12);
+  const std::uint64_t choice = random_.between(0, 15);
+  earlier_lists_.push_back(file.servers);
   if (choice == 0) {
     exchange_server(host);
+  } else if (choice == 13 && servers > 2) {
+    lose_disk_and_file(host);
+  } else if (choice >= 13 && servers > 1) {
+    start_with_wrong_file(host);
   } else if (servers == 1 || (choice <= 2 && servers < kMaxServers) || (servers == 2 && choice <= 7)) {
     add_server();
   } else if (servers == 2 || choice <= 5) {
@@ -167,6 +173,54 @@ void ServerListOperator::remove_and_add_again(ListedDaemon& host) {
   wait_until_serving(host);
 }
 
+// ---- mistakes -----------------------------------------------------------------------------------------------
+
+/// The file is lost, half written or stale. It is put right later, or else the host is replaced.
+void ServerListOperator::start_with_wrong_file(ListedDaemon& host) {
+  cluster::ServerList wrong;
+  if (const std::uint64_t kind = random_.between(0, 3); kind == 0) {
+    wrong = earlier_lists_[random_.between(0, earlier_lists_.size() - 1)];
+  } else if (kind == 1) {
+    wrong = file.servers;
+    wrong.resize(random_.between(1, wrong.size() - 1));
+  }
+  cluster_.log_event("the operator restarts " + host.name() + " with a wrong file of " + std::to_string(wrong.size()) +
+                     " lines");
+  cluster_.end(host, false);
+  host.wrong_list = std::move(wrong);
+  cluster_.start(host);
+  cluster_.run_for(static_cast<int>(random_.between(0, kElectionTimeoutsOfAMistake)) * cluster_.election_timeout());
+  cluster_.end(host, false);
+  host.wrong_list.reset();
+  if (file.servers.size() > 2 && random_.chance(1, 4)) {
+    replace_host(host);
+    return;
+  }
+  cluster_.start(host);
+  wait_until_serving(host);
+}
+
+/// Nothing tells the server of the others, so it founds a cluster of its own. No client is sent there. With its file
+/// back it must not serve, and the operator drops its data.
+void ServerListOperator::lose_disk_and_file(ListedDaemon& host) {
+  cluster_.log_event("the operator restarts " + host.name() + " without its disk and its file");
+  cluster_.end(host, false);
+  host.install(host.listed_name());
+  host.is_copy = true;
+  host.wrong_list.emplace();
+  cluster_.start(host);
+  retry("see " + host.name() + " serve alone", [&] { return host.is_member() && host.node().is_ready(); });
+  cluster_.end(host, false);
+  host.wrong_list.reset();
+  cluster_.start(host);
+  cluster_.run_for(static_cast<int>(random_.between(1, kElectionTimeoutsOfAMistake)) * cluster_.election_timeout());
+  cluster_.end(host, false);
+  host.is_copy = false;
+  replace_disk(host);
+}
+
+// ---- copies -------------------------------------------------------------------------------------------------
+
 void ServerListOperator::start_test_system(ListedDaemon& first) {
   std::vector<Server*> originals{&first};
   if (!cluster_.settings().factory.uses_members_before_commit || random_.chance(1, 2)) {
@@ -174,11 +228,18 @@ void ServerListOperator::start_test_system(ListedDaemon& first) {
   }
   cluster_.log_event("the operator makes a test system of " + std::to_string(originals.size()) + " disks");
   cluster_.trace({"sim.test_system_started"});
-  std::vector<Server*> copies;
+  const bool uses_flags = originals.size() > 1 && random_.chance(1, 2);
+  if (uses_flags) {
+    test_file_ = {.source = cluster::MemberSource::flags};
+  }
+  std::vector<ListedDaemon*> copies;
   for (Server* original : originals) {
     ListedDaemon& copy = cluster_.add<ListedDaemon>(test_file_);
     copy.is_copy = true;
     copy.copy_disk_of(*original);
+    if (uses_flags && random_.chance(1, 3)) {
+      copy.rename(copy.name());
+    }
     test_file_.servers.push_back(copy.list_entry());
     copies.push_back(&copy);
   }
@@ -190,11 +251,18 @@ void ServerListOperator::start_test_system(ListedDaemon& first) {
       cluster_.fail_always("I-24: a copy with a file of its own has joined the originals");
     }
   };
-  for (Server* copy : copies) {
+  for (ListedDaemon* copy : copies) {
     cluster_.start(*copy);
+    if (uses_flags || copies.size() == 1) {
+      expect_refusal(*copy);
+      (uses_flags ? copy->forces_peer_urls : copy->is_forced) = true;
+      cluster_.start(*copy);
+    }
     run_and_check();  // a copy tries other addresses only while those in its file do not respond
   }
-  const auto serves = [this](Server* copy) { return copy->is_member() && workloads_.back()->probe(*copy); };
+  const auto serves = [this](ListedDaemon* copy) {
+    return copy->is_member() && !copy->forces_peer_urls && workloads_.back()->probe(*copy);
+  };
   for (int i = 0; i < kElectionTimeoutsForATestSystem && (i < 2 || !std::ranges::all_of(copies, serves)); ++i) {
     run_and_check();
   }
@@ -206,6 +274,14 @@ void ServerListOperator::start_test_system(ListedDaemon& first) {
   }
   cluster_.start(first);
   check_originals(cluster_);
+}
+
+/// Ends the copy's process.
+void ServerListOperator::expect_refusal(ListedDaemon& copy) {
+  if (!cluster_.run_until(5 * cluster_.election_timeout(), [&] { return !copy.last_error.empty(); })) {
+    cluster_.fail_always("I-25: the copy on " + copy.name() + " leaves its cluster, although nobody has forced that");
+  }
+  cluster_.end(copy, false);
 }
 
 // ---- commands and checks ------------------------------------------------------------------------------------

@@ -1,5 +1,6 @@
 #pragma once
 // A simulated operator for the servers of a zoo.cfg. It wipes disks, and replaces, moves, adds and removes servers.
+// It also starts them with a wrong file.
 //
 // It knows only what a real script sees: the responses to its commands, and whether a server reports that it is
 // serving. It begins the next step as soon as these show success. It never wipes a disk if there are fewer than three
@@ -33,7 +34,8 @@ class ServerListOperator {
   /// A new unused host that reads the same file as the cluster's servers.
   [[nodiscard]] ListedDaemon& add_host_with_same_list() { return cluster_.add<ListedDaemon>(file); }
   /// Starts copies of the disks of `first` or of all servers, with a file of their own. The copies must serve as a
-  /// separate cluster while `first` is down. No fault may be active (copied_disks.h).
+  /// separate cluster while `first` is down; a single copy, and those with --initial-cluster, only when forced. No
+  /// fault may be active (copied_disks.h).
   void start_test_system(ListedDaemon& first);
 
   ServerListFile file;
@@ -47,6 +49,9 @@ class ServerListOperator {
   void exchange_server(ListedDaemon& host);
   void remove_server(ListedDaemon& host);
   void remove_and_add_again(ListedDaemon& host);
+  void start_with_wrong_file(ListedDaemon& host);
+  void lose_disk_and_file(ListedDaemon& host);
+  void expect_refusal(ListedDaemon& copy);
 
   [[nodiscard]] ListedDaemon& unused_host();
   ListedDaemon& list_new_server();
@@ -65,6 +70,7 @@ class ServerListOperator {
   Random random_;
   BlockingCall call_{cluster_};
   ServerListFile test_file_;
+  std::vector<cluster::ServerList> earlier_lists_;
   std::uint32_t servers_named_ = 0;
 };
 

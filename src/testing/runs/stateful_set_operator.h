@@ -34,7 +34,7 @@ class StatefulSetOperator {
   /// Restarts the pod with an empty volume, and does not wait.
   void delete_volume(ListedDaemon& pod);
 
-  ServerListFile file{.is_authoritative = true};
+  ServerListFile file{.source = cluster::MemberSource::members_file};
 
  private:
   void work();

@@ -7,6 +7,7 @@
 #include <optional>
 #include <vector>
 
+#include "cluster/start/start_decision.h"
 #include "testing/sim/server.h"
 
 namespace quorate::sim {
@@ -33,12 +34,18 @@ class Daemon : public Server {
   [[nodiscard]] Status open() override;
   void close() override;
 
+  /// Decides from `facts_`, and opens and starts the node if the plan says so. Returns the last plan. If that is not
+  /// final, the caller asks the peers, and calls this function again in a new process.
+  [[nodiscard]] Result<cluster::StartPlan> follow_decision();
   /// The options for a node that starts now. Its version and flags may differ from those of the last start.
-  [[nodiscard]] node::NodeOptions draw_node_options();
+  [[nodiscard]] virtual node::NodeOptions options_for(const cluster::Opening& opening);
+
+  cluster::StartFacts facts_;
+
+ private:
   /// Creates the node and opens its services, but does not start it.
   [[nodiscard]] Status open_node(node::NodeOptions options);
 
- private:
   env::MemoryStoreBehaviour engine_;
   std::optional<env::MemoryRecordStore> records_;
   std::unique_ptr<node::Node> node_;

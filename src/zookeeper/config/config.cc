@@ -15,7 +15,6 @@
 #include "base/release.h"
 #include "base/text.h"
 #include "env/posix/address.h"
-#include "env/posix/data_directory.h"
 #include "server/config/flag_values.h"
 #include "zookeeper/config/client_limits.h"
 #include "zookeeper/config/java_properties.h"
@@ -24,7 +23,6 @@
 #include "zookeeper/config/setting_parsers.h"
 #include "zookeeper/config/shell_script.h"
 #include "zookeeper/config/weights.h"
-#include "zookeeper/config/zookeeper_fence.h"
 
 namespace quorate::zookeeper {
 namespace {
@@ -409,20 +407,6 @@ std::optional<std::string> variable_of_scripts(const std::string& name, const st
   return is_known ? std::optional(std::string()) : std::nullopt;
 }
 
-/// The path of a ZooKeeper snapshot or log in `directory`, or empty if there is none.
-std::string find_zookeeper_file(const std::string& directory) {
-  std::error_code error;
-  const fs::path folder = fs::path(directory) / "version-2";
-  for (fs::directory_iterator at(folder, error); !error && at != fs::directory_iterator(); at.increment(error)) {
-    const std::string name = at->path().filename().string();
-    const bool is_log = name.starts_with("log.") && !name.starts_with(kFenceLog);
-    if (is_log || name.starts_with("snapshot.")) {
-      return at->path().string();
-    }
-  }
-  return {};
-}
-
 /// Returns the Java system properties to display, without secrets. Like ZooKeeper, it includes the zoo.cfg settings
 /// that are not handled elsewhere as "zookeeper.*" properties.
 std::vector<std::string> shown_properties(const Properties& file, Properties java) {
@@ -529,22 +513,6 @@ Status make_zookeeper_directories(const ZookeeperSettings& zookeeper) {
     const bool must_create = !directory.empty() && zookeeper.makes_directories;
     if (must_create && !fs::create_directories(directory, error) && error) {
       return fail(ErrorCode::io, "cannot create '" + directory + "': " + error.message());
-    }
-  }
-  return {};
-}
-
-Status check_zookeeper_data(const ZookeeperSettings& zookeeper, const std::string& data_dir) {
-  for (const std::string& directory : {zookeeper.data_dir, zookeeper.log_dir}) {
-    const std::string found = directory.empty() ? "" : find_zookeeper_file(directory);
-    if (found.empty()) {
-      continue;
-    }
-    const auto own = posix::DataDirectory::look(data_dir);
-    if (own && !own->has_value()) {
-      return fail(ErrorCode::foreign, "'" + directory + "' has the data of a ZooKeeper server (" + found +
-                                          "). Nothing was changed. `quorate import zookeeper --zookeeper-config=" +
-                                          zookeeper.config_file + "` imports it; then start this server again");
     }
   }
   return {};

@@ -33,7 +33,4 @@ namespace quorate::zookeeper {
 /// Creates `dataDir` and `dataLogDir` with their parent folders, unless `datadir.autocreate` is off.
 [[nodiscard]] Status make_zookeeper_directories(const ZookeeperSettings& zookeeper);
 
-/// Fails if ZooKeeper's own data files are present, but the member would start with an empty tree in `data_dir`.
-[[nodiscard]] Status check_zookeeper_data(const ZookeeperSettings& zookeeper, const std::string& data_dir);
-
 }  // namespace quorate::zookeeper

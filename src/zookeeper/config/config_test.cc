@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "server/members/identity.h"
+#include "zookeeper/config/other_data.h"
 
 namespace quorate::zookeeper {
 namespace {
@@ -129,7 +130,7 @@ TEST_F(ZookeeperConfigTest, GroupsAndWeightsMayMeanAMajority) {
 TEST_F(ZookeeperConfigTest, OtherGroupsAndWeightsDecideAboutTheTree) {
   write("myid", "1");
   const auto weights_of = [this](const std::string& lines) {
-    return server::weights_text(*server::identify(read(kEnsemble + lines).member));
+    return cluster::weights_text(*server::identify(read(kEnsemble + lines).member));
   };
   const std::string heavy = "group.1=1:2:3\nweight.1=2\n";
   const std::string text = weights_of(heavy);
@@ -470,14 +471,14 @@ TEST_F(ZookeeperConfigTest, MakesItsDirectories) {
 
 TEST_F(ZookeeperConfigTest, NeverBeginsEmptyBesideDataOfZooKeeper) {
   const Configured options = read("clientPort=2181\n");
-  EXPECT_TRUE(check_zookeeper_data(options.zookeeper, options.member.data_dir));
+  EXPECT_TRUE(find_other_data(options.zookeeper, options.member.data_dir).empty());
   write("version-2/acceptedEpoch", "1");
   write("version-2/log.7fffffffffffffff", "the fence");
-  EXPECT_TRUE(check_zookeeper_data(options.zookeeper, options.member.data_dir));
+  EXPECT_TRUE(find_other_data(options.zookeeper, options.member.data_dir).empty());
   write("version-2/snapshot.0", "");
-  const Status refused = check_zookeeper_data(options.zookeeper, options.member.data_dir);
-  ASSERT_FALSE(refused);
-  EXPECT_NE(refused.error().text.find(folder_ + "' has the data of a ZooKeeper server"), std::string::npos);
+  const std::vector<cluster::OtherData> found = find_other_data(options.zookeeper, options.member.data_dir);
+  ASSERT_EQ(found.size(), 1U);
+  EXPECT_NE(found[0].refusal.text.find(folder_ + "' has the data of a ZooKeeper server"), std::string::npos);
 }
 
 TEST_F(ZookeeperConfigTest, HoldsTheClusterVersion) {

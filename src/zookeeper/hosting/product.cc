@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "zookeeper/config/config.h"
 #include "zookeeper/config/consensus_protocol.h"
+#include "zookeeper/config/other_data.h"
 #include "zookeeper/config/zookeeper_fence.h"
 #include "zookeeper/hosting/service.h"
 
@@ -29,6 +30,9 @@ class ZookeeperProduct final : public server::Product {
  public:
   [[nodiscard]] server::Flags flags(server::ServerOptions& server) override;
   [[nodiscard]] Status complete(server::ServerOptions& server, server::EventLog& log) override;
+  [[nodiscard]] std::vector<cluster::OtherData> other_data(const server::ServerOptions& server) const override {
+    return is_wanted() ? find_other_data(settings_, server.member.data_dir) : std::vector<cluster::OtherData>();
+  }
   [[nodiscard]] Status prepare(const server::ServerOptions& server, std::span<server::Product* const> all,
                                server::EventLog& log) override;
   [[nodiscard]] Result<std::unique_ptr<server::HostedService>> make_service(
@@ -138,7 +142,6 @@ Status ZookeeperProduct::prepare(const server::ServerOptions& server, std::span<
   if (settings_.needs_member_crl && server.peers.tls.settings.crl_file.empty()) {
     return fail(ErrorCode::invalid, "ssl.quorum.crl=true requires a certificate revocation list: --peer-crl-file");
   }
-  QUORATE_TRY(check_zookeeper_data(settings_, server.member.data_dir));
   return make_zookeeper_directories(settings_);
 }
 

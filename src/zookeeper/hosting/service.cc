@@ -184,7 +184,7 @@ Status ZookeeperService::open() {
   tree_ = ZnodeService::make(config, place);
   if (!context_.node.identity().weights.empty()) {
     context_.log.info("the ZooKeeper tree was bootstrapped with weights",
-                      {{"weights", server::weights_text(context_.node.identity())}});
+                      {{"weights", cluster::weights_text(context_.node.identity())}});
   }
   const Instant began = context_.resources.loop->now();
   const Status added = context_.node.start_following_group(*this, spec, *tree_);

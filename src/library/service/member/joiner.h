@@ -1,20 +1,15 @@
 #pragma once
-// Finds the identity of a member that starts with an empty directory, by querying the other members.
+// Finds the identity of a member that starts with an empty directory. It queries the other members, for as long as
+// cluster/start/start_decision.h asks for that.
 //
 // With Options::join it retries until another member has applied this member's addition. So a script may start the
-// member before adding it. Without that option it queries once, and assumes that this is an initial member unless a
-// response says otherwise.
-// Invariant: it never accepts an id that, according to any response, has had a data directory before. The member may
-// have voted or acknowledged entries with that earlier directory.
+// member before adding it.
 // Deterministic. Owned by the caller, on its loop.
 
 #include <cstdint>
 #include <memory>
-#include <optional>
-#include <string>
-#include <vector>
 
-#include "cluster/membership/identity.h"
+#include "cluster/start/start_facts.h"
 #include "env/clock.h"
 #include "env/loop.h"
 #include "env/timer.h"
@@ -27,28 +22,24 @@ namespace quorate::library {
 
 class Joiner {
  public:
-  /// Starts joining the cluster immediately. `done` is called once, at the latest shortly after Options::timeout.
-  /// Destroy this object after that call.
+  /// Starts immediately. `done` is called once, at the latest shortly after Options::timeout, and possibly before the
+  /// constructor returns. Destroy this object after that call.
   Joiner(const v1::Options& options, env::Loop& loop, const env::Clock& clock, env::Transport& transport,
          Done<cluster::ClusterIdentity> done);
 
  private:
-  void send_query(std::uint64_t);
+  void decide(std::uint64_t);
   void on_responses();
-  [[nodiscard]] v1::Result<cluster::ClusterIdentity> read_responses() const;
 
   env::Loop& loop_;
   const env::Clock& clock_;
   env::Transport& transport_;
-  const v1::Member self_;
-  /// The identity to use if no other member reports one. Unset if Options::join is true.
-  const std::optional<cluster::ClusterIdentity> as_initial_member_;
   const Duration election_timeout_;
   const Instant deadline_;
   Done<cluster::ClusterIdentity> done_;
-  std::vector<std::string> addresses_;
+  cluster::StartFacts facts_;
   std::unique_ptr<peer::MembersQuery> members_query_;
-  env::Timer timer_{loop_, Callback<>::to<&Joiner::send_query>(this)};
+  env::Timer timer_{loop_, Callback<>::to<&Joiner::decide>(this)};
 };
 
 }  // namespace quorate::library
