@@ -144,9 +144,9 @@ def test_a_missing_file_is_explained(node, tmp_path):
     absent = tmp_path / "absent"
     status = [BINARY, "status", f"--endpoints=https://{node.endpoint}"]
     for flags in (["--cacert", absent], ["--cert", absent, "--key", absent], ["--cert", node.authority.path("client"), "--key", absent]):
-        assert f"cannot use '{absent}': No such file or directory" in run([*status, *flags]).stderr
+        assert f"cannot read '{absent}': No such file or directory" in run([*status, *flags]).stderr
     with Cluster(tmp_path / "cluster", size=1, tls_flags=["--peer-auto-tls", f"--cert-file={absent}", f"--key-file={absent}"]) as cluster:
-        assert f"certificate '{absent}': No such file or directory" in run(cluster.nodes[0].arguments()).stderr
+        assert f"certificate: cannot read '{absent}': No such file or directory" in run(cluster.nodes[0].arguments()).stderr
 
 
 def context_of(node, name="client"):

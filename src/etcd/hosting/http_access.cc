@@ -14,17 +14,15 @@
 #include "etcd/api/grpc_errors.h"
 #include "etcd/api/token_user.h"
 #include "net/rpc/http_target.h"
-#include "net/tls/openssl.h"
+#include "net/tls/certificate_files.h"
 
 namespace quorate::etcd {
 namespace {
 
 bool is_only_for_servers(const std::string& certificate_file) {
-  const tls::BioOwner file(BIO_new_file(certificate_file.c_str(), "r"));
-  const tls::Certificate certificate(file ? PEM_read_bio_X509(file.get(), nullptr, nullptr, nullptr) : nullptr);
-  // Discard the error; an unreadable file is reported when the listener starts.
-  static_cast<void>(tls::take_openssl_error());
-  return certificate && (X509_get_extended_key_usage(certificate.get()) & (XKU_SSL_CLIENT | XKU_ANYEKU)) == 0;
+  // An unreadable file is reported when the listener starts.
+  const Result<std::vector<tls::Certificate>> chain = tls::read_authorities(certificate_file, "");
+  return chain && (X509_get_extended_key_usage(chain->front().get()) & (XKU_SSL_CLIENT | XKU_ANYEKU)) == 0;
 }
 
 }  // namespace

@@ -4,7 +4,6 @@
 #include <array>
 #include <climits>
 #include <cmath>
-#include <fstream>
 #include <iterator>
 #include <utility>
 
@@ -19,6 +18,8 @@
 #include "codec/base64.h"
 #include "codec/json.h"
 #include "codec/sha256.h"
+#include "env/posix/input/text_file.h"
+#include "net/tls/certificate_files.h"
 #include "server/config/flag_values.h"
 
 namespace quorate::etcd {
@@ -47,9 +48,8 @@ std::optional<std::string> from_base64url(std::string_view text) {
 }
 
 Result<std::string> read_file(std::string_view option, const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::string bytes{std::istreambuf_iterator<char>(file), {}};
-  if (!file || bytes.empty()) {
+  const std::string bytes = posix::read_small_file(path).value_or("");  // a secret may be binary
+  if (bytes.empty()) {
     return fail(ErrorCode::invalid,
                 "--auth-token: the file of " + std::string(option) + ", '" + path + "', cannot be read or is empty");
   }
@@ -57,18 +57,14 @@ Result<std::string> read_file(std::string_view option, const std::string& path) 
 }
 
 evp_pkey_st* read_pem(const std::string& text, bool is_private) {
-  const std::unique_ptr<BIO, decltype(&BIO_free_all)> bio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())),
-                                                          &BIO_free_all);
   if (is_private) {
-    return PEM_read_bio_PrivateKey(bio.get(), nullptr, nullptr, nullptr);
+    const auto no_password = [](char*, int, int, void*) { return -1; };  // OpenSSL would prompt on the terminal
+    return PEM_read_bio_PrivateKey(tls::pem_reader(text).get(), nullptr, no_password, nullptr);
   }
-  if (evp_pkey_st* key = PEM_read_bio_PUBKEY(bio.get(), nullptr, nullptr, nullptr); key != nullptr) {
+  if (evp_pkey_st* key = PEM_read_bio_PUBKEY(tls::pem_reader(text).get(), nullptr, nullptr, nullptr); key != nullptr) {
     return key;
   }
-  const std::unique_ptr<BIO, decltype(&BIO_free_all)> again(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())),
-                                                            &BIO_free_all);
-  const std::unique_ptr<X509, decltype(&X509_free)> certificate(
-      PEM_read_bio_X509(again.get(), nullptr, nullptr, nullptr), &X509_free);
+  const tls::Certificate certificate(PEM_read_bio_X509(tls::pem_reader(text).get(), nullptr, nullptr, nullptr));
   return certificate == nullptr ? nullptr : X509_get_pubkey(certificate.get());
 }
 
@@ -223,7 +219,7 @@ Status Jwt::read_keys(const AuthTokenOptions& options) {
     key.reset(read_pem(*text, is_private));
     if (key == nullptr || !fits(key.get())) {
       return fail(ErrorCode::invalid, "--auth-token: the file of " + std::string(option) + ", '" + path +
-                                          "', has no PEM key for sign-method=" + name_);
+                                          "', has no PEM key for sign-method=" + name_ + ", or an encrypted one");
     }
   }
   if (private_ != nullptr && public_ != nullptr && EVP_PKEY_eq(private_.get(), public_.get()) != 1) {

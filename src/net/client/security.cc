@@ -9,8 +9,8 @@
 #include "base/text.h"
 #include "env/address.h"
 #include "net/tls/certificate_chain.h"
+#include "net/tls/certificate_files.h"
 #include "net/tls/certificate_rules.h"
-#include "net/tls/pem_roles.h"
 
 namespace quorate::client {
 namespace {
@@ -20,31 +20,15 @@ std::string last_openssl_error() {
 }
 
 Status use_files(SSL_CTX& context, const Security& security) {
-  const auto cannot = [](const std::string& file) {
-    return fail(ErrorCode::invalid, "cannot use '" + file + "': " + last_openssl_error());
-  };
   if (!security.skip_verify) {
-    const bool loaded = security.ca_file.empty() ? SSL_CTX_set_default_verify_paths(&context) == 1
-                                                 : SSL_CTX_load_verify_file(&context, security.ca_file.c_str()) == 1;
-    if (!loaded) {
-      return cannot(security.ca_file);
-    }
-    X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(&context), X509_V_FLAG_PARTIAL_CHAIN);
+    QUORATE_TRY(tls::use_authorities(context, security.ca_file, ""));
     SSL_CTX_set_verify(&context, SSL_VERIFY_PEER, nullptr);
   }
   if (security.cert_file.empty() != security.key_file.empty()) {
     return fail(ErrorCode::invalid, "--cert and --key must be given together");
   }
-  if (!security.cert_file.empty()) {
-    QUORATE_TRY(tls::check_pem_roles(security.cert_file, security.key_file));
-    if (SSL_CTX_use_certificate_chain_file(&context, security.cert_file.c_str()) != 1) {
-      return cannot(security.cert_file);
-    }
-    if (SSL_CTX_use_PrivateKey_file(&context, security.key_file.c_str(), SSL_FILETYPE_PEM) != 1) {
-      return cannot(security.key_file);
-    }
-  }
-  return {};
+  return security.cert_file.empty() ? Status()
+                                    : tls::use_certificate(context, security.cert_file, security.key_file, "");
 }
 
 /// OpenSSL's certificate verification callback. `host` points to a std::string with the host that the server's

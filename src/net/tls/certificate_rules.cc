@@ -10,6 +10,8 @@
 
 #include "base/text.h"
 #include "env/posix/address.h"
+#include "env/posix/input/text_file.h"
+#include "net/tls/certificate_files.h"
 #include "net/tls/reverse_dns.h"
 
 namespace quorate::tls {
@@ -193,17 +195,18 @@ std::unique_ptr<env::MemberCertificate> member_certificate_of(X509& certificate,
 
 Result<std::vector<RevocationList>> read_revocation_lists(const std::string& path) {
   const std::string what = "certificate revocation list '" + path + "': ";
-  const BioOwner file(BIO_new_file(path.c_str(), "rb"));
-  if (file == nullptr) {
-    return fail(ErrorCode::invalid, what + take_openssl_error());
+  const Result<std::string> bytes = posix::read_small_file(path);
+  if (!bytes) {
+    return fail(ErrorCode::invalid, "certificate revocation list: " + bytes.error().text);
   }
   std::vector<RevocationList> lists;
-  if (RevocationList binary(d2i_X509_CRL_bio(file.get(), nullptr)); binary != nullptr) {
+  const auto* at = reinterpret_cast<const unsigned char*>(bytes->data());
+  if (RevocationList binary(d2i_X509_CRL(nullptr, &at, static_cast<long>(bytes->size()))); binary != nullptr) {
     lists.push_back(std::move(binary));
     return lists;
   }
   ERR_clear_error();
-  (void)BIO_seek(file.get(), 0);
+  const BioOwner file = pem_reader(*bytes);
   while (RevocationList next{PEM_read_bio_X509_CRL(file.get(), nullptr, nullptr, nullptr)}) {
     lists.push_back(std::move(next));
   }

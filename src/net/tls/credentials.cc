@@ -6,9 +6,8 @@
 #include <openssl/err.h>
 #include <sys/stat.h>
 
+#include "net/tls/certificate_files.h"
 #include "net/tls/certificate_rules.h"
-#include "net/tls/key_store.h"
-#include "net/tls/pem_roles.h"
 #include "net/tls/session.h"
 
 namespace quorate::tls {
@@ -18,66 +17,6 @@ namespace {
 constexpr const char* kTls13Suites = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
 constexpr const char* kTls12Suites = "ECDHE+AESGCM:ECDHE+CHACHA20";
 constexpr long kTicketSeconds = 3600;
-
-/// OpenSSL's password callback; `password` points to a std::string. Without this callback, OpenSSL would prompt on the
-/// terminal.
-int give_password(char* to, int size, int /*is_writing*/, void* password) {
-  const std::string& known = *static_cast<const std::string*>(password);
-  return known.empty() ? -1 : static_cast<int>(known.copy(to, static_cast<std::size_t>(size)));
-}
-
-Status use_store(SSL_CTX& context, const std::string& path, const std::string& password) {
-  const Result<KeyStore> store = read_key_store(path, password);
-  QUORATE_TRY(store);
-  if (SSL_CTX_use_certificate(&context, store->certificate.get()) != 1 ||
-      SSL_CTX_use_PrivateKey(&context, store->key.get()) != 1) {
-    return fail(ErrorCode::invalid, "'" + path + "' has no usable certificate with its key: " + take_openssl_error());
-  }
-  for (const Certificate& other : store->others) {
-    SSL_CTX_add1_chain_cert(&context, other.get());
-  }
-  return {};
-}
-
-Status use_certificate(SSL_CTX& context, const std::string& cert_file, const std::string& key_file,
-                       const std::string& password) {
-  if (is_key_store(cert_file)) {
-    return use_store(context, cert_file, password);
-  }
-  QUORATE_TRY(check_pem_roles(cert_file, key_file));
-  if (SSL_CTX_use_certificate_chain_file(&context, cert_file.c_str()) != 1) {
-    return fail(ErrorCode::invalid, "certificate '" + cert_file + "': " + take_openssl_error());
-  }
-  // Load the private key, and check that it matches the certificate.
-  if (SSL_CTX_use_PrivateKey_file(&context, key_file.c_str(), SSL_FILETYPE_PEM) != 1 ||
-      SSL_CTX_check_private_key(&context) != 1) {
-    return fail(ErrorCode::invalid,
-                "key '" + key_file + "' for the certificate '" + cert_file + "': " + take_openssl_error());
-  }
-  return {};
-}
-
-Status use_authorities(SSL_CTX& context, const std::string& ca_file, const std::string& password) {
-  // Like Go, accept every certificate in the file as a trusted CA, even an intermediate one.
-  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(&context), X509_V_FLAG_PARTIAL_CHAIN | X509_V_FLAG_TRUSTED_FIRST);
-  if (!ca_file.empty() && is_key_store(ca_file)) {
-    const Result<KeyStore> store = read_key_store(ca_file, password);
-    QUORATE_TRY(store);
-    if (store->authorities.empty()) {
-      return fail(ErrorCode::invalid,
-                  "certificate authorities '" + ca_file + "': the store has no trusted certificate");
-    }
-    for (const Certificate& authority : store->authorities) {
-      X509_STORE_add_cert(SSL_CTX_get_cert_store(&context), authority.get());
-      SSL_CTX_add_client_CA(&context, authority.get());
-    }
-    return {};
-  }
-  const bool loaded = ca_file.empty() ? SSL_CTX_set_default_verify_paths(&context) == 1
-                                      : SSL_CTX_load_verify_file(&context, ca_file.c_str()) == 1;
-  return loaded ? Status()
-                : fail(ErrorCode::invalid, "certificate authorities '" + ca_file + "': " + take_openssl_error());
-}
 
 Result<SslContext> make_context(const Settings& settings, const SSL_METHOD* method) {
   SslContext context(SSL_CTX_new(method));
@@ -97,8 +36,6 @@ Result<SslContext> make_context(const Settings& settings, const SSL_METHOD* meth
   SSL_CTX_set_options(context.get(), SSL_OP_NO_COMPRESSION | SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE |
                                          SSL_OP_PRIORITIZE_CHACHA);
   SSL_CTX_set_mode(context.get(), SSL_MODE_RELEASE_BUFFERS);  // frees the buffers of idle connections
-  SSL_CTX_set_default_passwd_cb(context.get(), give_password);
-  SSL_CTX_set_default_passwd_cb_userdata(context.get(), const_cast<std::string*>(&settings.key_password));
   return context;
 }
 
@@ -109,10 +46,6 @@ Result<SslContext> make_server_context(const Settings& settings) {
   QUORATE_TRY(use_certificate(context, settings.cert_file, settings.key_file, settings.key_password));
   if (settings.needs_client_certificate()) {
     QUORATE_TRY(use_authorities(context, settings.trusted_ca_file, settings.trusted_ca_password));
-    if (!settings.trusted_ca_file.empty() &&
-        !is_key_store(settings.trusted_ca_file)) {  // send the CA names, which clients use to choose their certificate
-      SSL_CTX_set_client_CA_list(&context, SSL_load_client_CA_file(settings.trusted_ca_file.c_str()));
-    }
   }
   // Session tickets let a client reconnect without public-key operations. The server stores nothing for them. They
   // are off with `check_client_address`: such connections are long-lived, and resuming would have to repeat the check.

@@ -1,7 +1,9 @@
 #pragma once
-// Reads certificates and keys from PKCS12 and JKS files, the formats that Java programs use besides PEM. Blocking.
+// Parses PKCS12 and JKS files, the formats that Java programs use besides PEM.
 
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/result.h"
@@ -16,9 +18,7 @@ struct KeyStore {
   std::vector<Certificate> authorities;  ///< trusted CAs; set for a PKCS12 file only if it has no key
 };
 
-/// True if the file is not PEM, and is therefore treated as a PKCS12 or JKS key store.
-[[nodiscard]] bool is_key_store(const std::string& path);
-
-[[nodiscard]] Result<KeyStore> read_key_store(const std::string& path, const std::string& password);
+/// Returns nullopt if `bytes` are in neither format. An error does not name the file.
+[[nodiscard]] std::optional<Result<KeyStore>> parse_key_store(std::string_view bytes, const std::string& password);
 
 }  // namespace quorate::tls
