@@ -4,6 +4,7 @@ import contextlib
 import re
 import shutil
 import subprocess
+import time
 
 import pytest
 
@@ -131,3 +132,29 @@ def test_a_members_file_that_becomes_invalid_is_reported(tmp_path):
         file.write_text("nonsense\n")
         wait_for(lambda: "the members file is invalid" in node.log(), 60, "the warning")
         assert node.healthy()
+
+
+@pytest.mark.only_with("raft")  # one protocol is enough
+def test_a_half_written_members_file_removes_nobody(tmp_path):
+    with Cluster(tmp_path / "c", node_type=ListedNode) as cluster:
+        file = cluster.directory / "members"
+        lines = [f"{line}\n" for line in cluster.initial_cluster().split(",")]
+        file.write_text("".join(lines))
+        for node in cluster.nodes:
+            node.start()
+        subprocess.run([BINARY, "member", "bootstrap", file], check=True, timeout=120)
+        cluster.wait_healthy()
+
+        def has_removed():
+            return any("removed a member that is not in the members file" in node.log() for node in cluster.nodes)
+
+        for half, seconds in ((lines[0] + lines[1][:-2], 1), (lines[0], 2), ("# begin members\n" + lines[0], 1)):
+            file.write_text(half)
+            time.sleep(seconds)
+            file.write_text("".join(lines))
+            time.sleep(0.7)
+        assert not has_removed()
+        cluster.wait_healthy()
+        file.write_text("".join(lines[:2]))
+        subprocess.run([BINARY, "member", "wait-removed", file], check=True, timeout=120)
+        wait_for(lambda: "was removed" in cluster.nodes[2].log(), 60, "the removal")

@@ -12,6 +12,7 @@ namespace {
 // In election timeouts.
 constexpr int kTimeToAskOthers = 2;
 constexpr int kTimeToRemove = 5;
+constexpr int kTimeToSettle = 30;
 
 }  // namespace
 
@@ -22,7 +23,7 @@ UnlistedMembers::UnlistedMembers(node::NodeContext context, std::function<Server
       member_sync_(member_sync),
       members_(member_sync.members()),
       transport_(transport) {
-  note_listed(read_list_());
+  refresh();
   tick_timer_.arm(context_.clock.now());
 }
 
@@ -34,7 +35,8 @@ UnlistedMembers::~UnlistedMembers() {
 
 bool UnlistedMembers::contains(NodeId member) const { return std::ranges::count(unlisted_, member) > 0; }
 
-group::JoinStatus UnlistedMembers::respond_to_job(std::string_view question) const {
+group::JoinStatus UnlistedMembers::respond_to_job(std::string_view question) {
+  const ServerList list = refresh(question);
   const consensus::CoreStatus cluster = members_.status();
   if (cluster.last.is_none()) {
     return group::JoinStatus::no_data;
@@ -44,7 +46,6 @@ group::JoinStatus UnlistedMembers::respond_to_job(std::string_view question) con
     return group.status.is_changing_members || !std::ranges::all_of(group.status.membership.all_nodes(), is_member);
   };
   // A list with other servers is stale, and this node might still add them.
-  const ServerList list = read_list_();
   const bool is_done = names_all_of(question, list) && find_unlisted(list).empty() && !cluster.is_changing_members &&
                        std::ranges::none_of(member_sync_.following(), has_former_member);
   return is_done ? group::JoinStatus::member : group::JoinStatus::awaited;
@@ -70,19 +71,28 @@ bool UnlistedMembers::do_all_vote(const ServerList& list) const {
   return std::cmp_greater_equal(std::ranges::count_if(members_.urls(), is_listed_voter), list.size());
 }
 
-void UnlistedMembers::note_listed(const ServerList& list) {
+ServerList UnlistedMembers::refresh(std::string_view question) {
+  ServerList list = read_list_();
+  const Instant now = context_.clock.now();
+  if (std::string query = removal_query(list); query != list_query_) {
+    list_query_ = std::move(query);
+    list_counts_at_ = now + kTimeToSettle * context_.election_timeout;
+  }
+  if (question == list_query_) {
+    list_counts_at_ = now;
+  }
+  unlisted_ = now < list_counts_at_ ? std::vector<NodeId>() : find_unlisted(list);
   for (const consensus::MemberUrls& member : members_.urls()) {
     if (entry_of(member, members_, list) != nullptr) {
       once_listed_.insert(member.node);
     }
   }
+  return list;
 }
 
 void UnlistedMembers::on_tick(std::uint64_t) {
   tick_timer_.arm(context_.clock.now() + context_.election_timeout);
-  const ServerList list = read_list_();
-  note_listed(list);
-  unlisted_ = find_unlisted(list);
+  const ServerList list = refresh();
   const bool may_begin_removal = !unlisted_.empty() && !is_querying_ && removing_ == 0;
   if (may_begin_removal && members_.status().role == consensus::Role::leader && do_all_vote(list)) {
     ask_others_about(unlisted_.front(), list);
@@ -139,7 +149,7 @@ void UnlistedMembers::on_responses(NodeId member) {
     report_delay("a server that does not respond may have a newer members file");
     return;
   }
-  if (unlisted_ = find_unlisted(read_list_()); contains(member)) {
+  if (refresh(); contains(member)) {
     removing_ = members_.change({.kind = service::MemberChange::Kind::remove, .node = member},
                                 context_.clock.now() + kTimeToRemove * context_.election_timeout,
                                 service::ResponseCallback::to<&UnlistedMembers::on_removed>(this));

@@ -10,6 +10,8 @@
 //   2. Members are removed one at a time, with the checks of any other removal.
 //   3. A member that this process has never seen listed may be new. It is removed only if it responds, or all others
 //   do.
+//   4. A half-written file looks like a shorter list. So a list counts only once a job has named the same servers, or
+//      after it has stayed the same for 30 election timeouts.
 // Owned by the node, on its loop. Design: docs/internals/decisions/members-file.md.
 
 #include <cstdint>
@@ -39,20 +41,22 @@ class UnlistedMembers {
   UnlistedMembers(const UnlistedMembers&) = delete;
   UnlistedMembers& operator=(const UnlistedMembers&) = delete;
 
-  /// True if this node's list did not name `member` when it was last read, at most an election timeout ago.
+  /// True if this node's list did not name `member` when it was last read, at most an election timeout ago, and
+  /// that list counts (invariant 4).
   [[nodiscard]] bool contains(NodeId member) const;
   /// The response to a bootstrap_request() or a removal_query(). See server_list.h.
-  [[nodiscard]] group::JoinStatus respond_to_job(std::string_view question) const;
+  [[nodiscard]] group::JoinStatus respond_to_job(std::string_view question);
 
  private:
   /// In the order of removal: disconnected members first, because the others may be needed for a quorum until then.
   [[nodiscard]] std::vector<NodeId> find_unlisted(const ServerList& list) const;
   [[nodiscard]] bool do_all_vote(const ServerList& list) const;
+  /// Reads the list, and updates all that depends on it. `question`: that of a job, or empty.
+  ServerList refresh(std::string_view question = {});
   void on_tick(std::uint64_t);
   void ask_others_about(NodeId member, const ServerList& list);
   void on_responses(NodeId member);
   [[nodiscard]] bool may_be_new(NodeId member) const;
-  void note_listed(const ServerList& list);
   void report_delay(std::string why);
   void on_removed(std::uint64_t, const service::Response& response);
 
@@ -61,6 +65,8 @@ class UnlistedMembers {
   const MemberSync& member_sync_;
   service::ClusterMembers& members_;
   env::Transport& transport_;
+  std::string list_query_;  ///< removal_query() of the list that was read last
+  Instant list_counts_at_;
   std::vector<NodeId> unlisted_;
   std::unique_ptr<peer::MembersQuery> members_query_;
   bool is_querying_ = false;

@@ -14,6 +14,14 @@ struct Shrinking : ThreeMembers {
   Shrinking() {
     restart();
     list.pop_back();
+    confirm();
+  }
+
+  /// As `quorate member wait-removed` does.
+  void confirm() { (void)unlisted->respond_to_job(removal_query(list)); }
+  void run(int election_timeouts) {
+    confirm();
+    ThreeMembers::run(election_timeouts);
   }
 
   void restart() {
@@ -82,6 +90,29 @@ TEST(unlisted_members, the_leader_removes_a_member_if_all_listed_servers_vote_an
     node.unlisted.reset();
     EXPECT_TRUE(node.members.pending.empty());
   }
+}
+
+TEST(unlisted_members, a_list_that_no_job_confirms_must_settle) {
+  Shrinking node;
+  const ListedServer c{"c", "http://c:1"};
+  node.list.push_back(c);
+  for (int rewrite = 0; rewrite < 3; ++rewrite) {
+    node.ThreeMembers::run(2);
+    const std::string whole = removal_query(node.list);
+    node.list.pop_back();
+    node.ThreeMembers::run(25);
+    EXPECT_EQ(node.unlisted->respond_to_job(whole), JoinStatus::awaited);
+    EXPECT_FALSE(node.unlisted->contains(NodeId(3))) << "so ranges do not drain it either";
+    node.list.push_back(c);
+  }
+  node.list.pop_back();
+  node.restart();
+  node.serve("b");
+  node.serve("c");
+  node.ThreeMembers::run(25);
+  EXPECT_TRUE(node.removed().empty());
+  node.ThreeMembers::run(10);
+  EXPECT_EQ(node.removed(), node_ids({3}));
 }
 
 TEST(unlisted_members, a_member_that_may_be_new_is_not_removed) {

@@ -1,19 +1,20 @@
 #include "server/config/members_file.h"
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
-#include <fstream>
+#include <map>
 #include <utility>
 
 #include "base/text.h"
 #include "cluster/discovery/server_list.h"
+#include "env/posix/input/text_file.h"
 
 namespace quorate::server {
 namespace {
 
 constexpr std::string_view kForce = "force-new-cluster ";
 constexpr std::string_view kNoBootstrap = "no-bootstrap";
+constexpr std::string_view kBegin = "# begin members";
+constexpr std::string_view kEnd = "# end members";
 
 Status read_forced(std::string_view value, MembersFile& file) {
   const std::vector<std::string_view> parts = split(trim(value), '/');
@@ -28,7 +29,7 @@ Status read_forced(std::string_view value, MembersFile& file) {
 
 Status read_member(std::string_view line, MembersFile& file) {
   const std::size_t equals = line.find('=');
-  const std::string name(line.substr(0, equals));
+  const std::string name(trim(line.substr(0, equals)));
   if (equals == std::string_view::npos || name.empty() || name.find_first_of(" ,/") != std::string::npos) {
     return fail(ErrorCode::invalid, "must have the form name=url, as in n1=http://10.0.0.1:2380");
   }
@@ -46,20 +47,33 @@ Status read_member(std::string_view line, MembersFile& file) {
   return {};
 }
 
+using UrlsByName = std::map<std::string, std::string>;
+
+/// True if the file ends in the middle of a line that was longer before. Such a line may still parse, with another
+/// port.
+bool is_cut_short(const MembersFile& now, const UrlsByName& known) {
+  const auto earlier = known.find(now.members.back().name);
+  const std::string urls = urls_text(now.members.back().peer_urls);
+  return now.ends_within_line && earlier != known.end() && earlier->second != urls && earlier->second.starts_with(urls);
+}
+
 }  // namespace
 
 Result<MembersFile> read_members_file(const std::string& path) {
   const std::string flag = "--members-file=" + path;
-  std::ifstream in(path);
-  if (!in) {
-    return fail(ErrorCode::invalid, flag + ": " + std::strerror(errno));
+  const Result<std::string> text = posix::read_text_file(path);
+  if (!text) {
+    return fail(ErrorCode::invalid, flag + ": " + text.error().text);
+  }
+  const std::vector<std::string_view> all_lines = split_items(*text, '\n');
+  if (std::ranges::count(all_lines, kBegin) > std::ranges::count(all_lines, kEnd)) {
+    return fail(ErrorCode::invalid, flag + " is incomplete: it lacks the line `" + std::string(kEnd) + "`");
   }
   MembersFile file;
-  std::string text;
-  for (int number = 1; std::getline(in, text); ++number) {
-    const std::string_view line = trim(text, " \t\r");
-    file.forbids_bootstrap = file.forbids_bootstrap || line == kNoBootstrap;
-    if (line.empty() || line.starts_with('#') || line == kNoBootstrap) {
+  for (const auto& [number, line] : posix::content_lines(*text)) {
+    file.ends_within_line = line.end() == std::string_view(*text).end() && line.contains('=');
+    if (line == kNoBootstrap) {
+      file.forbids_bootstrap = true;
       continue;
     }
     const Status read =
@@ -90,9 +104,12 @@ Status apply_members_file(MemberOptions& member) {
   if (std::ranges::count(file->members, member.name, &InitialMember::name) == 0) {
     member.initial_cluster.push_back({member.name, member.advertise_peer_urls});
   }
-  // While the file is unreadable, the last list that was read stays in force.
-  const auto read = [path = member.members_file, last = file->members]() mutable {
-    if (Result<MembersFile> now = read_members_file(path)) {
+  // While the file is unreadable or incomplete, the last list that was read stays in force.
+  const auto read = [path = member.members_file, last = file->members, known = UrlsByName()]() mutable {
+    for (const InitialMember& listed : last) {
+      known[listed.name] = urls_text(listed.peer_urls);
+    }
+    if (Result<MembersFile> now = read_members_file(path); now && !is_cut_short(*now, known)) {
       last = std::move(now->members);
     }
     return std::optional(last);

@@ -47,6 +47,31 @@ TEST_F(MembersFileTest, TheLastReadableListStaysInForce) {
   EXPECT_EQ(options.server_file->read()->size(), 2U);
 }
 
+TEST_F(MembersFileTest, NoPartOfAMarkedFileCounts) {
+  const std::string whole = "# begin members\na=http://a:2380\nb=http://b:2380\n# end members";
+  for (std::size_t size = 0; size < whole.size(); ++size) {
+    EXPECT_NE(error_of(whole.substr(0, size)), "") << size;
+  }
+  EXPECT_EQ(error_of(whole), "");
+}
+
+TEST_F(MembersFileTest, ALineThatIsCutShortChangesNoAddress) {
+  write(
+      "\xEF\xBB\xBF"
+      "a = http://a:2380\rb=http://b:2380");
+  MemberOptions options = member("c");
+  ASSERT_TRUE(complete_options(options));
+  const auto port_of_b = [&](const std::string& line) {
+    write("a=http://a:2380\n" + line);
+    return options.server_file->read()->back().peer_urls.front().port;
+  };
+  EXPECT_EQ(port_of_b("b=http://b:23"), 2380);
+  EXPECT_EQ(port_of_b(""), 2380);
+  EXPECT_EQ(port_of_b("b=http://b:238"), 2380);
+  EXPECT_EQ(port_of_b("b=http://b:2390"), 2390);
+  EXPECT_EQ(port_of_b("b=http://b:23\n"), 23);
+}
+
 TEST_F(MembersFileTest, OnlyTheNamedMemberForcesANewCluster) {
   write("a=http://a:1\nb=http://b:1\nforce-new-cluster b/1f\n");
   MemberOptions a = member("a");

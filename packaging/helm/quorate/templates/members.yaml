@@ -6,10 +6,12 @@ kind: ConfigMap
 {{ include "quorate.metadata" (dict "root" . "name" $file "wave" -2 "hook" "pre-install,pre-upgrade,pre-rollback") }}
 data:
   members: |
+    # begin members
     {{- include "quorate.members" . | trim | nindent 4 }}
     {{- with .Values.forceNewCluster }}
     force-new-cluster {{ . }}
     {{- end }}
+    # end members
 {{- $waits := and .Values.waitForRemoval (not .Values.forceNewCluster) }}
 {{- $job := dict "root" . "purpose" "wait-removed" "spec" (include "quorate.memberJob" (list . $file "wait-removed")) "wave" -1 }}
 {{- if include "quorate.usesHooks" . }}
