@@ -7,6 +7,7 @@
 #include "ranges/hosting/product.h"
 #include "register/hosting/product.h"
 #include "server/command_line/usage.h"
+#include "server/config/flag_parser.h"
 #include "server/serve.h"
 #include "ui/command.h"
 #include "zookeeper/hosting/product.h"
@@ -15,7 +16,7 @@ namespace quorate {
 namespace {
 
 std::string value_of_server_flag(const server::Flag& flag) {
-  if (flag.type != server::FlagType::text) {
+  if (flag.type == server::FlagType::duration || flag.type == server::FlagType::boolean) {
     return flag.type == server::FlagType::duration ? "DURATION" : "";
   }
   if (!flag.choices.empty()) {
@@ -37,9 +38,8 @@ Usage usage_of_serve(const server::Program& program) {
           "The Debian package starts a member with the settings in /etc/default/quorate, and stores its data in "
           "/var/lib/quorate.\n"
           "The exit code is 0 after a graceful stop, 1 if the member cannot continue, and 2 for invalid flags.",
-      .flags = {{.name = "--config-file",
-                 .value = "FILE",
-                 .description = "path to a YAML configuration file; if set, all other flags and variables are ignored"},
+      .flags = {{.name = "--config-file", .value = "FILE", .description = std::string(server::kConfigFileHelp)},
+                {.name = "--check", .description = std::string(server::kCheckHelp)},
                 {.name = "--help-all", .description = "list all flags with their defaults"}}};
   server::ServerOptions options;
   for (const server::Flag& flag : server::flags_of_program(program, options)) {
@@ -93,7 +93,8 @@ int serve_command(std::span<const std::string> arguments, std::string_view data_
       .help_foot =
           "\n"
           "To replace a ZooKeeper server: quorate serve --zookeeper-config=zoo.cfg\n"
-          "To try a local three-node cluster: quorate dev\n"};
+          "To try a local three-node cluster: quorate dev\n",
+      .commit = source_commit()};
   if (is_usage_query(arguments)) {
     return handle_usage_request(usage_of_serve(program), arguments);
   }

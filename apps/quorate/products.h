@@ -7,6 +7,9 @@
 
 namespace quorate {
 
+/// The commit that this program was built from, or "unknown". The build defines it (cmake/quorate_commit.cmake).
+[[nodiscard]] const char* source_commit();
+
 /// Runs `quorate serve`. The default --data-dir is the member's name plus `data_suffix`.
 [[nodiscard]] int serve_command(std::span<const std::string> arguments, std::string_view data_suffix);
 

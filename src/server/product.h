@@ -13,6 +13,7 @@
 #include "cluster/start/start_facts.h"
 #include "server/config/flag.h"
 #include "server/config/options.h"
+#include "server/config/setting.h"
 #include "server/hosted_service.h"
 
 namespace quorate::server {
@@ -28,6 +29,10 @@ class Product {
   [[nodiscard]] virtual Status complete(ServerOptions& /*server*/, EventLog& /*log*/) { return {}; }
   /// The product's settings that were given but have no effect. They are included in the warning about such flags.
   [[nodiscard]] virtual std::vector<std::string> without_effect() const { return {}; }
+  /// The settings in force that came from the product's own files and variables, rather than from flags.
+  [[nodiscard]] virtual std::vector<Setting> own_settings() const { return {}; }
+  /// For --check: reads the keys and other files that the product's service would read. Changes nothing, and may block.
+  [[nodiscard]] virtual Status check_files(const ServerOptions& /*server*/) const { return {}; }
   /// Fails if the product does not support the data in the directory. Changes nothing, and may block.
   [[nodiscard]] virtual Status check_data(const ServerOptions& /*server*/) const { return {}; }
   /// Data that the original would serve with these settings, outside the data directory. Changes nothing, and may

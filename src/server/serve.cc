@@ -11,11 +11,14 @@
 
 #include <unistd.h>
 
+#include "base/quoting.h"
 #include "base/text.h"
 #include "env/posix/data_directory.h"
 #include "env/posix/process_limits.h"
+#include "server/check_files.h"
 #include "server/config/flag_parser.h"
 #include "server/config/server_flags.h"
+#include "server/config/settings_report.h"
 #include "server/logging/crash_report.h"
 #include "server/logging/event_log.h"
 #include "server/members/other_data.h"
@@ -35,7 +38,7 @@ void on_signal(int) {
 }
 
 int print_error(const Error& error, int code) {
-  std::fprintf(stderr, "quorate: %s\n", error.text.c_str());
+  std::fprintf(stderr, "quorate: %s\n", join(split(error.text, '\n'), "\n", terminal_text).c_str());
   return code;
 }
 
@@ -82,7 +85,8 @@ Status complete_with_retries(const Program& program, ServerOptions& options, Eve
     return complete_options(options);
   };
   Status completed = complete();
-  for (int i = 1; i < kMaxAttempts && !completed && completed.error().code == ErrorCode::not_found; ++i) {
+  for (int i = 1;
+       i < kMaxAttempts && !options.is_dry_run && !completed && completed.error().code == ErrorCode::not_found; ++i) {
     log.warn("waiting for a host name to resolve", {{"why", completed.error().text}});
     ::sleep(1);
     completed = complete();
@@ -140,6 +144,43 @@ int serve(const Program& program, const ServerOptions& options, EventLog& log) {
   return goes_on ? 0 : end_with(with_directory(goes_on.error(), options.member.data_dir), log);
 }
 
+std::vector<Setting> settings_of_products(const Program& program) {
+  std::vector<Setting> settings;
+  for (const Product* product : program.products) {
+    std::ranges::move(product->own_settings(), std::back_inserter(settings));
+  }
+  return settings;
+}
+
+/// Reads what a start would read, and returns what it would do.
+Result<std::string> try_start(const Program& program, const ServerOptions& options) {
+  QUORATE_TRY(check_files(options));
+  for (const Product* product : program.products) {
+    QUORATE_TRY(product->check_files(options));
+  }
+  QUORATE_TRY(check_data(program, options));
+  return describe_start(options, program.products);
+}
+
+/// Runs --check. Warnings go to stderr, because the log's own files may belong to a running member.
+int check(const Program& program, const Flags& flags, const ParsedFlags& parsed, ServerOptions& options) {
+  options.is_dry_run = true;
+  EventLog log(LogFormat::console, "warn", open_log_outputs({"stderr"}, std::nullopt).value());
+  if (const Status completed = complete_with_retries(program, options, log); !completed) {
+    return print_error(completed.error(), 2);
+  }
+  std::printf("%s, commit %s\n%s", version_text().c_str(), std::string(program.commit).c_str(),
+              settings_table(flags, parsed, settings_of_products(program)).c_str());
+  std::fflush(stdout);
+  log_flag_warnings(parsed, program, options.clients, log);
+  const Result<std::string> plan = try_start(program, options);
+  if (!plan) {
+    return print_error(plan.error(), 1);
+  }
+  std::puts(plan->c_str());
+  return 0;
+}
+
 }  // namespace
 
 std::string version_text() { return "quorate " QUORATE_VERSION; }
@@ -169,6 +210,9 @@ int serve_main(const Program& program, std::span<const std::string> arguments) {
     std::fputs((parsed->help_all ? long_help(flags) : help).c_str(), stdout);
     return 0;
   }
+  if (parsed->check) {
+    return check(program, flags, *parsed, options);
+  }
   const LogOptions& wanted = options.log;
   Result<LogSinks> outputs =
       open_log_outputs(wanted.outputs, wanted.rotates ? std::optional(wanted.rotation) : std::nullopt);
@@ -179,6 +223,9 @@ int serve_main(const Program& program, std::span<const std::string> arguments) {
   if (const Status completed = complete_with_retries(program, options, log); !completed) {
     return print_error(completed.error(), 2);
   }
+  log.info("starting Quorate", {{"release", version_number()},
+                                {"commit", std::string(program.commit)},
+                                {"settings", changed_settings(flags, *parsed, settings_of_products(program))}});
   log_flag_warnings(*parsed, program, options.clients, log);
   return serve(program, options, log);
 }

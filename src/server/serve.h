@@ -17,13 +17,15 @@ struct Program {
   std::string_view data_suffix = ".quorate";  ///< the default --data-dir is "<name><data_suffix>"
   std::string_view help_head{};               ///< the lines of --help before the flags
   std::string_view help_foot{};
+  std::string_view commit = "unknown";  ///< of the program's sources
 };
 
 /// The flags of the server and of all products. They write to `options`, which must outlive them.
 [[nodiscard]] Flags flags_of_program(const Program& program, ServerOptions& options);
 
 /// Runs the server and returns its exit code: 0 after a graceful stop, 1 if the node cannot continue, 2 for invalid
-/// flags. On failure, one line on stderr gives the cause and the remedy.
+/// flags. With --check it only reports, and returns 0 if a start could proceed. On failure, one line on stderr gives
+/// the cause and the remedy.
 [[nodiscard]] int serve_main(const Program& program, std::span<const std::string> arguments);
 
 [[nodiscard]] std::string version_text();  ///< "quorate 0.2.0"

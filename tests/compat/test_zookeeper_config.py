@@ -401,7 +401,7 @@ def test_empty_servers_found_a_cluster_with_tls(tmp_path, start):
         link.create("/made", b"x")
     new = Server(tmp_path / "new", ports[0], f"{stores}sslQuorum=true\nssl.quorum.crl=true\n{lines}", 1)
     new.start()
-    assert new.process.wait(timeout=60) == 1
+    assert new.process.wait(timeout=60) == 2
     assert "--peer-crl-file" in new.log() and "this server has no data" not in new.log(), "it connects to nobody without the list"
 
 
@@ -542,6 +542,20 @@ def test_users_log_in_with_sasl(tmp_path, start):
     assert (wrong.error, wrong.rest) == (-115, b"\xff\xff\xff\xff")
     with pytest.raises(ConnectionError):
         wrong.link.receive()
+
+
+def test_debians_environment_sets_passwords_and_requires_a_login(tmp_path, start):
+    flags = jaas_file(tmp_path, 'Server { a.DigestLoginModule required user_alice="${alice.password}"; };')
+    server = Server(tmp_path / "one", free_ports(1)[0], "", java_flags="")
+    (server.folder / "environment").write_text(f'JAVA_OPTS="{flags} -Dalice.password=secret"\n')
+    start(server)
+    assert SaslClient(server, "alice", "secret").error == 0
+    assert SaslClient(server, "alice", "${alice.password}").error == -115
+    server.end()
+    (server.folder / "environment").write_text('JAVA_OPTS="-Dzookeeper.sessionRequireClientSASLAuth=true"\n')
+    start(server)
+    with pytest.raises(ConnectionError):  # the first request ends an anonymous session
+        Link(server.port).ask(4, text("/zookeeper") + b"\0", "bs")
 
 
 @pytest.mark.skipif("QUORATE_PEER_ZOOKEEPER" not in os.environ, reason="no jars: ./dev check conformance fetches them")

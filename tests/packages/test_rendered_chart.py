@@ -33,6 +33,7 @@ def test_values_are_checked():
         assert (done := helm("lint", "--strict", CHART, values=values)).returncode == 0, done.stdout
     for values, error in (({"replicas": 0}, "replicas"), ({"replica": 3}, "replica"), ({"backup": {"schedule": "@daily"}}, "backup.claim"),
                           ({"etcd": {"users": USERS["etcd"]["users"]}}, "passwordsSecret"), ({"extraArgs": ["--data-dir=/x"]}, "--data-dir"),
+                          ({"extraEnv": [{"name": "ETCD_CONFIG_FILE", "value": "/x"}]}, "ETCD_CONFIG_FILE"),
                           ({"extraVolumeMounts": [{"name": "x", "mountPath": "/var/lib/quorate/member/"}]}, "must not hide"),
                           ({"jobs": {"podLabels": {"app.kubernetes.io/component": "member"}}}, "podLabels"),
                           (RESTORE | {"bootstrap": True}, "empty cluster"), ({"standby": True, "bootstrap": True}, "empty cluster")):

@@ -278,7 +278,7 @@ def test_peer_that_does_not_resolve_is_named(tmp_path):
         seen = ""
         for line in process.stderr:
             seen += line
-            if "nowhere.invalid" in line and "n2" in line:
+            if "nowhere.invalid" in line and "n2" in line and "starting Quorate" not in line:
                 break
         assert "does not resolve" in seen
     finally:

@@ -57,7 +57,7 @@ MISTAKES = [
     ("serve --config-file absent.yml", 2, "--config-file=absent.yml", "No such file"),
     ("serve --name", 2, "--name needs a value"),
     ("serve --data-dir file", 1, "data directory 'file'", "Not a directory"),
-    ("serve --data-dir absent/x", 1, "'absent/x'", "No such file or directory"),
+    ("serve --data-dir file/a/x", 1, "'file/a/x'", "Not a directory"),
     ("serve --listen-client-urls 127.0.0.1:2379", 2, "a URL needs a scheme, as in http://127.0.0.1:2379"),
     ("serve --listen-client-urls http://127.0.0.1:99999 --advertise-client-urls http://127.0.0.1:1", 2,
      "http://127.0.0.1:99999", "the port must be a number from 0 to 65535"),

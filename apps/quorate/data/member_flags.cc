@@ -48,11 +48,7 @@ void add_zookeeper_flags(CLI::App& command, server::ServerOptions& server, zooke
   command.add_option_function<std::string>(
       "--zookeeper-config",
       [&server, &settings](const std::string& file) {  // runs first, so that the other flags override the file
-        const Result<std::string> java_flags = zookeeper::read_java_flags(file);
-        if (!java_flags) {
-          throw CLI::ValidationError(java_flags.error().text);
-        }
-        if (const auto read = zookeeper::apply_zookeeper_config(file, *java_flags, {server, settings}); !read) {
+        if (const auto read = zookeeper::apply_zookeeper_config(file, {server, settings}); !read) {
           throw CLI::ValidationError(read.error().text);
         }
       },

@@ -4,6 +4,7 @@
 #include <array>
 #include <cerrno>
 #include <charconv>
+#include <filesystem>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -430,7 +431,24 @@ Status DataDirectory::require_version(Version version) {
   return written;
 }
 
+Status make_parent_directories(const std::string& path) {
+  std::filesystem::path above = ".";
+  for (const std::filesystem::path& name : (std::filesystem::path(path) / "").parent_path().parent_path()) {
+    const std::filesystem::path directory = above / name;
+    if (::access(directory.c_str(), F_OK) != 0) {
+      const bool exists = ::mkdir(directory.c_str(), 0700) == 0 || errno == EEXIST;
+      const Descriptor parent(exists ? ::open(above.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1);
+      if (!parent.is_open() || ::fsync(parent.get()) != 0) {
+        return refused("create the parent directories of '" + path + "'", errno);
+      }
+    }
+    above = directory;
+  }
+  return {};
+}
+
 Status DataDirectory::make_or_check() {
+  QUORATE_TRY(make_parent_directories(path_));
   const bool made = ::mkdir(path_.c_str(), 0700) == 0;
   if (!made && errno != EEXIST) {
     return refused("create data directory '" + path_ + "'", errno);

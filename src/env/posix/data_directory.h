@@ -163,4 +163,7 @@ class DataDirectory {
   bool is_new_ = false;
 };
 
+/// Durably creates the missing directories above `path`, for their owner only, as etcd does.
+[[nodiscard]] Status make_parent_directories(const std::string& path);
+
 }  // namespace quorate::posix

@@ -232,8 +232,8 @@ Result<AutoCompactionConfig> EtcdOptions::auto_compaction() const {
   constexpr std::string_view kRetention = "auto-compaction-retention";
   constexpr std::int64_t kMaxHours = 24L * 365 * 100;
   const std::string& value = auto_compaction_retention;
-  const std::optional<std::int64_t> count =
-      server::is_whole_number(value) ? parse_number<std::int64_t>(value) : std::nullopt;
+  const std::optional<std::uint64_t> number = server::parse_whole_number(value);
+  const auto count = number && *number <= INT64_MAX ? std::optional(static_cast<std::int64_t>(*number)) : std::nullopt;
   if (auto_compaction_mode == "revision") {
     return count
                ? Result<AutoCompactionConfig>({.revisions = *count})

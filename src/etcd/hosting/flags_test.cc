@@ -10,6 +10,7 @@
 
 #include "server/config/flag_parser.h"
 #include "server/config/server_flags.h"
+#include "server/config/settings_report.h"
 
 namespace quorate::etcd {
 namespace {
@@ -86,7 +87,7 @@ TEST_F(FlagsTest, TheCommandLineWinsOverTheEnvironmentAndTheFileOverBoth) {
   std::ofstream(file_) << "name: c\n";
   const Parsed parsed = parse({"--name=a"}, {{"ETCD_MAX_WALS", "9"}, {"ETCD_PORT", "1"}, {"ETCD_CONFIG_FILE", file_}});
   EXPECT_EQ(parsed.options.member.name, "c");
-  EXPECT_EQ(parsed.overridden, (std::vector<std::string>{"--name", "ETCD_MAX_WALS"}));
+  EXPECT_EQ(parsed.overridden, (std::vector<std::string>{"ETCD_MAX_WALS", "--name"}));
 }
 
 TEST_F(FlagsTest, TlsSettingsComeFromEverySource) {
@@ -229,8 +230,92 @@ TEST_F(FlagsTest, InAFileAnEmptyKeyMeansTheDefaultAndListsAreAllowed) {
   EXPECT_EQ(parse_file(R"({"name": "json"})").options.member.name, "json");
 }
 
+TEST_F(FlagsTest, AFileMayUseAllOfYaml) {
+  for (const char* text : {"x: &tls {client-cert-auth: true}\nclient-transport-security:\n  <<: *tls\ndata-dir: /d\n",
+                           "a: &a {data-dir: /d}\nb: &b {data-dir: /e, client-cert-auth: on}\n<<: [*a, *b]\n",
+                           "\xEF\xBB\xBF"
+                           "Client-Transport-Security:\r  Client-Cert-Auth: Yes\rDATA-DIR: >\r  /d\r",
+                           "data-dir:\ndata-dir: /e\ndata-dir: /d\nData-Dir:\nclient-cert-auth: y\n---\n"}) {
+    const Options options = parse_file(text).options;
+    EXPECT_EQ(options.member.data_dir, "/d") << text;
+    EXPECT_TRUE(options.clients.tls.settings.client_cert_auth) << text;
+  }
+  const Options options =
+      parse_file(
+          "quota-backend-bytes: 8e+09\nmax-request-bytes: 2MiB\nmax-txn-ops: 7\nmax-txn-ops:\n"
+          "watch-progress-notify-interval: 5e9\ninitial-cluster: |\n  a=HTTP://a:1,\n  b=http://b:1\n")
+          .options;
+  EXPECT_EQ(options.quota_backend_bytes, 8'000'000'000);
+  EXPECT_EQ(options.clients.max_request_bytes, 2U << 20);
+  EXPECT_EQ(options.max_txn_ops, 128U);
+  EXPECT_EQ(options.progress_interval, 5s);
+  EXPECT_EQ(options.member.initial_cluster.at(1).name, "b");
+  EXPECT_EQ(parse({"--quota-backend-bytes=-1"}).options.quota_backend_bytes, -1);
+  expect_text(refusal({"--max-txn-ops=0100"}), {"octal"});
+}
+
+TEST_F(FlagsTest, ACriticalKeyIsNeverDropped) {
+  expect_text(refusal_of_file("name: a\ndata-dir: /d\ndata-dir:\n"), {file_ + ", line 2", "data-dir would be dropped"});
+  expect_text(
+      refusal_of_file("peer-transport-security: {trusted-ca-file: a}\npeer-transport-security: {auto-tls: true}"),
+      {"peer-trusted-ca-file would be dropped"});
+  expect_text(refusal_of_file("a: &a {data-dir: /e}\ndata-dir: /d\n<<: *a\n"), {"line 2", "`<<` first"});
+  expect_text(refusal_of_file("data-dir: /d\nData-Dir: /e\n"), {"line 2", "another value", "line 1"});
+  expect_text(refusal_of_file("client-transport-security:\n  client_cert_auth: true\n"),
+              {"line 2", "to client-cert-auth"});
+  expect_text(refusal_of_file("name: a\n---\ndata-dir: /d\n"), {"line 3", "second YAML document"});
+  expect_text(refusal_of_file("client-transport-security: [a]\n"), {"must be a map"});
+  expect_text(refusal_of_file("&a {<<: *a}"), {"nested or merged"});
+  expect_text(refusal({}, {{"ETCD_MAX_CLUSTER_VERSON", "0.6"}}), {"ETCD_MAX_CLUSTER_VERSON", "max-cluster-version"});
+  for (const char* harmless : {"client_cert_auth: false", "data_dir: /e\ndata-dir: /d", "ca-file: a",
+                               "a: &a {wal-dir: /w}\n<<: *a\nwal-dir:"}) {
+    EXPECT_EQ(refusal_of_file(harmless), "accepted") << harmless;
+  }
+  EXPECT_EQ(refusal({}, {{"ETCD_CERTFILE", "of a client"}}), "accepted");
+  EXPECT_TRUE(parse_file("client-transport-security: {skip-client-san-verification: true}")
+                  .options.peers.tls.settings.check_client_address);
+}
+
+TEST_F(FlagsTest, OwnFlagsAndVariablesApplyBesideAFile) {
+  std::ofstream(file_) << "leader-priority: 3\nwal-dir: /w\n";
+  const Parsed parsed = parse({"--config-file", file_, "--ui=false", "--leader-priority=4", "--wal-dir=/x"},
+                              {{"ETCD_MAX_CLUSTER_VERSION", "0.6"}});
+  EXPECT_EQ(parsed.options.replication.max_cluster_version, 5U);
+  EXPECT_FALSE(parsed.options.has_page);
+  EXPECT_EQ(parsed.options.replication.leader_priority, 3U);
+  EXPECT_EQ(parsed.overridden, (std::vector<std::string>{"--leader-priority", "--wal-dir"}));
+  std::ofstream(file_) << "max-cluster-version: 0.7\n";
+  expect_text(refusal({"--config-file", file_, "--max-cluster-version=0.6"}), {"another value", "line 1"});
+}
+
+TEST_F(FlagsTest, AnEmptyValueIsTheDefaultOnlyWhereEtcdAllowsIt) {
+  for (const char* argument : {"--client-cert-auth=", "--election-timeout=", "--initial-cluster-state=",
+                               "--max-cluster-version=", "--consensus=", "--members-file="}) {
+    expect_text(refusal({argument}), {argument, "the value is empty"});
+  }
+  expect_text(refusal({}, {{"ETCD_MAX_CLUSTER_VERSION", ""}}), {"ETCD_MAX_CLUSTER_VERSION", "the value is empty"});
+  expect_text(refusal({"--data-dir="}, {{"ETCD_DATA_DIR", "/d"}}), {"would drop an earlier one"});
+  EXPECT_EQ(refusal({"--wal-dir=", "--host-label=", "--cors="}, {{"ETCD_CLIENT_CERT_AUTH", ""}, {"ETCD_UI", ""}}),
+            "accepted");
+  EXPECT_EQ(parse({"--log-level=debug", "--log-level="}).options.log.level, "info");
+}
+
+TEST_F(FlagsTest, TheReportHasSourcesAndNoSecrets) {
+  Options options;
+  const server::Flags flags = server::server_flags(options);
+  const std::vector<std::string> arguments{"--initial-cluster-token=private", "--wal-retention=180m", "--pre-vote=no"};
+  const server::ParsedFlags parsed = server::parse_flags(flags, arguments, {"ETCD_", {{"ETCD_NAME", "a\x1B"}}}).value();
+  const std::vector<server::Setting> own{{"ssl.keyStore.password", "private", "zoo.cfg, line 2"}};
+  expect_text(server::settings_table(flags, parsed, own),
+              {"--name=a\\x1", "  # ETCD_NAME\n", "--pre-vote=false  # command line\n", "--log-level=info  # default\n",
+               "\nssl.keyStore.password=(hidden)  # zoo.cfg, line 2\n"});
+  EXPECT_EQ(server::changed_settings(flags, parsed, own),
+            "name=a\x1B; initial-cluster-token=(hidden); pre-vote=false; ssl.keyStore.password=(hidden)");
+  EXPECT_FALSE(refusal({"--discovery-password=private"}).contains("private"));
+}
+
 TEST_F(FlagsTest, AFileThatCannotBeReadIsNamed) {
-  expect_text(refusal({"--config-file=" + ::testing::TempDir()}), {::testing::TempDir(), "is a directory"});
+  expect_text(refusal({"--config-file=" + ::testing::TempDir()}), {::testing::TempDir(), "Is a directory"});
   expect_text(refusal({"--config-file=/does/not/exist"}), {"/does/not/exist", "No such file"});
   expect_text(refusal_of_file("just words"), {file_, "must be a map"});
   expect_text(refusal_of_file("name: [a\n"), {file_, "line 2"});

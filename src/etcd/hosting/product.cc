@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "env/posix/loop.h"
 #include "etcd/files/member_folder_import.h"
 #include "etcd/files/member_folder_removal.h"
 #include "etcd/files/unsupported_hold.h"
+#include "etcd/hosting/jwt.h"
 #include "etcd/hosting/log_retention_limit.h"
 #include "etcd/hosting/service.h"
 
@@ -22,7 +24,23 @@ class EtcdProduct final : public server::Product {
     server.replication.log_catch_up_bytes = log_retention_limit(options_.quota_bytes());
     server.member.has_restored_data = has_restored_folder(server.member.data_dir);
     QUORATE_TRY(options_.auto_compaction());
-    return discover_members(options_.discovery, server.member, log);
+    const DiscoveryOptions& discovery = options_.discovery;
+    if (server.is_dry_run && !discovery.token.empty() && !discovery.endpoints.empty()) {
+      log.warn("--check does not register with the discovery service, so it does not know the other members");
+      return {};
+    }
+    return discover_members(discovery, server.member, log);
+  }
+
+  [[nodiscard]] Status check_files(const server::ServerOptions& /*server*/) const override {
+    const Result<AuthTokenOptions> tokens = parse_auth_token(options_.auth_token);
+    QUORATE_TRY(tokens);
+    if (tokens->is_jwt) {
+      const Result<std::unique_ptr<posix::EventLoop>> clock = posix::EventLoop::make();
+      QUORATE_TRY(clock);
+      QUORATE_TRY(Jwt::open(*tokens, **clock));
+    }
+    return {};
   }
 
   [[nodiscard]] std::vector<std::string> without_effect() const override {

@@ -215,7 +215,8 @@ server::Flags ranges_flags(KeySpacesSettings& both) {
           .require([&placement] { return placement.replicas >= 1 && placement.replicas <= kMaxReplicas; },
                    "must be 1 to 9"),
       server::flag("range-zone", "", "zone in which this node runs; each range's replicas are spread across zones",
-                   options.zone),
+                   options.zone)
+          .label(),
       server::flag("range-dead-after", "5m", "how long a node must be unreachable before its replicas are replaced",
                    options.dead_after)
           .require([&options] { return options.dead_after >= std::chrono::seconds(1); }, "must be at least 1s"),
@@ -232,6 +233,7 @@ server::Flags ranges_flags(KeySpacesSettings& both) {
   };
   for (server::Flag& own : flags) {
     own.description += "; Quorate only";
+    own.is_critical = own.name.ends_with("-file") || own.name.ends_with("-allowed-cn");
   }
   return flags;
 }

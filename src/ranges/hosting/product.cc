@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "net/tls/credentials.h"
 #include "ranges/hosting/flags.h"
 #include "ranges/hosting/service.h"
 
@@ -20,6 +21,13 @@ class RangesProduct final : public server::Product {
 
   [[nodiscard]] Status complete(server::ServerOptions& server, server::EventLog& /*log*/) override {
     return is_raw() ? complete_ranges_settings(*both_, server) : Status();
+  }
+
+  [[nodiscard]] Status check_files(const server::ServerOptions& /*server*/) const override {
+    if (is_wanted()) {
+      QUORATE_TRY(tls::Credentials::load(settings().tls));
+    }
+    return {};
   }
 
   [[nodiscard]] Result<std::unique_ptr<server::HostedService>> make_service(

@@ -1,120 +1,189 @@
 #include "server/config/config_file.h"
 
-#include <array>
-#include <cstring>
-#include <filesystem>
-#include <fstream>
-#include <sstream>
+#include <algorithm>
 #include <string_view>
 #include <utility>
 
 #include <yaml-cpp/yaml.h>
 
+#include "env/posix/input/text_file.h"
 #include "server/config/flag_values.h"
 
 namespace quorate::server {
 namespace {
 
-/// Keys of nested maps whose flag is not named "<prefix><key>".
-constexpr std::array<std::pair<std::string_view, std::string_view>, 6> kRenamed{{
-    {"allowed-hostname", "client-cert-allowed-hostname"},
-    {"allowed-cn", "client-cert-allowed-cn"},
-    {"peer-allowed-cn", "peer-cert-allowed-cn"},
-    {"peer-allowed-hostname", "peer-cert-allowed-hostname"},
-    {"skip-client-san-verification", "peer-skip-client-san-verification"},
-    {"peer-peer-client-cert-auth", "peer-client-cert-auth"},  // not an etcd key, but common in real files
-}};
+using NamePair = std::pair<std::string_view, std::string_view>;
 
-std::string text_of(const YAML::Node& value, const Flag* known) {
-  if (value.IsNull() || (known == nullptr && value.IsMap())) {
+/// The nested maps, each with the prefix of its keys' flags. All but the first four are inside `discovery-config`.
+constexpr NamePair kSections[] = {{"client-transport-security", ""},  {"peer-transport-security", "peer-"},
+                                  {"socket-options", "socket-"},      {"discovery-config", "discovery-"},
+                                  {"discovery-client", "discovery-"}, {"discovery-auth", "discovery-"},
+                                  {"discovery-secure", "discovery-"}};
+
+/// Keys of nested maps whose flag is not named "<prefix><key>".
+constexpr NamePair kRenamed[] = {{"allowed-hostname", "client-cert-allowed-hostname"},
+                                 {"allowed-cn", "client-cert-allowed-cn"},
+                                 {"crl-file", "client-crl-file"},
+                                 {"peer-allowed-cn", "peer-cert-allowed-cn"},
+                                 {"peer-allowed-hostname", "peer-cert-allowed-hostname"},
+                                 {"discovery-username", "discovery-user"}};
+
+struct YamlEntry {
+  YAML::Node key;
+  YAML::Node value;
+  bool is_merged = false;  ///< it came from `<<`
+};
+
+struct FileSetting {
+  Setting setting;
+  const Flag* flag = nullptr;
+  bool is_merged = false;
+  bool is_replaced = false;  ///< its key, or that of its map, is repeated later
+};
+
+/// Turns the nested maps of one file into a list. Errors are YAML::Exception, like the parser's.
+class Flattener {
+ public:
+  Flattener(std::string path, std::span<const Flag> flags) : path_(std::move(path)), flags_(flags) {}
+
+  void add_map(const YAML::Node& map, std::string_view prefix, bool is_merged, bool is_replaced) {
+    std::vector<YamlEntry> entries;
+    collect(map, is_merged, entries);
+    for (auto entry = entries.begin(); entry != entries.end(); ++entry) {
+      const std::string& key = entry->key.Scalar();
+      const auto has_key = [&key](const YamlEntry& other) { return other.key.Scalar() == key; };
+      const bool is_dropped = is_replaced || std::any_of(entry + 1, entries.end(), has_key);
+      const std::string name = flag_name(prefix, lower_case(key));
+      const auto* const section = std::ranges::find(kSections, name, &NamePair::first);
+      if (section == std::end(kSections)) {
+        const Flag* const flag = find_flag(flags_, name);
+        const std::string source = path_ + ", line " + std::to_string(entry->key.Mark().line + 1);
+        settings_.push_back({{name, text_of(*entry, flag), source}, flag, entry->is_merged, is_dropped});
+      } else if (!entry->value.IsNull()) {
+        add_map(entry->value, section->second, entry->is_merged, is_dropped);
+      }
+    }
+  }
+
+  [[nodiscard]] const std::vector<FileSetting>& settings() const { return settings_; }
+
+ private:
+  static constexpr int kMaxMaps = 1000;  // an anchor may contain itself
+
+  void collect(const YAML::Node& map, bool is_merged, std::vector<YamlEntry>& entries) {
+    if (!map.IsMap()) {
+      throw YAML::Exception(map.Mark(), "must be a map of flag names to values, as in `name: n1`");
+    }
+    if (++maps_ > kMaxMaps) {
+      throw YAML::Exception(map.Mark(), "more than " + std::to_string(kMaxMaps) + " maps are nested or merged");
+    }
+    for (const auto& item : map) {
+      if (item.first.Scalar() != "<<") {
+        entries.push_back({item.first, item.second, is_merged});
+      } else if (item.second.IsSequence()) {
+        for (std::size_t i = item.second.size(); i > 0; --i) {  // the first map takes precedence
+          collect(item.second[i - 1], true, entries);
+        }
+      } else {
+        collect(item.second, true, entries);
+      }
+    }
+  }
+
+  /// Real files often repeat the prefix, as in `peer-transport-security: {peer-client-cert-auth: true}`.
+  static std::string flag_name(std::string_view prefix, const std::string& key) {
+    const std::string name = key.starts_with(prefix) ? key : std::string(prefix) + key;
+    const auto* const renamed = std::ranges::find(kRenamed, name, &NamePair::first);
+    return renamed == std::end(kRenamed) ? name : std::string(renamed->second);
+  }
+
+  static std::string text_of(const YamlEntry& entry, const Flag* flag) {
+    const YAML::Node& value = entry.value;
+    std::vector<std::string> items;
+    const auto add = [&](const YAML::Node& item) {
+      if (item.IsScalar()) {
+        items.push_back(item.Scalar());
+      } else if (flag != nullptr && !item.IsNull()) {
+        throw YAML::Exception(entry.key.Mark(), entry.key.Scalar() + " must be a value or a list of values");
+      }
+    };
+    if (value.IsSequence()) {
+      std::for_each(value.begin(), value.end(), add);
+    } else {
+      add(value);
+    }
+    const std::string text = join(items, ",");
+    const bool is_duration = flag != nullptr && flag->type == FlagType::duration;
+    const std::optional<std::uint64_t> nanoseconds = is_duration ? parse_whole_number(text) : std::nullopt;
+    const bool may_be_octal = text.starts_with('0') && is_whole_number(text);
+    return nanoseconds && !may_be_octal ? std::to_string(*nanoseconds) + "ns" : text;
+  }
+
+  const std::string path_;
+  const std::span<const Flag> flags_;
+  std::vector<FileSetting> settings_;
+  int maps_ = 0;
+};
+
+/// Fails if a reader of the file would expect `one` to be in force, and it is not.
+Status check_in_force(const FileSetting& one, const std::vector<FileSetting>& all) {
+  const Setting& setting = one.setting;
+  if (one.flag == nullptr || setting.value.empty()) {
     return {};
   }
-  if (value.IsSequence()) {
-    std::string joined;
-    for (const YAML::Node& item : value) {
-      if (known == nullptr && !item.IsScalar()) {
-        return {};
-      }
-      joined += (joined.empty() ? "" : ",") + item.as<std::string>();
-    }
-    return joined;
+  const auto winner = std::ranges::find_if(all, [&one](const FileSetting& other) {
+    return other.flag == one.flag && !other.is_replaced && !other.setting.value.empty();
+  });
+  if (winner != all.end() && winner->setting.value == setting.value) {
+    return {};
   }
-  auto text = value.as<std::string>();
-  const bool is_nanoseconds = known != nullptr && known->type == FlagType::duration && is_whole_number(text);
-  return is_nanoseconds ? text + "ns" : text;
-}
-
-/// Flattens the map `discovery-config` into --discovery-* settings. The map has this form:
-/// {token: T, client: {endpoints: [...], request-timeout: ..., secure: {...}, auth: {...}}}
-void add_discovery(std::vector<FileSetting>& settings, std::span<const Flag> flags, const YAML::Node& value) {
-  if (!value.IsMap()) {
-    return;
+  if (!one.is_replaced) {
+    return fail(ErrorCode::invalid,
+                setting.source + ": " + setting.name + " has another value in " + winner->setting.source,
+                "keep one of them");
   }
-  for (const auto& item : value) {
-    const auto key = item.first.as<std::string>();
-    const bool is_map = item.second.IsMap();
-    const bool is_section = key == "client" || key == "auth" || key == "secure";
-    if (is_map && is_section) {
-      add_discovery(settings, flags, item.second);
-    } else {
-      const std::string flag = "discovery-" + (key == "username" ? "user" : key);
-      settings.push_back({flag, text_of(item.second, find_flag(flags, flag))});
-    }
+  const bool is_overridden_on_purpose = one.is_merged || (winner != all.end() && !winner->is_merged);
+  if (one.flag->is_critical && !is_overridden_on_purpose && !is_default(*one.flag, setting.value)) {
+    return fail(
+        ErrorCode::invalid,
+        setting.source + ": " + setting.name + " would be dropped, because its key or its map is repeated later",
+        "write each key once, and `<<` first in its map");
   }
-}
-
-/// Adds one key of the file, or several if its value is a map.
-void add(std::vector<FileSetting>& settings, std::span<const Flag> flags, const std::string& key,
-         const YAML::Node& value) {
-  static constexpr std::array<std::pair<std::string_view, std::string_view>, 3> kMaps{
-      {{"client-transport-security", ""}, {"peer-transport-security", "peer-"}, {"socket-options", "socket-"}}};
-  if (key == "discovery-config") {
-    add_discovery(settings, flags, value);
-    return;
-  }
-  for (const auto& [map, prefix] : kMaps) {
-    if (key == map && value.IsMap()) {
-      for (const auto& item : value) {
-        std::string flag = std::string(prefix) + item.first.as<std::string>();
-        for (const auto& [from, to] : kRenamed) {
-          flag = flag == from ? to : flag;
-        }
-        settings.push_back({flag, text_of(item.second, find_flag(flags, flag))});
-      }
-      return;
-    }
-    if (key == map && value.IsNull()) {
-      return;
-    }
-  }
-  settings.push_back({key, text_of(value, find_flag(flags, key))});
+  return {};
 }
 
 }  // namespace
 
-Result<std::vector<FileSetting>> read_config_file(const std::string& path, std::span<const Flag> flags) {
-  const std::string what = format_flag("config-file", path) + ": ";
-  std::error_code ignored;
-  if (std::filesystem::is_directory(path, ignored)) {
-    return fail(ErrorCode::invalid, what + "is a directory, not a file");
+Result<std::vector<Setting>> read_config_file(const std::string& path, std::span<const Flag> flags) {
+  const Result<std::string> text = posix::read_text_file(path);
+  if (!text) {
+    return fail(ErrorCode::invalid, format_flag("config-file", path) + ": " + text.error().text);
   }
-  std::ifstream file(path, std::ios::binary);
-  if (!file) {
-    return fail(ErrorCode::invalid, what + std::strerror(errno));
-  }
-  std::ostringstream text;
-  text << file.rdbuf();
-  std::vector<FileSetting> settings;
+  Flattener file(path, flags);
   try {
-    const YAML::Node all = YAML::Load(text.str());
-    if (!all.IsMap()) {
-      return fail(ErrorCode::invalid, what + "must be a map of flag names to values, as in `name: n1`");
-    }
-    for (const auto& item : all) {
-      add(settings, flags, item.first.as<std::string>(), item.second);
+    std::vector<YAML::Node> documents = YAML::LoadAll(*text);
+    documents.resize(std::max<std::size_t>(documents.size(), 1));
+    file.add_map(documents.front(), "", false, false);
+    const auto second =
+        std::find_if(documents.begin() + 1, documents.end(), [](const auto& one) { return one.IsMap(); });
+    if (second != documents.end()) {
+      throw YAML::Exception(second->Mark(),
+                            "the settings of a second YAML document would be ignored; remove its `---`");
     }
   } catch (const YAML::Exception& error) {
-    return fail(ErrorCode::invalid, what + error.what());
+    const std::string line = error.mark.is_null() ? "" : ", line " + std::to_string(error.mark.line + 1);
+    return fail(ErrorCode::invalid, path + line + ": " + error.msg);
+  }
+  std::vector<Setting> settings;
+  for (const FileSetting& one : file.settings()) {
+    QUORATE_TRY(check_in_force(one, file.settings()));
+    const auto has_value = [&one](const FileSetting& other) {
+      return other.setting.name == one.setting.name && !other.is_replaced && !other.setting.value.empty();
+    };
+    // An empty key in another spelling replaces nothing.
+    if (!one.is_replaced && (!one.setting.value.empty() || std::ranges::none_of(file.settings(), has_value))) {
+      settings.push_back(one.setting);
+    }
   }
   return settings;
 }

@@ -1,6 +1,7 @@
 #include "server/config/flag.h"
 
 #include <algorithm>
+#include <cctype>
 #include <numeric>
 
 namespace quorate::server {
@@ -31,7 +32,7 @@ Flag Flag::one_of(std::vector<std::string> values, std::string expected) && {
 
 Flag Flag::at_least_one() && {
   set = [read = std::move(set)](std::string_view own, std::string_view value) {
-    return parse_number(value) == 0U ? bad_value(own, value, "must be at least 1") : read(own, value);
+    return parse_size(value) == 0U ? bad_value(own, value, "must be at least 1") : read(own, value);
   };
   return std::move(*this);
 }
@@ -65,18 +66,25 @@ Status read_value(std::string_view flag, std::string_view value, std::vector<Url
   return {};
 }
 
-std::unexpected<Error> bad_number(std::string_view flag, std::string_view value, std::uint64_t max) {
-  if (is_whole_number(value)) {
+Result<std::uint64_t> read_magnitude(std::string_view flag, std::string_view value, std::size_t sign_bytes,
+                                     std::uint64_t max) {
+  const std::string_view digits = value.substr(sign_bytes);
+  const bool is_size = flag.contains("-bytes");
+  const std::optional<std::uint64_t> number = is_size ? parse_size(digits) : parse_whole_number(digits);
+  if (number ? *number > max : is_whole_number(digits)) {
     return bad_value(flag, value, "must be at most " + std::to_string(max));
   }
-  const bool is_time = flag == "heartbeat-interval" || flag == "election-timeout";
-  std::string unit;
-  if (is_time) {
-    unit = " of milliseconds";
-  } else if (flag.ends_with("-bytes")) {
-    unit = " of bytes";
+  if (!number) {
+    const bool is_time = flag == "heartbeat-interval" || flag == "election-timeout";
+    const std::string unit = is_time ? " of milliseconds" : "";
+    return bad_value(flag, value, "must be a whole number" + (is_size ? " of bytes, or a size such as 8GiB" : unit));
   }
-  return bad_value(flag, value, "must be a whole number" + unit);
+  const bool may_be_octal =
+      digits.starts_with('0') && digits.find_first_not_of("0123456789_") == std::string_view::npos;
+  if (may_be_octal && *number > 7) {
+    return bad_value(flag, value, "a leading zero is ambiguous, because etcd reads the number as octal; remove it");
+  }
+  return *number;
 }
 
 const Flag* find_flag(std::span<const Flag> flags, std::string_view name) {
@@ -107,9 +115,19 @@ bool is_default(const Flag& flag, std::string_view value) {
   switch (flag.type) {
     case FlagType::boolean: return parse_bool(value) == parse_bool(flag.default_text);
     case FlagType::duration: return parse_duration(value) == parse_duration(flag.default_text);
+    case FlagType::number:
     case FlagType::text: break;
   }
   return false;
+}
+
+bool is_misspelling(std::string_view written, std::string_view name) {
+  const auto letters_of = [](std::string_view text) {
+    std::string letters = lower_case(text);
+    std::erase_if(letters, [](unsigned char c) { return std::isalnum(c) == 0; });
+    return letters;
+  };
+  return edit_distance(letters_of(written), letters_of(name)) <= 1;
 }
 
 std::size_t edit_distance(std::string_view a, std::string_view b) {

@@ -2,20 +2,16 @@
 
 #include <algorithm>
 #include <cctype>
+#include <filesystem>
 #include <utility>
 
 #include "server/config/config_file.h"
+#include "server/config/inherited_flags.h"
 
 namespace quorate::server {
 namespace {
 
 constexpr std::string_view kFileFlag = "config-file";
-
-struct Setting {
-  std::string name;
-  std::string value;
-  std::string source{};  ///< the prefix of errors about this setting; empty for the command line
-};
 
 /// The flag for an environment variable. Empty if the variable's name has lower-case letters or hyphens.
 std::string flag_of(const EnvironmentVariables& variables, std::string_view variable) {
@@ -32,23 +28,89 @@ std::unexpected<Error> unknown_flag(std::string_view name, std::span<const Flag>
                                       " (see `quorate serve --help-all` for all flags)");
 }
 
-Status apply_setting(const Setting& setting, std::span<const Flag> flags, ParsedFlags& parsed) {
-  const Flag* const flag = find_flag(flags, setting.name);
-  if (flag == nullptr) {
-    return unknown_flag(setting.name, flags);
-  }
-  if (setting.value.empty() || (flag->effect != FlagEffect::supported && is_default(*flag, setting.value))) {
-    return {};
-  }
-  if (flag->effect == FlagEffect::no_effect) {
-    parsed.without_effect.push_back(format_flag(setting.name, setting.value) + " (" + flag->description + ")");
-    return {};
-  }
-  return flag->effect == FlagEffect::supported ? flag->set(flag->name, setting.value)
-                                               : bad_value(setting.name, setting.value, flag->description);
+/// An error about `setting`, with its source in front.
+std::unexpected<Error> refuse_setting(const Setting& setting, const Error& error) {
+  return std::unexpected(setting.source == kCommandLine ? error : error.with_context(setting.source));
 }
 
-bool is_help_flag(std::string_view name) { return name == "help" || name == "h" || name == "help-all"; }
+std::unexpected<Error> refuse_value(const Setting& setting, std::string_view reason) {
+  return refuse_setting(setting, bad_value(setting.name, shown_value(setting), reason).error());
+}
+
+/// etcd ignores empty variables and keys. On its command line, only text may be empty.
+bool may_be_empty(const Flag& flag, const Setting& setting) {
+  const bool is_argument = setting.source == kCommandLine;
+  if (!is_inherited(flag)) {
+    return flag.is_label || (!is_argument && !flag.is_critical);
+  }
+  const bool is_free_text = flag.type == FlagType::text && (!flag.is_critical || flag.choices.empty());
+  return !is_argument || is_free_text || flag.effect != FlagEffect::supported;
+}
+
+/// Removes the line breaks that a YAML block or a file with CRLF leaves in a value. etcd keeps them, even in the name
+/// of a directory that it creates, so a path that exists is left alone.
+std::string without_line_breaks(const std::string& value) {
+  if (std::error_code ignored;
+      value.find_first_of("\r\n") == std::string::npos || std::filesystem::exists(value, ignored)) {
+    return value;
+  }
+  std::string line(trim(value, " \t\r\n"));
+  std::ranges::replace(line, '\n', ' ');
+  return line;
+}
+
+/// Removes the empty settings from `settings`, and the earlier ones that they reset to the default.
+Result<std::vector<Setting>> without_empty(std::vector<Setting> settings, std::span<const Flag> flags) {
+  std::vector<Setting> kept;
+  for (Setting& setting : settings) {
+    setting.value = without_line_breaks(setting.value);
+    if (!setting.value.empty()) {
+      kept.push_back(std::move(setting));
+      continue;
+    }
+    const Flag& flag = *find_flag(flags, setting.name);
+    if (!may_be_empty(flag, setting)) {
+      return refuse_value(setting, "the value is empty; give one, or omit the setting");
+    }
+    const auto is_reset = [&](const Setting& earlier) {
+      return setting.source == kCommandLine && find_flag(flags, earlier.name) == &flag;
+    };
+    if (flag.is_critical && std::ranges::any_of(kept, is_reset)) {
+      return refuse_value(setting, "the empty value would drop an earlier one; give the flag once");
+    }
+    std::erase_if(kept, is_reset);
+  }
+  return kept;
+}
+
+Status apply_setting(const Setting& setting, std::span<const Flag> flags, ParsedFlags& parsed) {
+  const Flag& flag = *find_flag(flags, setting.name);
+  if (flag.effect != FlagEffect::supported && is_default(flag, setting.value)) {
+    return {};
+  }
+  if (flag.effect == FlagEffect::no_effect) {
+    parsed.without_effect.push_back(format_flag(setting.name, setting.value) + " (" + flag.description + ")");
+    return {};
+  }
+  if (flag.effect == FlagEffect::refused) {
+    return refuse_value(setting, flag.description);
+  }
+  const std::vector<Setting> before = flag.is_preset ? effective_settings(flags, parsed) : std::vector<Setting>();
+  if (const Status set = flag.set(flag.name, setting.value); !set) {
+    return refuse_setting(setting, set.error());
+  }
+  for (const Setting& earlier : before) {
+    const Flag& other = *find_flag(flags, earlier.name);
+    if (const std::string now = other.get ? other.get() : ""; !now.empty() && now != earlier.value) {
+      parsed.given[other.name] = {other.name, now, setting.value};
+    }
+  }
+  parsed.given[flag.name] = setting;
+  return {};
+}
+
+/// True for the flags that select what the command does, and take no value.
+bool is_action(std::string_view name) { return name == "help" || name == "h" || name == "help-all" || name == "check"; }
 
 /// Maps the alias --protocol to --consensus. The alias has no environment variable, because existing scripts set
 /// ETCD_PROTOCOL for another purpose, to values such as "https".
@@ -64,58 +126,100 @@ Result<std::vector<Setting>> split_arguments(std::span<const std::string> argume
     }
     word.remove_prefix(word.starts_with("--") ? 2 : 1);
     const std::size_t equals = word.find('=');
+    Setting argument{std::string(usual_word(word.substr(0, equals))), "true", std::string(kCommandLine)};
+    const Flag* const flag = find_flag(flags, argument.name);
+    if (flag == nullptr && argument.name != kFileFlag && !is_action(argument.name)) {
+      return unknown_flag(argument.name, flags);
+    }
     if (equals != std::string_view::npos) {
-      given.push_back({std::string(usual_word(word.substr(0, equals))), std::string(word.substr(equals + 1))});
-      continue;
-    }
-    word = usual_word(word);
-    Setting argument{std::string(word), "true"};
-    const Flag* const flag = find_flag(flags, word);
-    if (flag == nullptr && word != kFileFlag && !is_help_flag(word)) {
-      return unknown_flag(word, flags);
-    }
-    if (!is_help_flag(word) && (flag == nullptr || flag->type != FlagType::boolean)) {
+      argument.value = word.substr(equals + 1);
+    } else if (!is_action(argument.name) && (flag == nullptr || flag->type != FlagType::boolean)) {
       if (i + 1 == arguments.size()) {
         return fail(ErrorCode::invalid, "--" + argument.name + " needs a value");
       }
       argument.value = arguments[++i];
+    }
+    if (is_action(argument.name) && equals != std::string_view::npos) {
+      return fail(ErrorCode::invalid, "--" + argument.name + " takes no value");
     }
     given.push_back(std::move(argument));
   }
   return given;
 }
 
-Result<std::vector<Setting>> settings_of_file(const std::string& path, std::span<const Flag> flags,
-                                              ParsedFlags& parsed) {
-  const Result<std::vector<FileSetting>> in_file = read_config_file(path, flags);
-  QUORATE_TRY(in_file);
-  std::vector<Setting> settings;
-  for (const FileSetting& setting : *in_file) {
-    if (find_flag(flags, setting.flag) != nullptr) {
-      settings.push_back({setting.flag, setting.value, format_flag(kFileFlag, path) + ": "});
-    } else {
-      const Flag* const near = nearest_flag(flags, setting.flag);
-      parsed.unknown_keys.push_back(setting.flag + (near == nullptr ? "" : " (did you mean " + near->name + "?)"));
+/// Fails if the unknown key or variable `unknown` was meant to be a critical setting that `settings` lack. Clients have
+/// variables such as ETCD_CERTFILE, so a variable is never taken for one of etcd's flags.
+Status check_unknown(const Setting& unknown, bool is_variable, const std::vector<Setting>& settings,
+                     std::span<const Flag> flags) {
+  for (const Flag& flag : flags) {
+    const auto sets_flag = [&](const Setting& one) {
+      return find_flag(flags, one.name) == &flag && !one.value.empty();
+    };
+    const bool is_meant =
+        flag.is_critical && !(is_variable && is_inherited(flag)) && is_misspelling(unknown.name, flag.name);
+    if (is_meant && !unknown.value.empty() && !is_default(flag, unknown.value) &&
+        std::ranges::none_of(settings, sets_flag)) {
+      return fail(ErrorCode::invalid, unknown.source + ": there is no setting " + unknown.name,
+                  "correct it to " + flag.name + ", or remove it");
     }
+  }
+  return {};
+}
+
+/// Returns the settings from environment variables that no command-line argument overrides, followed by `arguments`.
+Result<std::vector<Setting>> with_variables(const std::vector<Setting>& arguments,
+                                            const EnvironmentVariables& variables, std::span<const Flag> flags,
+                                            ParsedFlags& parsed) {
+  std::vector<Setting> settings;
+  std::vector<Setting> unknown;
+  for (const auto& [variable, value] : variables.values) {
+    const std::string name = flag_of(variables, variable);
+    const Flag* const flag = find_flag(flags, name);
+    // An empty argument resets the variable in without_empty().
+    const auto overrules = [&](const Setting& argument) {
+      return find_flag(flags, argument.name) == flag && !argument.value.empty();
+    };
+    if (flag == nullptr && name != kFileFlag) {
+      parsed.unknown_variables.push_back(variable);
+      unknown.push_back({variable.substr(variables.prefix.size()), value, variable});
+    } else if (flag != nullptr && std::ranges::none_of(arguments, overrules)) {
+      settings.push_back({name, value, variable});
+    }
+  }
+  settings.insert(settings.end(), arguments.begin(), arguments.end());
+  for (const Setting& variable : unknown) {
+    QUORATE_TRY(check_unknown(variable, true, settings, flags));
   }
   return settings;
 }
 
-/// Returns the settings from environment variables that no command-line argument overrides, followed by `arguments`.
-std::vector<Setting> with_variables(const std::vector<Setting>& arguments, const EnvironmentVariables& variables,
-                                    std::span<const Flag> flags, ParsedFlags& parsed) {
+/// Returns the file's settings, and those of `outside` that apply beside it.
+Result<std::vector<Setting>> with_file(const std::vector<Setting>& outside, const std::string& path,
+                                       std::span<const Flag> flags, ParsedFlags& parsed) {
+  const Result<std::vector<Setting>> in_file = read_config_file(path, flags);
+  QUORATE_TRY(in_file);
   std::vector<Setting> settings;
-  for (const auto& [variable, value] : variables.values) {
-    const std::string name = flag_of(variables, variable);
-    const Flag* const flag = find_flag(flags, name);
-    const auto overrules = [&](const Setting& argument) { return find_flag(flags, argument.name) == flag; };
-    if (flag == nullptr && name != kFileFlag) {
-      parsed.unknown_variables.push_back(variable);
-    } else if (flag != nullptr && std::ranges::none_of(arguments, overrules)) {
-      settings.push_back({name, value, variable + ": "});
+  for (const Setting& setting : *in_file) {
+    if (find_flag(flags, setting.name) != nullptr) {
+      settings.push_back(setting);
+      continue;
+    }
+    QUORATE_TRY(check_unknown(setting, false, *in_file, flags));
+    const Flag* const near = nearest_flag(flags, setting.name);
+    parsed.unknown_keys.push_back(setting.name + (near == nullptr ? "" : " (did you mean " + near->name + "?)"));
+  }
+  for (const Setting& setting : outside) {
+    const Flag& flag = *find_flag(flags, setting.name);
+    const auto key = std::ranges::find_if(
+        *in_file, [&](const Setting& one) { return find_flag(flags, one.name) == &flag && !one.value.empty(); });
+    if (!is_inherited(flag) && key == in_file->end()) {
+      settings.push_back(setting);
+    } else if (!is_inherited(flag) && flag.is_critical && key->value != setting.value) {
+      return refuse_value(setting, "it has another value in " + key->source + "; keep one of them");
+    } else {
+      parsed.overridden.push_back(setting.source == kCommandLine ? "--" + setting.name : setting.source);
     }
   }
-  settings.insert(settings.end(), arguments.begin(), arguments.end());
   return settings;
 }
 
@@ -143,36 +247,41 @@ Result<ParsedFlags> parse_flags(std::span<const Flag> flags, std::span<const std
   for (const Setting& argument : *settings) {
     parsed.help = parsed.help || argument.name == "help" || argument.name == "h";
     parsed.help_all = parsed.help_all || argument.name == "help-all";
-    file = argument.name == kFileFlag ? argument.value : file;
+    parsed.check = parsed.check || argument.name == "check";
+    file = argument.name == kFileFlag && !argument.value.empty() ? argument.value : file;
   }
   if (parsed.help || parsed.help_all) {
     return parsed;
   }
-  std::erase_if(*settings, [](const Setting& argument) { return argument.name == kFileFlag; });
-  if (file.empty()) {
-    settings = with_variables(*settings, variables, flags, parsed);
-  } else {
-    for (const Setting& argument : *settings) {
-      parsed.overridden.push_back("--" + argument.name);
-    }
-    for (const auto& [variable, value] : variables.values) {
-      if (find_flag(flags, flag_of(variables, variable)) != nullptr) {
-        parsed.overridden.push_back(variable);
-      }
-    }
-    settings = settings_of_file(file, flags, parsed);
-    QUORATE_TRY(settings);
+  std::erase_if(*settings,
+                [](const Setting& argument) { return argument.name == kFileFlag || is_action(argument.name); });
+  settings = with_variables(*settings, variables, flags, parsed);
+  if (settings && !file.empty()) {
+    settings = with_file(*settings, without_line_breaks(file), flags, parsed);
   }
-  std::ranges::stable_partition(*settings, [flags](const Setting& setting) {
-    const Flag* const flag = find_flag(flags, setting.name);
-    return flag != nullptr && flag->is_preset;
-  });
+  QUORATE_TRY(settings);
+  settings = without_empty(*settings, flags);
+  QUORATE_TRY(settings);
+  std::ranges::stable_partition(*settings,
+                                [flags](const Setting& one) { return find_flag(flags, one.name)->is_preset; });
   for (const Setting& setting : *settings) {
-    if (const Status applied = apply_setting(setting, flags, parsed); !applied) {
-      return fail(applied.error().code, setting.source + applied.error().text);
-    }
+    QUORATE_TRY(apply_setting(setting, flags, parsed));
   }
   return parsed;
+}
+
+std::vector<Setting> effective_settings(std::span<const Flag> flags, const ParsedFlags& parsed) {
+  std::vector<Setting> settings;
+  for (const Flag& flag : flags) {
+    if (flag.effect != FlagEffect::supported) {
+      continue;
+    }
+    const auto given = parsed.given.find(flag.name);
+    Setting setting = given == parsed.given.end() ? Setting{"", flag.default_text, ""} : given->second;
+    const std::string value = flag.get ? flag.get() : "";
+    settings.push_back({flag.name, value.empty() ? setting.value : value, std::move(setting.source)});
+  }
+  return settings;
 }
 
 std::string short_help(std::span<const Flag> flags) {
@@ -184,7 +293,8 @@ std::string short_help(std::span<const Flag> flags) {
       help += line + flag.description + "\n";
     }
   }
-  return help + "\n  --help-all                     list all flags with their defaults\n";
+  return help + "  --check                        " + std::string(kCheckHelp) +
+         "\n  --help-all                     list all flags with their defaults\n";
 }
 
 std::string long_help(std::span<const Flag> flags) {
@@ -198,8 +308,8 @@ std::string long_help(std::span<const Flag> flags) {
     }
     return lines.empty() ? lines : head + lines;
   };
-  return part(FlagEffect::supported, "") +
-         "--config-file\n    path to a YAML configuration file; if set, all other flags and variables are ignored\n" +
+  return part(FlagEffect::supported, "") + "--config-file\n    " + std::string(kConfigFileHelp) + "\n--check\n    " +
+         std::string(kCheckHelp) + "\n" +
          part(FlagEffect::no_effect, "\nAccepted but ignored, because they only tune etcd internals:\n\n") +
          part(FlagEffect::refused,
               "\nRejected at startup, because ignoring them would put security or data at risk:\n\n");

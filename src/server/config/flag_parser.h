@@ -1,8 +1,12 @@
 #pragma once
-// Sets options from the command line, environment variables and the configuration file, following etcd's rules. The
-// command line overrides the environment. With --config-file (or its variable), all other flags and variables are
-// ignored. A flag, its variable and its key in the file are equivalent. An empty value means the default. Unknown
-// variables and keys are ignored with a warning.
+// Gathers the command line, environment variables and the configuration file into one table of settings, and applies
+// it.
+//
+// Invariants:
+//   1. A flag, its variable and its key in the file are equivalent. The command line overrides the environment.
+//   2. The file overrides both. Beside it, etcd's flags and variables are ignored, as in etcd. Quorate's own are not.
+//   3. A critical setting (Flag::is_critical) is otherwise obeyed or refused, also if it is misspelled.
+//   4. An empty value selects the default only where etcd allows that, or where nothing critical depends on it.
 
 #include <map>
 #include <span>
@@ -12,6 +16,7 @@
 
 #include "base/result.h"
 #include "server/config/flag.h"
+#include "server/config/setting.h"
 
 namespace quorate::server {
 
@@ -27,6 +32,9 @@ struct EnvironmentVariables {
 struct ParsedFlags {
   bool help = false;
   bool help_all = false;
+  bool check = false;
+  /// The settings that were given, by the flag's name. A preset is the source of the options that it has changed.
+  std::map<std::string, Setting, std::less<>> given;
 
   // Notes for the operator. Each list becomes at most one warning.
 
@@ -41,6 +49,13 @@ struct ParsedFlags {
 /// Calls the setters of `flags`. `arguments` excludes the program name and the subcommand.
 [[nodiscard]] Result<ParsedFlags> parse_flags(std::span<const Flag> flags, std::span<const std::string> arguments,
                                               const EnvironmentVariables& variables = {});
+
+/// Each supported flag with the value that its option has now. The source is empty if the flag was not given.
+[[nodiscard]] std::vector<Setting> effective_settings(std::span<const Flag> flags, const ParsedFlags& parsed);
+
+inline constexpr std::string_view kConfigFileHelp =
+    "path to a YAML configuration file; if set, etcd's other flags and variables are ignored";
+inline constexpr std::string_view kCheckHelp = "print the settings and what a start would do; change nothing";
 
 /// One line for each common flag.
 [[nodiscard]] std::string short_help(std::span<const Flag> flags);

@@ -162,6 +162,7 @@ struct ServerOptions {
   LogOptions log;
   std::uint64_t memory_limit_bytes = 0;  ///< complete_options() replaces 0 with the cgroup's limit, if there is one
   std::string host_label;                ///< see node::NodeOptions
+  bool is_dry_run = false;               ///< --check: nothing may be changed, on this machine or on another
 };
 
 /// These functions fill in values that depend on other flags, and check that the flags are consistent. An error names

@@ -28,8 +28,9 @@ Status read_entry_skip(std::string_view value, std::optional<EntrySkip>& skip) {
 
 Flag::Setter set_quorum_size(std::optional<std::uint32_t>& size) {
   return [&size](std::string_view flag, std::string_view value) {
-    size = parse_number<std::uint32_t>(value);
-    return size ? Status() : bad_value(flag, value, "must be a number of members, or 0 for a majority");
+    return read_value(flag, value, size.emplace())
+               ? Status()
+               : bad_value(flag, value, "must be a number of members, or 0 for a majority");
   };
 }
 
@@ -38,6 +39,7 @@ Flag::Setter set_cors(std::vector<std::string>& origins) {
   return [&origins](std::string_view flag, std::string_view value) -> Status {
     QUORATE_TRY(read_value(flag, value, origins));
     for (std::string& origin : origins) {
+      origin = lower_case(origin);
       const bool is_http = origin.starts_with("http://");
       const std::string_view address = env::without_scheme(origin);
       const bool has_other_scheme = !is_http && !origin.starts_with("https://");
@@ -53,11 +55,22 @@ Flag::Setter set_cors(std::vector<std::string>& origins) {
   };
 }
 
+Flag::Setter set_endpoints(std::vector<std::string>& endpoints) {
+  return [&endpoints](std::string_view flag, std::string_view value) -> Status {
+    QUORATE_TRY(read_value(flag, value, endpoints));
+    for (std::string& endpoint : endpoints) {
+      const std::string scheme = lower_case(env::scheme_of(endpoint));
+      endpoint.replace(0, scheme.size(), scheme);
+    }
+    return {};
+  };
+}
+
 Flag::Setter set_thread_count(std::optional<std::uint32_t>& count) {
   return [&count](std::string_view flag, std::string_view value) {
     constexpr std::uint32_t kMaxThreads = 64;
-    count = parse_number<std::uint32_t>(value);
-    return value == "auto" || (count && *count <= kMaxThreads)
+    count.reset();
+    return value == "auto" || (read_value(flag, value, count.emplace()) && *count <= kMaxThreads)
                ? Status()
                : bad_value(flag, value, "must be auto, or a number from 0 to " + std::to_string(kMaxThreads));
   };
@@ -106,7 +119,8 @@ Flags port_flags(ClientOptions& clients, PeerOptions& peers) {
       flag("host-whitelist", "*",
            "comma-separated host names accepted in the Host header of non-TLS HTTP requests; protects against DNS "
            "rebinding",
-           clients.host_whitelist),
+           clients.host_whitelist)
+          .critical(),
       Flag{"cors", "", "comma-separated origins allowed by CORS, such as https://ui.example.com; `*` allows any origin",
            set_cors(clients.cors)},
   };
@@ -133,7 +147,7 @@ Flags tls_flags(TlsOptions& clients, TlsOptions& peers) {
       return value == "TLS1.2" || value == "TLS1.3" ? Status() : bad_value(flag, value, "must be TLS1.2 or TLS1.3");
     };
   };
-  return {
+  Flags flags = {
       flag("cert-file", "", "TLS certificate for https client URLs (PEM); reloaded automatically when the file changes",
            client.cert_file),
       flag("key-file", "", "private key for --cert-file", client.key_file),
@@ -177,6 +191,10 @@ Flags tls_flags(TlsOptions& clients, TlsOptions& peers) {
       Flag{"tls-max-version", "", "maximum TLS version: TLS1.2 or TLS1.3",
            set_version(client.max_version, peer.max_version)},
   };
+  for (Flag& one : flags) {
+    one.is_critical = true;
+  }
+  return flags;
 }
 
 Flags replication_flags(ReplicationOptions& options) {
@@ -192,7 +210,8 @@ Flags replication_flags(ReplicationOptions& options) {
       flag("heartbeat-interval", "100", "interval between leader heartbeats, in milliseconds", options.heartbeat_ms)
           .common(),
       Flag{"election-timeout", "1000", "election timeout in milliseconds; if not set, it adapts between 250 and 1000",
-           set_election_timeout}
+           set_election_timeout, FlagType::number}
+          .shown_by([&options] { return value_text(options.election_ms); })
           .common(),
       flag("pre-vote", "true", "run a pre-vote round before starting an election", options.pre_vote),
       flag("strict-reconfig-check", "true", "reject membership changes that could cause quorum loss",
@@ -264,7 +283,8 @@ Flags log_flags(LogOptions& options) {
            set_rotation},
       flag("audit-log-output", "",
            "record changes, backups, logins and denied requests in this file, or on stdout or stderr; Quorate only",
-           options.audit.output),
+           options.audit.output)
+          .critical(),
       flag("audit-log-max-megabytes", "100", "size at which the audit log file is rotated; Quorate only",
            options.audit.rotation.max_megabytes)
           .at_least_one(),
@@ -283,10 +303,12 @@ Flag max_cluster_version_flag(Version& limit) {
     limit = *version;
     return {};
   };
-  return {"max-cluster-version", "",
-          "keep the cluster's data formats at this release, such as 0.6, so that an upgrade can be rolled back; "
-          "Quorate only",
-          set};
+  return Flag{"max-cluster-version", "",
+              "keep the cluster's data formats at this release, such as 0.6, so that an upgrade can be rolled back; "
+              "Quorate only",
+              set}
+      .critical()
+      .shown_by([&limit] { return limit == 0 ? std::string() : release_of(limit); });
 }
 
 }  // namespace
@@ -316,16 +338,23 @@ Flags member_flags(MemberOptions& options) {
     options.initial_cluster = std::move(*members);
     return {};
   };
+  const auto get_members = [&options] {
+    return join(options.initial_cluster, ",", [](const InitialMember& member) {
+      return join(member.peer_urls, ",", [&member](const Url& url) { return member.name + "=" + url.text(); });
+    });
+  };
   return {
       flag("name", "default", "name of this member, as listed in --initial-cluster", options.name).common(),
-      flag("data-dir", "<name>.quorate", "path to the data directory", options.data_dir).common(),
+      flag("data-dir", "<name>.quorate", "path to the data directory", options.data_dir).common().critical(),
       flag("wal-dir", "",
            "path to a dedicated WAL directory, ideally on a separate disk; by default the WAL is in --data-dir",
-           options.wal_dir),
+           options.wal_dir)
+          .critical(),
       flag("initial-advertise-peer-urls", "http://localhost:2380",
            "peer URLs to advertise; the other members must be able to reach them", options.advertise_peer_urls)
           .common(),
       Flag{"initial-cluster", "<name>=<peer url>", "initial members for bootstrapping: name=url,name=url", set_members}
+          .shown_by(get_members)
           .common(),
       flag("initial-cluster-token", "etcd-cluster",
            "unique token for the cluster; cluster and member IDs are derived from it", options.initial_cluster_token)
@@ -335,16 +364,19 @@ Flags member_flags(MemberOptions& options) {
            options.initial_cluster_state)
           .one_of({"new", "existing"},
                   "must be `new` (bootstrap a cluster from --initial-cluster) or `existing` (this node joins, or has "
-                  "joined, a running cluster)"),
-      flag("join", "",
+                  "joined, a running cluster)")
+          .critical(),
+      Flag{"join", "",
            "comma-separated client addresses of a running cluster (HOST:PORT or https://HOST:PORT) to join as a "
            "learner if this node has no data; requires ETCDCTL_USER if authentication is enabled; Quorate only",
-           options.join)
+           set_endpoints(options.join)}
+          .critical()
           .common(),
       flag("members-file", "",
            "file with a line name=url for each member, instead of --initial-cluster; the cluster adds, replaces and "
            "removes members to match it, and is created by `quorate member bootstrap`; Quorate only",
-           options.members_file),
+           options.members_file)
+          .critical(),
       flag("force-new-cluster", "false",
            "force a new single-member cluster from this member's data, after all other members are permanently lost; "
            "remove the flag after the first start; not with Basic Paxos or quorum sizes above 1",
@@ -389,8 +421,9 @@ Flags server_flags(ServerOptions& options) {
   all.push_back(flag("host-label", "",
                      "name of the machine, for members that may share one; ranges spread their replicas across hosts, "
                      "and `quorate doctor` reports a majority on one; Quorate only",
-                     options.host_label));
-  all.push_back(flag("range-host", "", "same as --host-label; Quorate only", options.host_label));
+                     options.host_label)
+                    .label());
+  all.push_back(flag("range-host", "", "same as --host-label; Quorate only", options.host_label).label());
   all.push_back(max_cluster_version_flag(options.replication.max_cluster_version));
   if constexpr (kNewestVersion == kNextVersion) {
     const auto set_version = [&options](std::string_view /*flag*/, std::string_view value) {

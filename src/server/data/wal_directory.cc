@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "env/posix/data_directory.h"
 #include "env/posix/system_error.h"
 #include "server/data/unused_directory.h"
 
@@ -128,6 +129,7 @@ class WalDirectory {
   }
 
   Status make_empty(const fs::path& wanted) {
+    QUORATE_TRY(posix::make_parent_directories(wanted));
     if (::mkdir(wanted.c_str(), 0700) == 0) {
       return sync_directory(wanted.parent_path());
     }

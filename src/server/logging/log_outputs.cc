@@ -8,10 +8,13 @@
 #include <unistd.h>
 
 #include "server/config/flag_values.h"
+#include "server/config/options.h"
 #include "server/logging/rotating_log.h"
 
 namespace quorate::server {
 namespace {
+
+constexpr std::string_view kAuditFlag = "audit-log-output";
 
 bool is_stream(std::string_view output) { return output == "default" || output == "stderr" || output == "stdout"; }
 
@@ -23,9 +26,7 @@ Result<std::shared_ptr<spdlog::sinks::sink>> open_file_sink(const std::string& p
   }
 }
 
-}  // namespace
-
-Result<LogSinks> open_log_outputs(const std::vector<std::string>& outputs, const std::optional<LogRotation>& rotation) {
+Result<std::vector<std::string>> distinct_outputs(const std::vector<std::string>& outputs, bool rotates) {
   std::vector<std::string> all = outputs;
   std::ranges::sort(all);
   all.erase(std::ranges::unique(all).begin(), all.end());
@@ -33,11 +34,42 @@ Result<LogSinks> open_log_outputs(const std::vector<std::string>& outputs, const
     return fail(ErrorCode::invalid, "--log-outputs: `default` cannot be combined with other outputs",
                 "use stderr instead");
   }
-  if (rotation && std::ranges::count_if(all, [](const std::string& each) { return !is_stream(each); }) != 1) {
+  if (rotates && std::ranges::count_if(all, [](const std::string& each) { return !is_stream(each); }) != 1) {
     return fail(ErrorCode::invalid, "--enable-log-rotation needs exactly one file in --log-outputs");
   }
+  return all;
+}
+
+Status check_audit_file(const std::string& output, const std::vector<std::string>& log_outputs) {
+  if (std::ranges::count(log_outputs, output) > 0) {
+    return bad_value(kAuditFlag, output, "must not be a file of --log-outputs");
+  }
+  std::error_code ignored;
+  const std::filesystem::file_status file = std::filesystem::symlink_status(output, ignored);
+  if (std::filesystem::exists(file) && !std::filesystem::is_regular_file(file)) {
+    return bad_value(kAuditFlag, output, "must be stdout, stderr or a regular file, which rotation can rename");
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<std::vector<std::string>> log_files_of(const LogOptions& options) {
+  Result<std::vector<std::string>> files = distinct_outputs(options.outputs, options.rotates);
+  QUORATE_TRY(files);
+  std::erase_if(*files, is_stream);
+  if (const std::string& audit = options.audit.output; !audit.empty() && !is_stream(audit)) {
+    QUORATE_TRY(check_audit_file(audit, options.outputs));
+    files->push_back(audit);
+  }
+  return files;
+}
+
+Result<LogSinks> open_log_outputs(const std::vector<std::string>& outputs, const std::optional<LogRotation>& rotation) {
+  const Result<std::vector<std::string>> all = distinct_outputs(outputs, rotation.has_value());
+  QUORATE_TRY(all);
   LogSinks sinks;
-  for (const std::string& output : all) {
+  for (const std::string& output : *all) {
     if (output == "stdout") {
       sinks.push_back(std::make_shared<spdlog::sinks::stdout_sink_mt>());
     } else if (is_stream(output)) {
@@ -56,7 +88,6 @@ Result<LogSinks> open_log_outputs(const std::vector<std::string>& outputs, const
 }
 
 Result<AuditOutputs> open_audit_output(const AuditLogOptions& options, const std::vector<std::string>& log_outputs) {
-  constexpr std::string_view kAuditFlag = "audit-log-output";
   const std::string& output = options.output;
   const bool is_shared = std::ranges::find(log_outputs, output) != log_outputs.end();
   if (output == "stdout" && !is_shared) {
@@ -66,14 +97,8 @@ Result<AuditOutputs> open_audit_output(const AuditLogOptions& options, const std
   if (is_stream(output)) {
     return AuditOutputs{open_log_outputs({output}, std::nullopt).value()};
   }
-  if (is_shared) {
-    return bad_value(kAuditFlag, output, "must not be a file of --log-outputs");
-  }
+  QUORATE_TRY(check_audit_file(output, log_outputs));
   std::error_code ignored;
-  const std::filesystem::file_status file = std::filesystem::symlink_status(output, ignored);
-  if (std::filesystem::exists(file) && !std::filesystem::is_regular_file(file)) {
-    return bad_value(kAuditFlag, output, "must be stdout, stderr or a regular file, which rotation can rename");
-  }
   Result<std::shared_ptr<RotatingLog>> opened = RotatingLog::open(output, options.rotation);
   if (!opened) {
     return bad_value(kAuditFlag, output, opened.error().text);

@@ -16,12 +16,17 @@ class sink;
 
 namespace quorate::server {
 
+struct LogOptions;
+
 using LogSinks = std::vector<std::shared_ptr<spdlog::sinks::sink>>;
 
 /// Opens a sink for each output: "default" (stderr), "stderr", "stdout" or a file to append to. With `rotation`,
 /// exactly one output must be a file. The sinks are thread-safe, because the audit log may share them.
 [[nodiscard]] Result<LogSinks> open_log_outputs(const std::vector<std::string>& outputs,
                                                 const std::optional<LogRotation>& rotation);
+
+/// The files that the server log and the audit log would write. Fails if the options conflict. Opens nothing.
+[[nodiscard]] Result<std::vector<std::string>> log_files_of(const LogOptions& options);
 
 struct AuditOutputs {
   LogSinks main;

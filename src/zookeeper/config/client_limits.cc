@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::uint32_t kMaxRequestBytes = 12U << 20;  // a peer message is at most 16 MiB
 
-void take_containers(Properties& settings, ZookeeperSettings& zookeeper) {
+void take_containers(PendingSettings& settings, ZookeeperSettings& zookeeper) {
   const auto name = [](std::string_view key) { return std::string(kContainerPrefix).append(key); };
   std::int64_t interval = zookeeper.container_interval.count();
   std::int64_t per_minute = zookeeper.containers_per_minute;
@@ -28,7 +28,7 @@ void take_containers(Properties& settings, ZookeeperSettings& zookeeper) {
 }
 
 /// Applies the connection limits. As in ZooKeeper, 0 or a negative number means no limit.
-Status take_connection_limits(Properties& settings, const ZookeeperOptions& options) {
+Status take_connection_limits(PendingSettings& settings, const ZookeeperOptions& options) {
   std::int64_t from_address = options.zookeeper.connections_per_address;
   std::int64_t of_all = 0;
   QUORATE_TRY(take_number(settings, "maxClientCnxns", from_address));
@@ -46,7 +46,7 @@ Status take_connection_limits(Properties& settings, const ZookeeperOptions& opti
 
 /// Applies `jute.maxbuffer`, in any of Java's integer formats. An invalid or too large value stays in `settings`, so
 /// that it is listed in the warning about ignored settings.
-void take_request_limit(Properties& settings, ZookeeperSettings& zookeeper) {
+void take_request_limit(PendingSettings& settings, ZookeeperSettings& zookeeper) {
   const auto found = settings.find("jute.maxbuffer");
   const std::optional<std::int64_t> bytes = found == settings.end() ? std::nullopt : java_integer(found->second);
   if (bytes && *bytes > 0) {
@@ -59,7 +59,7 @@ void take_request_limit(Properties& settings, ZookeeperSettings& zookeeper) {
 
 /// Applies `globalOutstandingLimit`. As in ZooKeeper, if there are more than two voters, each gets the limit divided by
 /// the number of followers.
-void take_outstanding_limit(Properties& settings, const ZookeeperOptions& options) {
+void take_outstanding_limit(PendingSettings& settings, const ZookeeperOptions& options) {
   std::int64_t limit = 0;
   take_property(settings, "globalOutstandingLimit", limit, 1);
   const auto voters = std::ranges::count(options.server.member.initial_cluster, true, &server::InitialMember::votes);
@@ -72,7 +72,7 @@ void take_outstanding_limit(Properties& settings, const ZookeeperOptions& option
   options.zookeeper.max_outstanding_requests = static_cast<std::size_t>(limit);
 }
 
-void take_part(Properties& settings, std::string_view key, double& to) {
+void take_part(PendingSettings& settings, std::string_view key, double& to) {
   const auto found = settings.find(key);
   if (found == settings.end()) {
     return;
@@ -87,7 +87,7 @@ void take_part(Properties& settings, std::string_view key, double& to) {
   }
 }
 
-void take_connection_throttle(Properties& settings, ConnectionThrottleConfig& throttle) {
+void take_connection_throttle(PendingSettings& settings, ConnectionThrottleConfig& throttle) {
   const auto name = [](std::string_view key) { return std::string("connection_throttle_").append(key); };
   const auto take_time = [&](std::string_view key, std::chrono::milliseconds& to, std::int64_t min) {
     std::int64_t ms = to.count();
@@ -115,7 +115,7 @@ void take_connection_throttle(Properties& settings, ConnectionThrottleConfig& th
 
 /// Applies the request throttle's settings. `throttled_op_wait_time` has no effect without a request limit, so in that
 /// case it stays in `settings` and is listed in the warning about ignored settings.
-void take_request_throttle(Properties& settings, RequestThrottleConfig& throttle) {
+void take_request_throttle(PendingSettings& settings, RequestThrottleConfig& throttle) {
   std::int64_t requests = 0;
   std::int64_t wait_ms = 0;
   take_property(settings, "request_throttle_max_requests", requests, 0);
@@ -127,7 +127,7 @@ void take_request_throttle(Properties& settings, RequestThrottleConfig& throttle
 
 }  // namespace
 
-Status apply_zookeeper_limits(Properties& settings, const ZookeeperOptions& options) {
+Status apply_zookeeper_limits(PendingSettings& settings, const ZookeeperOptions& options) {
   ZookeeperSettings& zookeeper = options.zookeeper;
   QUORATE_TRY(take_connection_limits(settings, options));
   take_request_limit(settings, zookeeper);

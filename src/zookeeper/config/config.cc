@@ -1,27 +1,24 @@
 #include "zookeeper/config/config.h"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
-#include <climits>
-#include <cstdlib>
 #include <filesystem>
 #include <optional>
-#include <sstream>
 #include <utility>
-
-#include <unistd.h>
 
 #include "base/release.h"
 #include "base/text.h"
 #include "env/posix/address.h"
+#include "env/posix/input/text_file.h"
+#include "server/config/flag.h"
 #include "server/config/flag_values.h"
+#include "server/config/url_comparison.h"
 #include "zookeeper/config/client_limits.h"
+#include "zookeeper/config/java_options.h"
 #include "zookeeper/config/java_properties.h"
 #include "zookeeper/config/security.h"
 #include "zookeeper/config/server_lines.h"
 #include "zookeeper/config/setting_parsers.h"
-#include "zookeeper/config/shell_script.h"
 #include "zookeeper/config/weights.h"
 
 namespace quorate::zookeeper {
@@ -29,7 +26,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::string_view kJavaPrefix = "zookeeper.";
+/// These settings protect data, say where it is, or hold a version. They must not be empty or misspelled.
+constexpr std::string_view kCritical[] = {
+    "sessionRequireClientSASLAuth", "enforce.auth.enabled", "sslQuorum", "secureClientPort", "dynamicConfigFile",
+    "quorate.maxClusterVersion",    "quorate.reads",        kJaasFile};
 
 /// An unsupported setting. It is refused with `reason` unless its value is `harmless` (compared case-insensitively).
 struct Refused {
@@ -37,10 +37,14 @@ struct Refused {
   std::string_view harmless;
   std::string_view reason;
 };
+constexpr std::string_view kUseQuorumTls =
+    "Quorate members authenticate with certificates: sslQuorum=true, with ssl.quorum.keyStore.location and "
+    "ssl.quorum.trustStore.location";
 constexpr Refused kRefused[] = {
-    {"quorum.auth.enableSasl", "false",
-     "Quorate members authenticate with certificates: sslQuorum=true, with ssl.quorum.keyStore.location and "
-     "ssl.quorum.trustStore.location"},
+    {"quorum.auth.enableSasl", "false", kUseQuorumTls},
+    {"quorum.auth.serverRequireSasl", "false", kUseQuorumTls},
+    {"quorum.auth.learnerRequireSasl", "false", kUseQuorumTls},
+    {"metricsProvider.httpsPort", "-1", "for metrics with TLS, use --listen-metrics-urls=https://HOST:PORT"},
     {"DigestAuthenticationProvider.enabled", "true", "the digest scheme is always enabled"},
 };
 
@@ -50,13 +54,44 @@ server::Url any_local_port() { return server::Url{"http", posix::loopback(0).hos
 /// False if the host has no address on this machine, or the port is in use.
 bool can_listen_at(const server::Url& url) { return posix::bind_error_of({url.host, url.port}) == 0; }
 
+bool is_same_directory(const fs::path& one, const fs::path& other) {
+  std::error_code ignored;
+  return one / "" == other / "" || fs::equivalent(one, other, ignored);
+}
+
 /// Applies the settings to the options, one by one.
 class ZookeeperConfig {
  public:
-  ZookeeperConfig(Properties settings, const ZookeeperOptions& options)
-      : settings_(std::move(settings)), options_(options) {}
+  ZookeeperConfig(const SourcedProperties& given, const ZookeeperOptions& options)
+      : given_(given.values), settings_{given.values, given.sources}, options_(options) {}
 
-  Status apply() {
+  /// Applies the settings of a zoo.cfg, or else only those that need no such file. Returns the names of the settings
+  /// that have no effect. An error names the source of its setting.
+  Result<std::vector<std::string>> apply(bool has_file) {
+    const Status applied = has_file ? apply_all() : apply_without_file();
+    QUORATE_TRY(applied);
+    QUORATE_TRY(check_left());
+    for (const auto& [name, value] : given_) {
+      if (!settings_.contains(name)) {
+        options_.zookeeper.given.push_back({name, value, settings_.sources.at(name)});
+      }
+    }
+    std::vector<std::string> left;
+    for (const auto& [name, value] : settings_) {
+      left.push_back(name);
+    }
+    return left;
+  }
+
+ private:
+  Status apply_without_file() {
+    QUORATE_TRY(refuse());
+    QUORATE_TRY(apply_zookeeper_authentication(settings_, options_));
+    QUORATE_TRY(apply_zookeeper_limits(settings_, options_));
+    return set_permissions();
+  }
+
+  Status apply_all() {
     QUORATE_TRY(read_dynamic_file());
     QUORATE_TRY(refuse());
     QUORATE_TRY(set_directories());
@@ -70,31 +105,49 @@ class ZookeeperConfig {
     return set_metrics_port();
   }
 
-  [[nodiscard]] std::vector<std::string> left() const {
-    std::vector<std::string> names;
+  /// Fails if a setting without effect was meant to be a critical one.
+  Status check_left() const {
     for (const auto& [name, value] : settings_) {
-      names.push_back(name);
+      const std::string_view bare =
+          std::string_view(name).substr(name.starts_with(kJavaPrefix) ? kJavaPrefix.size() : 0);
+      for (const std::string_view critical : kCritical) {
+        if (server::is_misspelling(bare, critical) && !given_.contains(critical) &&
+            !equals_ignore_case(value, "false")) {
+          return bad_setting(settings_, name, value,
+                             "there is no such setting; correct it to " + std::string(critical) + ", or remove it");
+        }
+      }
     }
-    return names;
+    return {};
   }
 
- private:
   Status read_dynamic_file() {
-    if (const std::optional<std::string> path = take(settings_, "dynamicConfigFile")) {
-      const Result<std::string> text = read_zookeeper_file(*path);
-      QUORATE_TRY(text);
-      options_.zookeeper.dynamic_file = *path;
-      settings_.merge(parse_properties(*text));
-      settings_.erase("version");
+    if (const auto found = settings_.find("dynamicConfigFile"); found != settings_.end() && !found->second.empty()) {
+      const std::string path = *take(settings_, "dynamicConfigFile");
+      const Result<std::string> text = posix::read_text_file(path);
+      if (!text) {
+        return bad_setting(settings_, "dynamicConfigFile", path, text.error().text);
+      }
+      options_.zookeeper.dynamic_file = path;
+      SourcedProperties dynamic = parse_sourced_properties(*text, path);
+      dynamic.values.erase("version");
+      settings_.insert(dynamic.values.begin(), dynamic.values.end());
+      given_.merge(dynamic.values);
+      settings_.sources.merge(dynamic.sources);
     }
     return {};
   }
 
   Status refuse() {
+    for (const auto& [name, value] : settings_) {
+      if (value.empty() && std::ranges::count(kCritical, name) > 0) {
+        return bad_setting(settings_, name, value, "the value is empty; give one, or omit the setting");
+      }
+    }
     for (const Refused& refused : kRefused) {
       const std::optional<std::string> value = take(settings_, refused.key);
       if (value && !equals_ignore_case(*value, refused.harmless)) {
-        return bad_setting(refused.key, *value, refused.reason);
+        return bad_setting(settings_, refused.key, *value, refused.reason);
       }
     }
     constexpr std::string_view kAlgorithm = "DigestAuthenticationProvider.digestAlg";
@@ -102,7 +155,7 @@ class ZookeeperConfig {
     return equals_ignore_case(algorithm, "SHA1") || equals_ignore_case(algorithm, "SHA-1") ||
                    equals_ignore_case(algorithm, "SHA")
                ? Status()
-               : bad_setting(kAlgorithm, algorithm, "only SHA1 is supported");
+               : bad_setting(settings_, kAlgorithm, algorithm, "only SHA1 is supported");
   }
 
   Status set_directories() {
@@ -114,9 +167,10 @@ class ZookeeperConfig {
     std::error_code ignored;
     zookeeper.data_dir = fs::absolute(*data, ignored).lexically_normal().string();
     options_.server.member.data_dir = (fs::path(zookeeper.data_dir) / "quorate").string();
-    if (const std::optional<std::string> log = take(settings_, "dataLogDir"); log && *log != *data) {
-      zookeeper.log_dir = fs::absolute(*log, ignored).lexically_normal().string();
-      options_.server.member.wal_dir = (fs::path(zookeeper.log_dir) / "quorate").string();
+    const fs::path log = fs::absolute(take(settings_, "dataLogDir").value_or(*data), ignored).lexically_normal();
+    if (!is_same_directory(log, zookeeper.data_dir)) {
+      zookeeper.log_dir = log.string();
+      options_.server.member.wal_dir = (log / "quorate").string();
     }
     take_property(settings_, "datadir.autocreate", zookeeper.makes_directories);
     return {};
@@ -125,11 +179,12 @@ class ZookeeperConfig {
   /// Reads the server's id from the myid file. Returns nullopt if there is no such file.
   Result<std::optional<std::uint64_t>> read_own_id() const {
     const std::string path = options_.zookeeper.data_dir + "/myid";
-    const Result<std::string> text = read_zookeeper_file(path);
-    if (!text) {
+    const Result<std::string> text = posix::read_text_file(path);
+    if (!text && text.error().code == ErrorCode::not_found) {
       return std::nullopt;
     }
-    const std::vector<std::string> words = copies_of(split_items(text->substr(0, text->find_first_of("\r\n"))));
+    QUORATE_TRY(text);
+    const std::vector<std::string> words = copies_of(split_items(text->substr(0, text->find('\n'))));
     std::uint64_t id = 0;
     if (words.size() != 1 || !server::is_whole_number(words[0]) ||
         std::from_chars(words[0].data(), words[0].data() + words[0].size(), id).ec != std::errc()) {
@@ -143,7 +198,9 @@ class ZookeeperConfig {
     for (const auto& [key, value] : settings_) {
       if (key.starts_with("server.")) {
         Result<ZookeeperServer> server = parse_zookeeper_server(key, value);
-        QUORATE_TRY(server);
+        if (!server) {
+          return std::unexpected(server.error().with_context(settings_.sources.at(key)));
+        }
         servers.emplace_back(std::move(*server), key + "=" + value);
       }
     }
@@ -226,7 +283,7 @@ class ZookeeperConfig {
     }
     const bool is_observer = equals_ignore_case(type->second, "observer");
     if (!is_observer && !equals_ignore_case(type->second, "participant")) {
-      return bad_setting(type->first, type->second, "must be participant or observer");
+      return bad_setting(settings_, type->first, type->second, "must be participant or observer");
     }
     if (is_observer != votes) {
       settings_.erase(type);
@@ -250,11 +307,28 @@ class ZookeeperConfig {
         url.host = "0.0.0.0";
       }
     }
-    options_.zookeeper.listen = self.clients;
-    if (self.secure_clients) {
-      settings_["secureClientPort"] = std::to_string(self.secure_clients->port);
-      settings_["secureClientPortAddress"] = self.secure_clients->host;
+    QUORATE_TRY(use_address_of_line("clientPort", self.clients));
+    return use_address_of_line("secureClientPort", self.secure_clients);
+  }
+
+  /// Replaces the settings `key` and `key`Address by the address in this server's line. As in ZooKeeper, they must
+  /// agree.
+  Status use_address_of_line(const std::string& key, const std::optional<server::Url>& of_line) {
+    if (!of_line) {
+      return {};
     }
+    const std::string host_key = key + "Address";
+    server::Url own{of_line->scheme, take_host(settings_, host_key), of_line->port};
+    QUORATE_TRY(take_number(settings_, key, own.port));
+    const std::string conflict = "this server's line has the address " + of_line->address() + "; keep one of them";
+    if (own.port != of_line->port) {
+      return bad_setting(settings_, key, std::to_string(own.port), conflict);
+    }
+    if (!own.is_wildcard() && !server::is_same_address(own, *of_line).value_or(false)) {
+      return bad_setting(settings_, host_key, own.host, conflict);
+    }
+    settings_[key] = std::to_string(of_line->port);
+    settings_[host_key] = of_line->host;
     return {};
   }
 
@@ -262,7 +336,7 @@ class ZookeeperConfig {
     std::uint16_t port = 0;
     QUORATE_TRY(take_number(settings_, "clientPort", port));
     const std::string host = take_host(settings_, "clientPortAddress");
-    if (port != 0 && !options_.zookeeper.listen) {
+    if (port != 0) {
       options_.zookeeper.listen = server::Url{"http", host, port};
     }
     return options_.zookeeper.listen || options_.zookeeper.secure_listen
@@ -315,14 +389,14 @@ class ZookeeperConfig {
     }
     if (const std::optional<std::string> reads = take(settings_, "quorate.reads")) {
       if (*reads != "linearizable" && *reads != "local") {
-        return bad_setting("quorate.reads", *reads, "must be local or linearizable");
+        return bad_setting(settings_, "quorate.reads", *reads, "must be local or linearizable");
       }
       options_.zookeeper.linearizable_reads = *reads == "linearizable";
     }
     if (const std::optional<std::string> release = take(settings_, "quorate.maxClusterVersion")) {
       const Result<Version> version = version_of_release(*release);
       if (!version) {
-        return bad_setting("quorate.maxClusterVersion", *release, "must be " + version.error().text);
+        return bad_setting(settings_, "quorate.maxClusterVersion", *release, "must be " + version.error().text);
       }
       options_.server.replication.max_cluster_version = *version;
     }
@@ -363,64 +437,30 @@ class ZookeeperConfig {
     return {};
   }
 
-  Properties settings_;
+  Properties given_;
+  PendingSettings settings_;
   const ZookeeperOptions options_;
 };
 
-/// True if a script has ZooKeeper server settings.
-bool has_settings(const std::string& script) {
-  constexpr std::string_view kSettings[] = {"-Dzookeeper.", "-Djute.", "-Djava.security.auth.login.config",
-                                            "-Djava.security.krb5.conf", "-Dreadonlymode."};
-  std::istringstream lines(script);
-  bool is_of_client = false;
-  for (std::string line; std::getline(lines, line);) {
-    if (line.substr(std::min(line.find_first_not_of(" \t"), line.size())).starts_with('#')) {
-      continue;
-    }
-    is_of_client = line.contains("JVMFLAGS=") ? line.contains("CLIENT_JVMFLAGS=") : is_of_client;
-    const auto is_in_line = [&line](std::string_view setting) { return line.contains(setting); };
-    if (!is_of_client && std::ranges::any_of(kSettings, is_in_line)) {
-      return true;
-    }
-  }
-  return false;
-}
-
-/// The value that the variable `name` would have when zkServer.sh runs a script in `folder`. Returns nullopt if the
-/// value cannot be determined.
-std::optional<std::string> variable_of_scripts(const std::string& name, const std::string& folder) {
-  static constexpr std::string_view kOfBash[] = {"PWD",     "OLDPWD", "UID",    "EUID",     "PPID",
-                                                 "GROUPS",  "RANDOM", "OSTYPE", "MACHTYPE", "HOSTTYPE",
-                                                 "SECONDS", "LINENO", "SHLVL"};
-  if (const char* const value = std::getenv(name.c_str()); value != nullptr) {
-    return value;
-  }
-  if (name == "ZOOCFGDIR") {
-    return folder;
-  }
-  if (name == "HOSTNAME") {
-    std::array<char, HOST_NAME_MAX + 1> host{};
-    return ::gethostname(host.data(), host.size()) == 0 ? std::optional<std::string>(host.data()) : std::nullopt;
-  }
-  const bool is_known =
-      !name.starts_with("ZOO") && !name.starts_with("BASH") && std::ranges::find(kOfBash, name) == std::end(kOfBash);
-  return is_known ? std::optional(std::string()) : std::nullopt;
-}
-
-/// Returns the Java system properties to display, without secrets. Like ZooKeeper, it includes the zoo.cfg settings
-/// that are not handled elsewhere as "zookeeper.*" properties.
-std::vector<std::string> shown_properties(const Properties& file, Properties java) {
-  constexpr std::string_view kKeptElsewhere[] = {"server.", "group.",        "weight.", "metricsProvider.",
-                                                 "quorum.", "multiAddress.", "quorate."};
-  constexpr std::string_view kSecrets[] = {"assword", "superDigest", "ecret", "oken"};
+/// The JVM's system properties. Like ZooKeeper, this adds the settings of zoo.cfg, with ZooKeeper's prefix.
+Properties system_properties(const Properties& file, Properties java) {
   for (const auto& [name, value] : file) {
-    const auto begins = [&name](std::string_view start) { return name.starts_with(start); };
-    if (name.contains('.') && std::ranges::none_of(kKeptElsewhere, begins)) {
-      java[std::string(kJavaPrefix) + name] = value;
-    }
+    java[std::string(kJavaPrefix) + name] = value;
   }
+  return java;
+}
+
+/// Returns the system properties to display, without secrets, and without the settings that ZooKeeper keeps elsewhere.
+std::vector<std::string> shown_properties(Properties file, const Properties& java) {
+  static constexpr std::string_view kKeptElsewhere[] = {"server.", "group.",        "weight.", "metricsProvider.",
+                                                        "quorum.", "multiAddress.", "quorate."};
+  constexpr std::string_view kSecrets[] = {"assword", "superDigest", "ecret", "oken"};
+  std::erase_if(file, [](const auto& setting) {
+    const auto begins = [&setting](std::string_view start) { return setting.first.starts_with(start); };
+    return !setting.first.contains('.') || std::ranges::any_of(kKeptElsewhere, begins);
+  });
   std::vector<std::string> shown;
-  for (const auto& [name, value] : java) {
+  for (const auto& [name, value] : system_properties(file, java)) {
     if (std::ranges::none_of(kSecrets, [&name](std::string_view part) { return name.contains(part); })) {
       shown.push_back(name + "=" + value);
     }
@@ -428,83 +468,68 @@ std::vector<std::string> shown_properties(const Properties& file, Properties jav
   return shown;
 }
 
+/// Adds Java's options to the settings of `config_file`, which override them. The path may be empty.
+Result<SourcedProperties> with_java_options(const std::string& config_file, SourcedProperties settings,
+                                            ZookeeperSettings& zookeeper) {
+  const Result<SourcedProperties> java = read_java_options(config_file, settings.values);
+  QUORATE_TRY(java);
+  zookeeper.java_properties = shown_properties(settings.values, java->values);
+  zookeeper.system_properties = system_properties(settings.values, java->values);
+  for (const auto& [name, value] : java->values) {
+    const std::string key = name.substr(name.starts_with(kJavaPrefix) ? kJavaPrefix.size() : 0);
+    if (is_zookeeper_property(name) && !settings.values.contains(key)) {
+      settings.set(key, value, java->sources.at(name));
+    }
+  }
+  return settings;
+}
+
 std::optional<std::vector<server::InitialMember>> read_servers(const std::string& file) {
   server::ServerOptions server;
   ZookeeperSettings zookeeper;
-  const Result<std::string> java_flags = read_java_flags(file);
-  const bool is_readable = java_flags && apply_zookeeper_config(file, *java_flags, {server, zookeeper});
-  return is_readable ? std::optional(server.member.initial_cluster) : std::nullopt;
-}
-
-/// True for the JVM flags that are settings, although they lack ZooKeeper's prefix.
-bool is_unprefixed_setting(std::string_view name) {
-  return name.starts_with(kContainerPrefix) || name == "jute.maxbuffer" || name == kJaasFile || name == kKerberosFile ||
-         name == kReadOnlyMode;
+  return apply_zookeeper_config(file, {server, zookeeper}) ? std::optional(server.member.initial_cluster)
+                                                           : std::nullopt;
 }
 
 }  // namespace
 
-Result<std::vector<std::string>> apply_zookeeper_config(const std::string& file, std::string_view java_flags,
-                                                        const ZookeeperOptions& options) {
-  const Result<std::string> text = read_zookeeper_file(file);
+Result<std::vector<std::string>> apply_zookeeper_config(const std::string& file, const ZookeeperOptions& options) {
+  const Result<std::string> text = posix::read_text_file(file);
   QUORATE_TRY(text);
-  Properties settings = parse_properties(*text);
-  options.zookeeper.java_properties = shown_properties(settings, parse_java_flags(java_flags));
-  for (const auto& [name, value] : parse_java_flags(java_flags)) {  // zoo.cfg overrides JVM flags
-    if (name.starts_with(kJavaPrefix)) {
-      settings.emplace(name.substr(kJavaPrefix.size()), value);
-    } else if (is_unprefixed_setting(name)) {
-      settings.emplace(name, value);
-    }
+  ZookeeperSettings& zookeeper = options.zookeeper;
+  const Result<SourcedProperties> settings = with_java_options(file, parse_sourced_properties(*text, file), zookeeper);
+  QUORATE_TRY(settings);
+  const Result<std::vector<std::string>> idle = ZookeeperConfig(*settings, options).apply(true);
+  if (!idle) {
+    const bool has_source = idle.error().context_bytes > 0;
+    return has_source ? idle : std::unexpected(idle.error().with_context("--zookeeper-config=" + file));
   }
-  ZookeeperConfig config(std::move(settings), options);
-  if (const Status applied = config.apply(); !applied) {
-    return std::unexpected(applied.error().with_context("--zookeeper-config=" + file));
-  }
-  const ZookeeperSettings& zookeeper = options.zookeeper;
-  options.zookeeper.config_file = file;
+  zookeeper.config_file = file;
   options.server.member.server_file = {[file] { return read_servers(file); }, zookeeper.allows_reconfig};
   options.server.peers.plain_addresses = {
       .connects_with_tls = zookeeper.encrypts_member_links,
       .accepts_tls = zookeeper.encrypts_member_links || zookeeper.accepts_both_member_links,
       .accepts_plaintext = !zookeeper.encrypts_member_links || zookeeper.accepts_both_member_links};
-  return config.left();
+  return idle;
 }
 
-Result<std::string> read_java_flags(const std::string& config_file) {
-  std::error_code ignored;
-  const std::string folder = fs::absolute(config_file, ignored).lexically_normal().parent_path().string();
-  const auto outer = [&folder](const std::string& name) { return variable_of_scripts(name, folder); };
-  ShellVariables variables = {{"SERVER_JVMFLAGS", *outer("SERVER_JVMFLAGS")}, {"JVMFLAGS", *outer("JVMFLAGS")}};
-  const bool has_flags = std::ranges::any_of(variables, [](const auto& one) { return !one.second.empty(); });
-  ShellVariables before = variables;
-  std::string scripts;
-  bool is_understood = true;
-  for (const char* name : {"zookeeper-env.sh", "java.env"}) {  // in the order of zkServer.sh
-    const std::string path = (fs::path(folder) / name).string();
-    const std::string script = read_zookeeper_file(path).value_or("");
-    scripts += script.empty() ? "" : " . " + path + ";";
-    if (std::optional<ShellVariables> after = run_assignments(script, variables, outer)) {
-      variables = std::move(*after);
-    } else if (has_settings(script)) {
-      is_understood = false;
+Result<std::vector<std::string>> apply_java_options(const ZookeeperOptions& options) {
+  ZookeeperSettings& zookeeper = options.zookeeper;
+  Result<SourcedProperties> settings = with_java_options("", {}, zookeeper);
+  QUORATE_TRY(settings);
+  const ZookeeperSettings usual;
+  const std::pair<std::string_view, bool> has_flag[] = {
+      {kJaasFile, zookeeper.jaas_file != usual.jaas_file},
+      {"4lw.commands.whitelist", zookeeper.allowed_words != usual.allowed_words},
+      {"maxClientCnxns", zookeeper.connections_per_address != usual.connections_per_address},
+      {"quorate.reads", zookeeper.linearizable_reads},
+      {"quorate.maxClusterVersion", options.server.replication.max_cluster_version != 0}};
+  for (const auto& [key, is_overridden] : has_flag) {
+    if (is_overridden) {
+      settings->values.erase(std::string(key));
     }
   }
-  const auto all = [](ShellVariables& flags) { return flags["SERVER_JVMFLAGS"] + " " + flags["JVMFLAGS"]; };
-  if (!is_understood) {
-    // At least one script is too complex to interpret. If the environment shows that the user has already sourced the
-    // scripts, use the environment unchanged. Applying just the simple scripts on top could overwrite flags that the
-    // complex ones set.
-    if (!has_flags || !std::ranges::includes(parse_java_flags(all(before)), parse_java_flags(all(variables)))) {
-      return fail(
-          ErrorCode::invalid,
-          "scripts next to zoo.cfg have ZooKeeper settings but contain more than assignments, and JVMFLAGS does "
-          "not contain those settings; first run: set -a;" +
-              scripts + " set +a");
-    }
-    variables = before;
-  }
-  return all(variables);  // if a JVM flag is given twice, the last one wins
+  return ZookeeperConfig(*settings, options).apply(false);
 }
 
 Status make_zookeeper_directories(const ZookeeperSettings& zookeeper) {

@@ -12,7 +12,9 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "server/members/identity.h"
+#include "zookeeper/config/java_options.h"
 #include "zookeeper/config/other_data.h"
 
 namespace quorate::zookeeper {
@@ -30,7 +32,19 @@ struct Configured : server::ServerOptions {
 class ZookeeperConfigTest : public ::testing::Test {
  protected:
   ZookeeperConfigTest() { std::filesystem::create_directories(folder_); }
-  ~ZookeeperConfigTest() override { std::filesystem::remove_all(folder_); }
+  ~ZookeeperConfigTest() override {
+    std::filesystem::remove_all(folder_);
+    for (const char* name : {"SERVER_JVMFLAGS", "JVMFLAGS", "JAVA_OPTS", "JAVA_TOOL_OPTIONS"}) {
+      ::unsetenv(name);
+    }
+  }
+
+  /// Java's options as "name=value ...", or the error.
+  std::string java_options(const std::string& file = "zoo.cfg") const {
+    const auto options = read_java_options(std::filesystem::relative(folder_ + "/" + file).string(), {{"inFile", "1"}});
+    return options ? join(options->values, " ", [](const auto& one) { return one.first + "=" + one.second; })
+                   : options.error().text;
+  }
 
   void write(const std::string& name, const std::string& text) const {
     std::filesystem::create_directories(std::filesystem::path(folder_ + "/" + name).parent_path());
@@ -39,7 +53,9 @@ class ZookeeperConfigTest : public ::testing::Test {
   Configured read(const std::string& text, std::string_view java_flags = {}) {
     write("zoo.cfg", "dataDir=" + folder_ + "\n" + text);
     Configured options;
-    const auto idle = apply_zookeeper_config(folder_ + "/zoo.cfg", java_flags, {options, options.zookeeper});
+    ::setenv("SERVER_JVMFLAGS", std::string(java_flags).c_str(), 1);
+    const auto idle = apply_zookeeper_config(folder_ + "/zoo.cfg", {options, options.zookeeper});
+    ::unsetenv("SERVER_JVMFLAGS");
     EXPECT_TRUE(idle.has_value()) << (idle ? "" : idle.error().text);
     idle_ = idle.value_or(std::vector<std::string>());
     return options;
@@ -47,7 +63,7 @@ class ZookeeperConfigTest : public ::testing::Test {
   std::string refusal(const std::string& text) const {
     write("zoo.cfg", "dataDir=" + folder_ + "\n" + text);
     Configured options;
-    const auto idle = apply_zookeeper_config(folder_ + "/zoo.cfg", {}, {options, options.zookeeper});
+    const auto idle = apply_zookeeper_config(folder_ + "/zoo.cfg", {options, options.zookeeper});
     return idle ? "accepted" : idle.error().text;
   }
 
@@ -203,52 +219,93 @@ TEST_F(ZookeeperConfigTest, TheLimitOfRequestsIsReadAsJavaDoes) {
 
 TEST_F(ZookeeperConfigTest, ScriptsBesideTheFileSetFlagsOfTheJvm) {
   ::setenv("JVMFLAGS", "-Dzookeeper.skipACL=yes", 1);
-  ::setenv("SERVER_JVMFLAGS", "", 1);
-  write("zoo.cfg", "");
   write("zookeeper-env.sh", "export JVMFLAGS=\"$JVMFLAGS -Da=b\"\nJAVA_HOME=/java\n");
-  write("java.env", "SERVER_JVMFLAGS=\"-Djava.security.auth.login.config=$ZOOCFGDIR/jaas.conf\"\n");
-  EXPECT_EQ(read_java_flags(folder_ + "/zoo.cfg").value(),
-            "-Djava.security.auth.login.config=" + folder_ + "/jaas.conf -Dzookeeper.skipACL=yes -Da=b");
-  ::unsetenv("SERVER_JVMFLAGS");
-  ::unsetenv("JVMFLAGS");
+  write("java.env", "SERVER_JVMFLAGS=\"-Da=c -Dzookeeper.c=$ZOOCFGDIR/jaas.conf\"\r\nCLIENT_JVMFLAGS=-Dzookeeper.d=1");
+  EXPECT_EQ(java_options(), "a=b zookeeper.c=" + folder_ + "/jaas.conf zookeeper.skipACL=yes");
 }
 
-TEST_F(ZookeeperConfigTest, ScriptsThatAreMoreThanAssignmentsMustRunFirst) {
-  ::unsetenv("SERVER_JVMFLAGS");
-  ::unsetenv("JVMFLAGS");
-  write("zoo.cfg", "");
-  write("java.env", "# -Dzookeeper.x\nexport JVMFLAGS=-Xmx2g\nCLIENT_JVMFLAGS=-Dzookeeper.client.secure=true\n");
-  EXPECT_EQ(read_java_flags(folder_ + "/zoo.cfg").value(), " -Xmx2g");
-  write("java.env", "JVMFLAGS=\"-Xmx$(free) -Djava.security.auth.login.config=/etc/jaas.conf\"\n");
-  const Result<std::string> refused = read_java_flags(folder_ + "/zoo.cfg");
-  ASSERT_FALSE(refused);
-  EXPECT_TRUE(refused.error().text.contains("run: set -a; . " + folder_ + "/java.env; set +a")) << refused.error().text;
-  ::setenv("JVMFLAGS", "-Xmx2g", 1);
-  EXPECT_EQ(read_java_flags(folder_ + "/zoo.cfg").value(), " -Xmx2g");
-  write("zookeeper-env.sh", "JVMFLAGS=-Xmx1g\n");
-  ::setenv("JVMFLAGS", "-Dzookeeper.skipACL=no", 1);
-  EXPECT_EQ(read_java_flags(folder_ + "/zoo.cfg").value(), " -Dzookeeper.skipACL=no") << "the scripts have run";
+TEST_F(ZookeeperConfigTest, DebianAndTheJvmHaveTheirOwnVariables) {
+  write("zookeeper/conf/environment", "NAME=zookeeper\nJAVA_OPTS=\"-D$NAME.a=1\"\n");
+  write("default/zookeeper", "JAVA_OPTS=\"$JAVA_OPTS -Dzookeeper.b=2\"\n");
+  EXPECT_EQ(java_options("zookeeper/conf/zoo.cfg"), "zookeeper.a=1 zookeeper.b=2");
+  ::setenv("JAVA_OPTS", "-Dzookeeper.c=3", 1);
+  ::setenv("JAVA_TOOL_OPTIONS", "'-Dzookeeper.d=4 5' -Dzookeeper.a=0", 1);
+  EXPECT_EQ(java_options("zookeeper/conf/zoo.cfg"), "zookeeper.a=1 zookeeper.b=2 zookeeper.c=3 zookeeper.d=4 5");
+  ::setenv("JVMFLAGS", "\"-Dzookeeper.e=1\"", 1);
+  EXPECT_TRUE(java_options().contains("remove the quotes"));
+  ::setenv("JVMFLAGS", "-Xmx1g @options", 1);
+  EXPECT_TRUE(java_options().contains("a file of options is not read"));
+}
+
+TEST_F(ZookeeperConfigTest, APropertyThatAScriptNamesMustArrive) {
+  write("java.env",
+        "# -Dzookeeper.x\nif true; then\nCLIENT_JVMFLAGS=\"-Da\n-Dzookeeper.y=1\"\nfi\nA=-Dzookeeper.log.dir=/");
+  EXPECT_EQ(java_options(), "");
+  write("java.env", "JVMFLAGS=\"-Xmx$(free) -Dzookeeper.inFile=2\"");
+  EXPECT_EQ(java_options(), "");
+  write("other.sh", "\nJVMFLAGS=-Dzookeeper.a=1");
+  for (const char* script :
+       {"JVMFLAGS=\"-Xmx$(free) -Dzookeeper.a=1\"", "UNUSED=-Dzookeeper.a=1", ". $ZOOCFGDIR/other.sh",
+        "[ -f x ] && source \"$(dirname $0)/other.sh\"", "CLIENT_JVMFLAGS=$(x)\nJAVA_OPTS=-Dzookeeper.a=1"}) {
+    write("java.env", script);
+    ::setenv("JVMFLAGS", "-Xmx2g -Dzookeeper.b=1", 1);
+    EXPECT_TRUE(java_options().contains("names the property zookeeper.a,")) << script;
+    ::setenv("JVMFLAGS", "-Dzookeeper.a=1", 1);
+    EXPECT_EQ(java_options(), "zookeeper.a=1") << script;
+  }
   write("zookeeper-env.sh", "JVMFLAGS=-Dzookeeper.sessionRequireClientSASLAuth=true\n");
-  EXPECT_FALSE(read_java_flags(folder_ + "/zoo.cfg")) << "they have not";
-  ::unsetenv("JVMFLAGS");
-  EXPECT_TRUE(read_java_flags(folder_ + "/zoo.cfg")
-                  .error()
-                  .text.contains("set -a; . " + folder_ + "/zookeeper-env.sh; . " + folder_ + "/java.env; set +a"));
+  EXPECT_TRUE(
+      java_options().contains("set -a; . " + folder_ + "/zookeeper-env.sh; . " + folder_ + "/java.env; set +a"));
 }
 
 TEST_F(ZookeeperConfigTest, ScriptsMayUseVariablesOfTheShell) {
-  for (const char* name : {"SERVER_JVMFLAGS", "JVMFLAGS", "HOSTNAME", "UID", "BASH_SOURCE"}) {
+  for (const char* name : {"HOSTNAME", "UID", "BASH_SOURCE"}) {
     ::unsetenv(name);
   }
-  write("zoo.cfg", "");
   write("java.env", "JVMFLAGS=-Dzookeeper.a=$ZOOCFGDIR/$HOSTNAME\n");
   std::array<char, 256> host{};
   ASSERT_EQ(::gethostname(host.data(), host.size()), 0);
-  const std::string relative = std::filesystem::relative(folder_ + "/zoo.cfg").string();
-  EXPECT_EQ(read_java_flags(relative).value(), " -Dzookeeper.a=" + folder_ + "/" + host.data());
+  EXPECT_EQ(java_options(), "zookeeper.a=" + folder_ + "/" + host.data());
   for (const char* name : {"$UID", "${BASH_SOURCE}"}) {
     write("java.env", std::string("JVMFLAGS=-Dzookeeper.a=") + name + "\n");
-    EXPECT_FALSE(read_java_flags(relative)) << name;
+    EXPECT_TRUE(java_options().contains("has not arrived")) << name;
+  }
+}
+
+TEST_F(ZookeeperConfigTest, JavaOptionsApplyWithoutAFileAndAfterFlags) {
+  ::setenv("JVMFLAGS", "-Dzookeeper.DigestAuthenticationProvider.superDigest=a:b -Djava.security.auth.login.config=x",
+           1);
+  Configured options;
+  options.zookeeper.jaas_file = "of the flag";
+  ASSERT_TRUE(apply_java_options({options, options.zookeeper}));
+  EXPECT_EQ(options.zookeeper.super_users, (std::vector<tree::Identity>{{"digest", "a:b"}}));
+  EXPECT_EQ(options.zookeeper.jaas_file, "of the flag");
+}
+
+TEST_F(ZookeeperConfigTest, ACriticalSettingIsNeverDropped) {
+  for (const std::string line :
+       {"sessionRequireClientSASLAuth=true # why", "sessionRequireClientSASLAuth=", "enforce.auth.enabled=yes",
+        "zookeeper.sessionRequireClientSASLAuth=true", "sslquorum=true",
+        "quorate.maxClusterVersion=", "quorate.max-cluster-version=0.6",
+        "dynamicConfigFile=", "quorum.auth.serverRequireSasl=true", "metricsProvider.httpsPort=7000"}) {
+    EXPECT_TRUE(refusal("clientPort=2181\n" + line).starts_with(folder_ + "/zoo.cfg, line 3: " + line + ": ")) << line;
+  }
+  EXPECT_EQ(refusal("clientPort=2181\nsslquorum=false\nrequireClientAuthScheme=sasl\n"), "accepted");
+  EXPECT_TRUE(read("clientPort=2181\nclientPortAddress=\n").zookeeper.listen->is_loopback());
+}
+
+TEST_F(ZookeeperConfigTest, TheClientAddressMustAgreeWithTheServersLine) {
+  write("myid", "1");
+  const std::string lines = "server.1=a:1:2;127.0.0.1:2181\nserver.2=b:1:2\n";
+  EXPECT_EQ(read(lines + "clientPort=2181\n").zookeeper.listen->address(), "127.0.0.1:2181");
+  EXPECT_EQ(refusal(lines + "clientPort=2181\nclientPortAddress=localhost\n"), "accepted");
+  EXPECT_TRUE(refusal(lines + "clientPort=2182\n").contains("line 4: clientPort=2182: this server's line has"));
+  EXPECT_TRUE(refusal(lines + "clientPortAddress=127.0.0.2\n").contains("this server's line has"));
+}
+
+TEST_F(ZookeeperConfigTest, TheLogDirectoryMayBeTheDataDirectoryInAnotherSpelling) {
+  for (const char* end : {"/", "/.", "/a/.."}) {
+    EXPECT_EQ(read("clientPort=2181\rdataLogDir=" + folder_ + end + "\r").member.wal_dir, "") << end;
   }
 }
 
@@ -259,8 +316,8 @@ TEST_F(ZookeeperConfigTest, SwitchesAcceptTheWordsOfZooKeeper) {
   EXPECT_TRUE(idle_.empty());
   EXPECT_FALSE(read(secure + "true\n").zookeeper.tls.allows_reverse_dns);
   EXPECT_TRUE(read(secure + "true\nssl.allowReverseDnsLookup=true\n").zookeeper.tls.allows_reverse_dns);
-  EXPECT_FALSE(read(secure + "yes\n").zookeeper.tls.check_client_address);
-  EXPECT_EQ(idle_, std::vector<std::string>{"ssl.clientHostnameVerification"});
+  EXPECT_TRUE(refusal(secure + "yes\n").contains("must be true or false"));
+  EXPECT_EQ(read(secure + "true\nssl.protocol=TLS\n").zookeeper.tls.min_version, "TLS1.2");
 
   EXPECT_TRUE(read("clientPort=2181\nenforceQuota=True\nskipACL=yes\n").zookeeper.skips_acl);
   EXPECT_FALSE(read("clientPort=2181\nskipACL=true\n").zookeeper.skips_acl);

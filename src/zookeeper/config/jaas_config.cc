@@ -1,12 +1,12 @@
 #include "zookeeper/config/jaas_config.h"
 
 #include <algorithm>
-#include <fstream>
-#include <iterator>
+#include <cstdlib>
+#include <filesystem>
 #include <utility>
 
 #include "base/text.h"
-#include "zookeeper/config/setting_parsers.h"
+#include "env/posix/input/text_file.h"
 
 namespace quorate::zookeeper {
 namespace {
@@ -22,7 +22,10 @@ struct Token {
 
 class Tokens {
  public:
-  explicit Tokens(std::string_view text) : text_(text) {}
+  explicit Tokens(std::string_view text) : whole_(text), text_(text) {}
+
+  /// The line in which the last token ends.
+  [[nodiscard]] std::ptrdiff_t line() const { return 1 + std::count(whole_.data(), text_.data(), '\n'); }
 
   Token next() {
     skip_spaces_and_comments();
@@ -35,7 +38,7 @@ class Tokens {
     constexpr std::string_view kMarks = "{};=";
     std::size_t size = 1;
     if (!kMarks.contains(text_.front())) {
-      size = std::min(text_.find_first_of("{};=\" \t\r\n"), text_.size());
+      size = std::min({text_.find_first_of("{};=\" \t\r\n"), text_.find("//"), text_.find("/*"), text_.size()});
     }
     const Token token{std::string(text_.substr(0, size))};
     text_.remove_prefix(size);
@@ -60,18 +63,42 @@ class Tokens {
     }
   }
 
+  /// A string whose line lacks the closing quote counts as the end of the file.
   Token quoted() {
     Token token{.text = {}, .is_quoted = true};
-    std::size_t at = 1;
-    for (; at < text_.size() && text_[at] != '"'; ++at) {
-      at += text_[at] == '\\' && at + 1 < text_.size() ? 1 : 0;
-      token.text += text_[at];
+    for (text_.remove_prefix(1); !text_.empty() && text_.front() != '\n';) {
+      const char letter = take_letter();
+      if (letter == '"') {
+        return token;
+      }
+      token.text += letter == '\\' && !text_.empty() ? take_escaped() : letter;
     }
-    text_.remove_prefix(std::min(at + 1, text_.size()));
-    return token;
+    text_ = text_.substr(0, 0);
+    return {};
   }
 
-  std::string_view text_;
+  char take_letter() {
+    const char letter = text_.front();
+    text_.remove_prefix(1);
+    return letter;
+  }
+
+  /// The escapes of java.io.StreamTokenizer.
+  char take_escaped() {
+    constexpr std::string_view kNames = "abfnrtv";
+    constexpr std::string_view kControls = "\a\b\f\n\r\t\v";
+    const std::size_t max_digits = text_.front() <= '3' ? 3 : 2;
+    const std::string_view digits = text_.substr(0, std::min(text_.find_first_not_of("01234567"), max_digits));
+    if (!digits.empty()) {
+      text_.remove_prefix(digits.size());
+      return static_cast<char>(*parse_number(digits, 8));
+    }
+    const char letter = take_letter();
+    return kNames.contains(letter) ? kControls[kNames.find(letter)] : letter;
+  }
+
+  const std::string_view whole_;
+  std::string_view text_;  ///< what has not been read yet
 };
 
 std::unexpected<Error> bad_section(std::string_view section) {
@@ -80,16 +107,50 @@ std::unexpected<Error> bad_section(std::string_view section) {
                                       "user_NAME=\"PASSWORD\"; };");
 }
 
+/// Replaces each ${name} in the value of `option`. As in Java, ${{...}} and an unclosed ${ stay as they are.
+Result<std::string> expand_properties(const std::string& option, std::string_view value, const Properties& properties) {
+  const bool was_empty = value.empty();
+  std::string expanded;
+  while (true) {
+    const std::size_t open = value.find("${");
+    const bool is_double = open != std::string_view::npos && value.substr(open).starts_with("${{");
+    const std::size_t close = value.find(is_double ? "}}" : "}", open);
+    if (close == std::string_view::npos) {
+      break;
+    }
+    const std::string_view name = value.substr(open + 2, close - open - 2);
+    const auto found = properties.find(name);
+    if (is_double) {
+      expanded += value.substr(0, close + 1);
+    } else if (found != properties.end() || name == "/") {
+      expanded.append(value.substr(0, open)).append(name == "/" ? "/" : found->second);
+    } else {
+      return fail(ErrorCode::invalid, option + " refers to a system property that is not set",
+                  "add -DNAME=VALUE to JVMFLAGS for each ${NAME}");
+    }
+    value.remove_prefix(close + 1);
+  }
+  if (expanded.append(value).empty() && !was_empty) {
+    return fail(ErrorCode::invalid, option + " refers to a system property that is empty");
+  }
+  return expanded;
+}
+
 /// Parses the NAME=VALUE options of one login module, up to and including its `;`.
-Result<Properties> take_module(Tokens& tokens, std::string_view section) {
+Result<Properties> take_module(Tokens& tokens, std::string_view section, const Properties& properties) {
   Properties options;
   for (Token name = tokens.next(); !name.is(";"); name = tokens.next()) {
     const Token equals = tokens.next();
-    Token value = tokens.next();
-    if (name.text.empty() || !equals.is("=")) {
+    const Token value = tokens.next();
+    if (name.text.empty() || !equals.is("=") || value.is("") || value.is(";")) {
       return bad_section(section);
     }
-    options[name.text] = std::move(value.text);
+    if (!value.is_quoted && value.text.contains('\'')) {
+      return fail(ErrorCode::invalid, name.text + " has single quotes", "put its value in double quotes");
+    }
+    Result<std::string> text = expand_properties(name.text, value.text, properties);
+    QUORATE_TRY(text);
+    options[name.text] = std::move(*text);
   }
   return options;
 }
@@ -109,11 +170,11 @@ Result<KerberosKey> kerberos_key_of(const Properties& options, std::string_view 
 }
 
 /// Parses the body of a section, starting after its `{`. The syntax is: MODULE FLAG NAME=VALUE ... ; ... };
-Result<JaasSection> take_section(Tokens& tokens, std::string_view section) {
+Result<JaasSection> take_section(Tokens& tokens, std::string_view section, const Properties& properties) {
   JaasSection jaas;
   for (Token module = tokens.next(); !module.is("}"); module = tokens.next()) {
     (void)tokens.next();  // skips the module's flag, such as `required`
-    Result<Properties> options = take_module(tokens, section);
+    Result<Properties> options = take_module(tokens, section, properties);
     QUORATE_TRY(options);
     if (module.text.ends_with(".Krb5LoginModule")) {
       Result<KerberosKey> key = kerberos_key_of(*options, section);
@@ -129,43 +190,62 @@ Result<JaasSection> take_section(Tokens& tokens, std::string_view section) {
   return jaas;
 }
 
-}  // namespace
+/// Skips the rest of a section that is not wanted, including its `};`.
+Status skip_section(Tokens& tokens, std::string_view section) {
+  Token token = tokens.next();
+  while (!token.is("}") && !token.is("")) {
+    token = tokens.next();
+  }
+  return tokens.next().is(";") ? Status() : bad_section(section);
+}
 
-Result<std::optional<JaasSection>> parse_jaas_config(std::string_view text, std::string_view section) {
-  Tokens tokens(text);
-  for (Token name = tokens.next(); !name.text.empty() || name.is_quoted; name = tokens.next()) {
+Result<std::optional<JaasSection>> find_section(Tokens& tokens, std::string_view section,
+                                                const Properties& properties) {
+  std::optional<JaasSection> found;
+  for (Token name = tokens.next(); !name.is(""); name = tokens.next()) {
+    if (name.is(";") && found) {
+      continue;
+    }
     if (!tokens.next().is("{")) {
       return bad_section(name.text);
     }
-    if (name.text == section) {
-      Result<JaasSection> jaas = take_section(tokens, section);
-      return jaas ? Result<std::optional<JaasSection>>(std::move(*jaas)) : std::unexpected(jaas.error());
+    if (name.text != section) {
+      QUORATE_TRY(skip_section(tokens, name.text));
+      continue;
     }
-    Token token = tokens.next();
-    while (!token.is("}")) {
-      if (token.text.empty() && !token.is_quoted) {
-        return bad_section(name.text);
-      }
-      token = tokens.next();
+    if (found) {
+      return fail(ErrorCode::invalid, "section '" + name.text + "' is repeated", "merge the two");
     }
-    if (!tokens.next().is(";")) {
-      return bad_section(name.text);
-    }
+    Result<JaasSection> jaas = take_section(tokens, section, properties);
+    QUORATE_TRY(jaas);
+    found = std::move(*jaas);
   }
-  return std::nullopt;
+  return found;
 }
 
-Result<std::optional<JaasSection>> read_jaas_config(const std::string& path, std::string_view section) {
-  std::ifstream file(path, std::ios::binary);
-  const std::string text{std::istreambuf_iterator<char>(file), {}};
-  if (!file) {
-    return fail(ErrorCode::invalid, "cannot read '" + path + "'");
+}  // namespace
+
+Result<std::optional<JaasSection>> parse_jaas_config(std::string_view text, std::string_view section,
+                                                     const Properties& properties) {
+  Tokens tokens(text);
+  const Result<std::optional<JaasSection>> jaas = find_section(tokens, section, properties);
+  return jaas ? jaas : std::unexpected(jaas.error().with_context("line " + std::to_string(tokens.line())));
+}
+
+Result<std::optional<JaasSection>> read_jaas_config(const std::string& path, std::string_view section,
+                                                    Properties properties) {
+  const Result<std::string> text = posix::read_text_file(path);
+  if (!text) {
+    return fail(ErrorCode::invalid, text.error().text);
   }
-  Result<std::optional<JaasSection>> jaas = parse_jaas_config(text, section);
-  if (!jaas) {
-    return std::unexpected(jaas.error().with_context("'" + path + "'"));
+  std::error_code ignored;
+  properties.emplace("user.dir", std::filesystem::current_path(ignored).string());
+  properties.emplace("file.separator", "/");
+  if (const char* const home = std::getenv("HOME"); home != nullptr) {
+    properties.emplace("user.home", home);
   }
-  return jaas;
+  const Result<std::optional<JaasSection>> jaas = parse_jaas_config(*text, section, properties);
+  return jaas ? jaas : std::unexpected(jaas.error().with_context("'" + path + "'"));
 }
 
 }  // namespace quorate::zookeeper

@@ -13,7 +13,7 @@
 //     useKeyTab=true keyTab="/etc/zookeeper.keytab" principal="zookeeper/host@REALM";
 //   };
 //
-// Blocking; used only at startup.
+// The syntax is that of the JDK's sun.security.provider.ConfigFile. Blocking; used only at startup.
 
 #include <optional>
 #include <string>
@@ -35,10 +35,14 @@ struct JaasSection {
   std::optional<KerberosKey> kerberos;  ///< if set, ZooKeeper ignores `users`
 };
 
-/// Parses one section of a JAAS file; nullopt if there is no such section. Fails if the text is malformed, or if it
-/// configures Kerberos without a keytab.
-[[nodiscard]] Result<std::optional<JaasSection>> parse_jaas_config(std::string_view text, std::string_view section);
+/// Parses one section of a JAAS file; nullopt if there is no such section. In its values, ${name} stands for one of
+/// `properties`. Fails if the text is malformed, if a property is missing, or if the section configures Kerberos
+/// without a keytab. An error names the line, and shows no value.
+[[nodiscard]] Result<std::optional<JaasSection>> parse_jaas_config(std::string_view text, std::string_view section,
+                                                                   const Properties& properties = {});
 
-[[nodiscard]] Result<std::optional<JaasSection>> read_jaas_config(const std::string& path, std::string_view section);
+/// Also knows the JVM's own properties user.dir, user.home and file.separator.
+[[nodiscard]] Result<std::optional<JaasSection>> read_jaas_config(const std::string& path, std::string_view section,
+                                                                  Properties properties);
 
 }  // namespace quorate::zookeeper

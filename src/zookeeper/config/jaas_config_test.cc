@@ -39,6 +39,23 @@ TEST(JaasSection, ASectionMayHaveAKeyForKerberos) {
   EXPECT_FALSE(key("useTicketCache=true"));
 }
 
+TEST(JaasSection, ValuesAreReadAsJavaDoes) {
+  const auto password = [](const std::string& value) {
+    const auto jaas =
+        parse_jaas_config("Server {\n M required\n user_a=" + value + "\n;};", "Server", {{"p", "x"}, {"e", ""}});
+    return jaas ? (*jaas)->users.at("a") : jaas.error().text;
+  };
+  EXPECT_EQ(password(R"("a${p}${/}${e}b")"), "ax/b");
+  EXPECT_EQ(password(R"("$p${{p}}${p")"), "$p${{p}}${p");
+  EXPECT_EQ(password(R"("\t\101\\\q'")"), "\tA\\q'");
+  EXPECT_EQ(password("word// why"), "word");
+  EXPECT_TRUE(password(R"("${absent}")").starts_with("line 3: user_a refers to a system property that is not set"));
+  EXPECT_TRUE(password(R"("${e}")").ends_with("is empty"));
+  EXPECT_TRUE(password("'secret'").starts_with("line 3: user_a has single quotes"));
+  EXPECT_TRUE(password("\"open").starts_with("line 3: section 'Server' must have the form"));
+  EXPECT_FALSE(parse_jaas_config("Server { M required; }; Server { M required user_a=b; };", "Server"));
+}
+
 TEST(JaasSection, WithoutTheSectionThereIsNothing) {
   EXPECT_FALSE(parse_jaas_config(kFile, "Other").value());
   EXPECT_FALSE(parse_jaas_config("", "Server").value());

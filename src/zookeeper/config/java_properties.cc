@@ -21,10 +21,12 @@ bool ends_with_open_backslash(std::string_view line) {
 }
 
 /// Removes the next logical line, including its continuation lines, from `text`, and returns it without comments.
-std::string take_line(std::string_view& text) {
+/// `number` counts the lines that were removed.
+std::string take_line(std::string_view& text, std::size_t& number) {
   std::string whole;
   bool continues = true;
   while (continues && !text.empty()) {
+    ++number;
     const std::size_t end = std::min(text.find('\n'), text.size());
     std::string_view line = text.substr(0, end);
     text.remove_prefix(std::min(end + 1, text.size()));
@@ -63,7 +65,7 @@ char unescaped_character(char escaped) {
   if (escaped == 'r') {
     return '\r';
   }
-  return escaped;
+  return escaped == 'f' ? '\f' : escaped;
 }
 
 std::string unescape(std::string_view text) {
@@ -96,12 +98,31 @@ std::size_t end_of_key(std::string_view line) {
   return std::min(at, line.size());
 }
 
+std::string take_java_flag(std::string_view& flags, bool has_quotes) {
+  std::string word;
+  for (char quote = '\0'; !flags.empty() && (quote != '\0' || !kSpaces.contains(flags.front()));
+       flags.remove_prefix(1)) {
+    const char letter = flags.front();
+    if (letter == quote) {
+      quote = '\0';
+    } else if (has_quotes && quote == '\0' && (letter == '"' || letter == '\'')) {
+      quote = letter;
+    } else {
+      word += letter;
+    }
+  }
+  return word;
+}
+
 }  // namespace
 
-Properties parse_properties(std::string_view text) {
-  Properties properties;
-  while (!text.empty()) {
-    const std::string line = take_line(text);
+Properties parse_properties(std::string_view text) { return parse_sourced_properties(text, "").values; }
+
+SourcedProperties parse_sourced_properties(std::string_view text, const std::string& path) {
+  SourcedProperties properties;
+  for (std::size_t number = 0; !text.empty();) {
+    const std::string source = path + ", line " + std::to_string(number + 1);
+    const std::string line = take_line(text, number);
     const std::size_t end = end_of_key(line);
     if (end == 0) {
       continue;
@@ -110,16 +131,16 @@ Properties parse_properties(std::string_view text) {
     if (value.starts_with('=') || value.starts_with(':')) {
       value = trim(value.substr(1));
     }
-    properties[unescape(std::string_view(line).substr(0, end))] = unescape(value);
+    properties.set(std::string(trim(unescape(line.substr(0, end)))), std::string(trim(unescape(value))), source);
   }
   return properties;
 }
 
-Properties parse_java_flags(std::string_view flags) {
+Properties parse_java_flags(std::string_view flags, bool has_quotes) {
   Properties properties;
   while (!(flags = trim(flags)).empty()) {
-    std::string_view word = flags.substr(0, flags.find_first_of(kSpaces));
-    flags.remove_prefix(word.size());
+    const std::string whole = take_java_flag(flags, has_quotes);
+    std::string_view word = whole;
     if (word.starts_with("-D")) {
       word.remove_prefix(2);
       const std::size_t equals = std::min(word.find('='), word.size());

@@ -8,10 +8,12 @@
 #include <vector>
 
 #include "server/config/options.h"
+#include "server/config/setting.h"
 #include "zookeeper/api/auth/backup_rights.h"
 #include "zookeeper/api/connection_throttle.h"
 #include "zookeeper/api/four_letter_words.h"
 #include "zookeeper/api/request_throttle.h"
+#include "zookeeper/config/java_properties.h"
 #include "zookeeper/service/session_timeout.h"
 #include "zookeeper/tree/protocol.h"
 
@@ -89,6 +91,8 @@ struct ZookeeperSettings {
   std::vector<std::string> server_lines;  ///< "server.1=host:2888:3888", sorted by id
   /// "name=value": the equivalent Java system properties, without passwords.
   std::vector<std::string> java_properties;
+  Properties system_properties;        ///< all of them, for the ${name} of a JAAS file
+  std::vector<server::Setting> given;  ///< the settings in force from zoo.cfg and Java's options
 };
 
 /// The options that a zoo.cfg sets.

@@ -26,12 +26,12 @@ void for_each_id(std::string_view ids, const Visit& visit) {
   }
 }
 
-Status read_number(const std::string& key, const std::string& value, std::string_view digits, std::uint64_t max,
-                   std::uint64_t& number) {
+Status read_number(const PendingSettings& settings, const std::string& key, const std::string& value,
+                   std::string_view digits, std::uint64_t max, std::uint64_t& number) {
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
   return error == std::errc() && end == digits.data() + digits.size() && number <= max
              ? Status()
-             : bad_setting(key, value, "must be a number, at most " + std::to_string(max));
+             : bad_setting(settings, key, value, "must be a number, at most " + std::to_string(max));
 }
 
 /// True if the weights make no difference: the weighted quorums are exactly the simple majorities. The voters
@@ -77,7 +77,7 @@ Status refuse_sole_quorum(std::vector<quorum::VoterWeight> weights, const std::v
 
 }  // namespace
 
-Status take_weights(Properties& settings, std::span<ZookeeperServer> servers) {
+Status take_weights(PendingSettings& settings, std::span<ZookeeperServer> servers) {
   constexpr std::string_view kGroup = "group.";
   constexpr std::string_view kWeight = "weight.";
   std::map<std::string, std::uint64_t> groups;
@@ -85,11 +85,11 @@ Status take_weights(Properties& settings, std::span<ZookeeperServer> servers) {
   for (const auto& [key, value] : settings) {
     if (key.starts_with(kGroup)) {
       std::uint64_t group = 0;
-      QUORATE_TRY(read_number(key, value, std::string_view(key).substr(kGroup.size()), INT64_MAX, group));
+      QUORATE_TRY(read_number(settings, key, value, std::string_view(key).substr(kGroup.size()), INT64_MAX, group));
       for_each_id(value, [&](const std::string& id) { groups[id] = group; });
     } else if (key.starts_with(kWeight)) {
       // The limit keeps the sum of all weights from overflowing.
-      QUORATE_TRY(read_number(key, value, value, UINT32_MAX, weights[key.substr(kWeight.size())]));
+      QUORATE_TRY(read_number(settings, key, value, value, UINT32_MAX, weights[key.substr(kWeight.size())]));
     }
   }
   std::erase_if(settings, [&](const auto& setting) {

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "env/address.h"
+#include "env/posix/input/text_file.h"
 #include "zookeeper/config/java_properties.h"
 #include "zookeeper/config/server_lines.h"
 #include "zookeeper/config/setting_parsers.h"
@@ -117,7 +118,7 @@ void DynamicFile::compare(std::uint64_t) {
 
 Status DynamicFile::write(const Ensemble& before, const Ensemble& now) const {
   const std::string& path = settings_.dynamic_file;
-  const Result<std::string> present = read_zookeeper_file(path);
+  const Result<std::string> present = posix::read_text_file(path);
   QUORATE_TRY(present);
   const std::string text = with_servers(*present, before, now, settings_.own_id);
   if (text == *present) {

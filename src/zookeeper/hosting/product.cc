@@ -6,14 +6,20 @@
 #include <vector>
 
 #include "base/text.h"
+#include "net/tls/credentials.h"
 #include "zookeeper/config/config.h"
 #include "zookeeper/config/consensus_protocol.h"
 #include "zookeeper/config/other_data.h"
 #include "zookeeper/config/zookeeper_fence.h"
+#include "zookeeper/hosting/security_files.h"
 #include "zookeeper/hosting/service.h"
 
 namespace quorate::zookeeper {
 namespace {
+
+server::Flag::Getter get_address(const std::optional<server::Url>& address) {
+  return [&address] { return address ? address->address() : ""; };
+}
 
 server::Flag::Setter set_address(std::string scheme, std::optional<server::Url>& address) {
   return [scheme = std::move(scheme), &address](std::string_view flag, std::string_view value) -> Status {
@@ -33,6 +39,8 @@ class ZookeeperProduct final : public server::Product {
   [[nodiscard]] std::vector<cluster::OtherData> other_data(const server::ServerOptions& server) const override {
     return is_wanted() ? find_other_data(settings_, server.member.data_dir) : std::vector<cluster::OtherData>();
   }
+  [[nodiscard]] std::vector<server::Setting> own_settings() const override { return settings_.given; }
+  [[nodiscard]] Status check_files(const server::ServerOptions& server) const override;
   [[nodiscard]] Status prepare(const server::ServerOptions& server, std::span<server::Product* const> all,
                                server::EventLog& log) override;
   [[nodiscard]] Result<std::unique_ptr<server::HostedService>> make_service(
@@ -45,6 +53,7 @@ class ZookeeperProduct final : public server::Product {
  private:
   ZookeeperSettings settings_;
   std::vector<std::string> idle_settings_;  ///< names in zoo.cfg that have no effect
+  bool has_completed_ = false;
 };
 
 server::Flags ZookeeperProduct::flags(server::ServerOptions& server) {
@@ -61,10 +70,7 @@ server::Flags ZookeeperProduct::flags(server::ServerOptions& server) {
     return {};
   };
   const auto read_file = [this, &server](std::string_view /*flag*/, std::string_view value) -> Status {
-    const std::string path(value);
-    const Result<std::string> java_flags = read_java_flags(path);
-    QUORATE_TRY(java_flags);
-    Result<std::vector<std::string>> idle = apply_zookeeper_config(path, *java_flags, {server, settings_});
+    Result<std::vector<std::string>> idle = apply_zookeeper_config(std::string(value), {server, settings_});
     QUORATE_TRY(idle);
     idle_settings_ = std::move(*idle);
     return {};
@@ -73,15 +79,18 @@ server::Flags ZookeeperProduct::flags(server::ServerOptions& server) {
       server::Flag{
           "zookeeper-listen", "",
           "address (HOST:PORT) to listen on for ZooKeeper clients; must be set on all members or none; Quorate only",
-          set_address("http", settings_.listen)},
+          set_address("http", settings_.listen)}
+          .shown_by(get_address(settings_.listen)),
       server::Flag{"zookeeper-secure-listen", "",
                    "additional address (HOST:PORT) to listen on for ZooKeeper clients that use TLS; requires "
                    "--cert-file; Quorate only",
-                   set_address("https", settings_.secure_listen)},
+                   set_address("https", settings_.secure_listen)}
+          .shown_by(get_address(settings_.secure_listen)),
       server::Flag{"zookeeper-admin-listen", "",
                    "address (HOST:PORT) of the ZooKeeper admin server; most admin commands do not require "
                    "authentication; Quorate only",
-                   set_address("http", settings_.admin_listen)},
+                   set_address("http", settings_.admin_listen)}
+          .shown_by(get_address(settings_.admin_listen)),
       server::flag("zookeeper-consensus", "zab",
                    "consensus protocol for the ZooKeeper tree; cannot be changed later; Quorate only",
                    settings_.consensus),
@@ -93,11 +102,13 @@ server::Flags ZookeeperProduct::flags(server::ServerOptions& server) {
                    "read consistency: `local` reads are served from this server's replica and may be stale; "
                    "`linearizable` reads reflect all previously acknowledged writes; Quorate only",
                    set_reads}
-          .one_of({"local", "linearizable"}, "must be local or linearizable"),
+          .one_of({"local", "linearizable"}, "must be local or linearizable")
+          .shown_by([this] { return settings_.linearizable_reads ? "linearizable" : "local"; }),
       server::flag(
           "zookeeper-jaas-file", "",
           "path to a JAAS file that specifies the ZooKeeper users or the server's Kerberos key for SASL; Quorate only",
-          settings_.jaas_file),
+          settings_.jaas_file)
+          .critical(),
       server::Flag{
           "zookeeper-backup-users", "",
           "comma-separated users who may back up the whole ZooKeeper tree, besides its superuser: `file:PATH` for a "
@@ -110,11 +121,25 @@ server::Flags ZookeeperProduct::flags(server::ServerOptions& server) {
           "zookeeper-config", "",
           "path to a ZooKeeper configuration file (zoo.cfg) to load; other flags take precedence; Quorate only",
           read_file, server::FlagType::text, server::FlagEffect::supported, /*is_common=*/false,
-          /*is_preset=*/true},
+          /*is_preset=*/true}
+          .critical(),
   };
 }
 
-Status ZookeeperProduct::complete(server::ServerOptions& server, server::EventLog& /*log*/) {
+Status ZookeeperProduct::complete(server::ServerOptions& server, server::EventLog& log) {
+  if (!std::exchange(has_completed_, true)) {
+    if (is_wanted() && settings_.config_file.empty()) {
+      Result<std::vector<std::string>> idle = apply_java_options({server, settings_});
+      QUORATE_TRY(idle);
+      idle_settings_ = std::move(*idle);
+    }
+    if (!idle_settings_.empty()) {
+      log.warn("ignoring ZooKeeper settings that have no effect", {{"settings", join(idle_settings_, ", ")}});
+    }
+  }
+  if (settings_.needs_member_crl && server.peers.tls.settings.crl_file.empty()) {
+    return fail(ErrorCode::invalid, "ssl.quorum.crl=true requires a certificate revocation list: --peer-crl-file");
+  }
   QUORATE_TRY(choose_zookeeper_protocol(settings_.consensus, {}));
   server::ClientOptions& clients = server.clients;
   clients.skips_long_sockets = !settings_.data_dir.empty();
@@ -134,14 +159,20 @@ Status ZookeeperProduct::complete(server::ServerOptions& server, server::EventLo
   return {};
 }
 
+Status ZookeeperProduct::check_files(const server::ServerOptions& server) const {
+  if (settings_.secure_listen || settings_.unifies_ports) {
+    const Result<tls::Settings> of_port = tls_of_clients(settings_, server.clients.tls.settings);
+    QUORATE_TRY(of_port);
+    QUORATE_TRY(tls::Credentials::load(*of_port));
+  }
+  if (is_wanted()) {
+    QUORATE_TRY(read_sasl_files(settings_));
+  }
+  return {};
+}
+
 Status ZookeeperProduct::prepare(const server::ServerOptions& server, std::span<server::Product* const> /*all*/,
-                                 server::EventLog& log) {
-  if (!idle_settings_.empty()) {
-    log.warn("ignoring ZooKeeper settings that have no effect", {{"settings", join(idle_settings_, ", ")}});
-  }
-  if (settings_.needs_member_crl && server.peers.tls.settings.crl_file.empty()) {
-    return fail(ErrorCode::invalid, "ssl.quorum.crl=true requires a certificate revocation list: --peer-crl-file");
-  }
+                                 server::EventLog& /*log*/) {
   return make_zookeeper_directories(settings_);
 }
 

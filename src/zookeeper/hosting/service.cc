@@ -10,6 +10,7 @@
 
 #include "base/name_list.h"
 #include "env/address.h"
+#include "env/posix/input/text_file.h"
 #include "env/posix/unix_socket.h"
 #include "server/client_port.h"
 #include "server/listen/client_listener.h"
@@ -22,12 +23,11 @@
 #include "zookeeper/api/front_end.h"
 #include "zookeeper/api/mntr_metrics.h"
 #include "zookeeper/config/consensus_protocol.h"
-#include "zookeeper/config/jaas_config.h"
 #include "zookeeper/config/server_lines.h"
-#include "zookeeper/config/setting_parsers.h"
 #include "zookeeper/hosting/dynamic_file.h"
 #include "zookeeper/hosting/kerberos_thread.h"
 #include "zookeeper/hosting/metrics.h"
+#include "zookeeper/hosting/security_files.h"
 #include "zookeeper/hosting/server_info.h"
 #include "zookeeper/hosting/znode_browser.h"
 
@@ -104,7 +104,7 @@ Result<std::string> read_login_file(const std::string& path) {
   if (struct stat file{}; ::stat(path.c_str(), &file) != 0 || !S_ISREG(file.st_mode)) {
     return fail(ErrorCode::not_found, "'" + path + "' is not a file");  // a pipe would block the loop
   }
-  return read_zookeeper_file(path);
+  return posix::read_text_file(path);
 }
 
 /// The system's root counts as an owner, because it can read the data directory too.
@@ -278,32 +278,11 @@ Status ZookeeperService::listen() {
 }
 
 Status ZookeeperService::read_sasl_config(FrontEndConfig& config) {
-  const std::string& file = settings_.jaas_file;
-  if (file.empty()) {
-    return {};
-  }
-  Result<std::optional<JaasSection>> jaas = read_jaas_config(file, settings_.jaas_section);
-  QUORATE_TRY(jaas);
-  if (!*jaas) {
-    return {};
-  }
-  config.sasl_users = std::move((*jaas)->users);
-  if (config.sasl_users->contains("super") && !settings_.super_password.empty()) {
-    (*config.sasl_users)["super"] = settings_.super_password;
-  }
-  if (const std::optional<KerberosKey>& key = (*jaas)->kerberos) {
-    Result<std::shared_ptr<const kerberos::ServiceKey>> opened = kerberos::ServiceKey::open(key->principal, key->file);
-    if (!opened) {
-      return std::unexpected(opened.error().with_context("'" + file + "'"));
-    }
-    Result<std::vector<KerberosRule>> rules = parse_kerberos_rules(settings_.kerberos_rules);
-    if (!rules) {
-      return std::unexpected(rules.error().with_context("security.auth_to_local"));
-    }
-    KerberosNames names{.removes_host = settings_.removes_kerberos_host,
-                        .removes_realm = settings_.removes_kerberos_realm,
-                        .rules = std::move(*rules)};
-    config.kerberos = std::make_unique<KerberosThread>(std::move(*opened), std::move(names),
+  Result<SaslFiles> files = read_sasl_files(settings_);
+  QUORATE_TRY(files);
+  config.sasl_users = std::move(files->users);
+  if (files->kerberos_key != nullptr) {
+    config.kerberos = std::make_unique<KerberosThread>(std::move(files->kerberos_key), std::move(files->kerberos_names),
                                                        context_.resources.loop->shared_task_runner());
   }
   return {};
@@ -320,24 +299,14 @@ Status ZookeeperService::open_admin_server(const server::Url& place) {
 }
 
 Status ZookeeperService::open_tls() {
-  const tls::Settings& own = settings_.tls;
-  tls::Settings settings = own.has_certificate() ? own : context_.clients.tls.settings;
-  settings.names_whole_subject = true;
-  if (settings.crl_file.empty()) {
-    settings.crl_file = context_.clients.tls.settings.crl_file;
-  }
-  if (settings_.needs_client_crl && settings.crl_file.empty()) {
-    return fail(ErrorCode::invalid, "ssl.crl=true requires a certificate revocation list: --client-crl-file");
-  }
-  if (!settings.has_certificate()) {
-    return fail(ErrorCode::invalid, "--zookeeper-secure-listen needs a certificate: --cert-file and --key-file");
-  }
+  const Result<tls::Settings> settings = tls_of_clients(settings_, context_.clients.tls.settings);
+  QUORATE_TRY(settings);
   const auto count_rejected = [this] {
     front_end_->clients.count_rejected_handshake();
     front_end_->protocol.count_failed_handshake();
   };
   return front_end_->transport.load_tls(
-      settings, server::logged_tls_reports(context_.log, "rejected connection of a ZooKeeper client", count_rejected));
+      *settings, server::logged_tls_reports(context_.log, "rejected connection of a ZooKeeper client", count_rejected));
 }
 
 void ZookeeperService::begin_graceful_stop() {

@@ -12,6 +12,11 @@
 {{- fail (printf "extraArgs must not contain %s, because the chart decides where a member and its data are" .) }}
 {{- end }}
 {{- end }}
+{{- range .Values.extraEnv }}
+{{- if regexMatch "^ETCD_(CONFIG_FILE|WAL_DIR|DATA_DIR)$" (toString .name) }}
+{{- fail (printf "extraEnv must not contain %s, because the chart decides where a member's data is, and how it is protected" .name) }}
+{{- end }}
+{{- end }}
 {{- range .Values.extraVolumeMounts }}
 {{- if regexMatch "^/(var/lib/quorate|etc/quorate/members)(/|$)" (clean .mountPath) }}
 {{- fail (printf "extraVolumeMounts must not hide the chart's files in %s" .mountPath) }}
