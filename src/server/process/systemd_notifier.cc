@@ -36,7 +36,9 @@ SystemdNotifier::SystemdNotifier(const std::function<const char*(const char*)>& 
   const std::uint64_t limit_us = number_in(value_of(variable("WATCHDOG_USEC")));
   if (has_watchdog && limit_us > 0) {
     watchdog_interval_ = std::chrono::microseconds(limit_us / 2);
-    feed_watchdog(0);
+    // systemd starts its watchdog at the first message. A start may wait for peers for long, so the loop sends that
+    // one.
+    watchdog_.arm(clock_.now());
   }
 }
 

@@ -67,6 +67,8 @@ TEST_F(SystemdNotifierTest, TheWatchdogGetsTwoMessagesInEachInterval) {
   variables_["WATCHDOG_USEC"] = "10000000";
   variables_["WATCHDOG_PID"] = std::to_string(::getpid());
   begin();
+  EXPECT_EQ(heard(), "") << "the loop does not run yet";
+  time_.pass(0s);
   EXPECT_EQ(heard(), "WATCHDOG=1\n");
   time_.pass(4s);
   EXPECT_EQ(heard(), "");

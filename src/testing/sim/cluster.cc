@@ -89,15 +89,19 @@ void Cluster::add_initial_daemons() {
   }
 }
 
+void Cluster::note_identity(const Server& server) {
+  if (!server.is_copy) {
+    hosts_of_members_[server.id()] = server.number();
+  }
+}
+
 Status Cluster::try_to_start(Server& server) {
   if (server.is_running() || server.is_gone) {
     return {};
   }
   server.end_impostor();
   log_detail(server.name() + " starts");
-  if (!server.is_copy) {
-    hosts_of_members_[server.id()] = server.number();
-  }
+  note_identity(server);
   const Status started = server.start();
   if (started) {
     return {};

@@ -200,6 +200,8 @@ class Cluster final : public TraceSink {
   void record_event_totals();
 
   // ---- called from inside a server's process, so these functions never destroy that process synchronously
+  /// Lets server(NodeId) find this server under its present id.
+  void note_identity(const Server& server);
   void on_stopped(Server& server, const Error& reason);
   void on_removed(Server& server);
   void on_must_restart(Server& server, const Error& reason);

@@ -38,6 +38,7 @@ Result<cluster::StartPlan> Daemon::follow_decision() {
     return plan;
   }
   identity_ = plan->opening.identity;
+  cluster_.note_identity(*this);
   QUORATE_TRY(open_node(options_for(plan->opening)));
   facts_.log = node_->log_facts();
   for (cluster::CurrentMembers::Member& member : facts_.log->current.members) {
