@@ -11,8 +11,8 @@ x-member: &member
     - --initial-cluster=n1=http://n1:2380,n2=http://n2:2380,n3=http://n3:2380
     - --initial-cluster-state=${QUORATE_CLUSTER_STATE:-new}
     - --listen-peer-urls=http://0.0.0.0:2380
-    - --listen-client-urls=http://0.0.0.0:2379
-    - --zookeeper-listen=0.0.0.0:2181
+    - --listen-client-urls=http://0.0.0.0:2379,unix:///var/lib/quorate/etcd.sock
+    - --zookeeper-listen=0.0.0.0:2181 # so only commands in a container, at its socket, may change the members
     - --tikv-raw-listen=0.0.0.0:20160
     - --tikv-txn-listen=0.0.0.0:21160
     - --auto-compaction-retention=1h
@@ -32,6 +32,7 @@ services:
   n1:
     <<: *member
     environment:
+      ETCDCTL_ENDPOINTS: unix:///var/lib/quorate/etcd.sock
       ETCD_NAME: n1
       ETCD_INITIAL_ADVERTISE_PEER_URLS: http://n1:2380
       ETCD_ADVERTISE_CLIENT_URLS: http://n1:2379
@@ -43,6 +44,7 @@ services:
   n2:
     <<: *member
     environment:
+      ETCDCTL_ENDPOINTS: unix:///var/lib/quorate/etcd.sock
       ETCD_NAME: n2
       ETCD_INITIAL_ADVERTISE_PEER_URLS: http://n2:2380
       ETCD_ADVERTISE_CLIENT_URLS: http://n2:2379
@@ -54,6 +56,7 @@ services:
   n3:
     <<: *member
     environment:
+      ETCDCTL_ENDPOINTS: unix:///var/lib/quorate/etcd.sock
       ETCD_NAME: n3
       ETCD_INITIAL_ADVERTISE_PEER_URLS: http://n3:2380
       ETCD_ADVERTISE_CLIENT_URLS: http://n3:2379

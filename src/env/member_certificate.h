@@ -10,11 +10,14 @@ namespace quorate::env {
 
 class MemberCertificate {
  public:
+  MemberCertificate() = default;
+  MemberCertificate(const MemberCertificate&) = default;
   virtual ~MemberCertificate() = default;
   /// True if one of the certificate's host names or IP addresses matches the host in `address` ("host:port"). Does no
   /// DNS lookup.
   [[nodiscard]] virtual bool is_valid_for(std::string_view address) const = 0;
 
+  std::string chain;  ///< the certificate and the intermediate ones that came with it, in DER, concatenated
   std::string common_name;
   bool has_hosts = false;  ///< the certificate contains a host name or an IP address
   /// The certificate is not valid for server use, although this node uses one certificate as both server and client.

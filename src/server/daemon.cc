@@ -310,6 +310,7 @@ Status Daemon::open_services() {
           done(usage_report(caller, login.view()));
         };
     calls[std::string(service::kUsageCall)].is_polled = true;
+    calls[std::string(service::kUsageCall)].needs_operator = false;
     calls[std::string(kCanStopCall)] = can_stop_call(*node_);
     add_compare_calls(*node_, calls);
     if (protocol_.keeps_log()) {

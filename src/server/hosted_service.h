@@ -6,6 +6,7 @@
 // frontend. Owned by the node; runs on its loop.
 
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -46,6 +47,8 @@ struct ServiceContext {
   /// The gRPC API of the client URLs, for a service that offers it on its own port too. Valid from that service's
   /// listen() until its release_client_api().
   std::function<rpc::Handler*()> client_api;
+  /// The product that has private data sets these in make_service(), even if its service does not run on this node.
+  std::shared_ptr<service::OperatorRights> operator_rights = std::make_shared<service::OperatorRights>();
 };
 
 /// The client-facing side of a service.

@@ -116,6 +116,8 @@ class MembersPort final : public ServiceFrontend, private rpc::Handler, private 
       std::uint64_t known_digest = 0;
       std::ignore = codec::read_fields<3>(message.view(), known_digest);  // a malformed request gets a full response
       succeed(call, describe_cluster(context_.node, cluster_version(), {}, known_digest));
+    } else if (const Status allowed = check_operator(call); !allowed) {
+      call.finish(rpc::Code::permission_denied, allowed.error().text);
     } else if (auto change = read_member_change(static_cast<ChangeKind>(call.method().id), message.view())) {
       Waiting& waiting = waiting_[++last_number_];
       waiting.call = &call;
@@ -126,6 +128,15 @@ class MembersPort final : public ServiceFrontend, private rpc::Handler, private 
       call.finish(rpc::Code::invalid_argument,
                   "quorate: the request is malformed, or a peer URL is not http(s)://HOST:PORT");
     }
+  }
+  [[nodiscard]] Status check_operator(const rpc::Call& call) const {
+    const service::OperatorRights& rights = *context_.operator_rights;
+    if (!rights.has_private_data()) {
+      return {};
+    }
+    return rights.check({.remote = call.remote(),
+                         .certificates = call.peer_certificates(),
+                         .login = bytes_from_hex(call.metadata("quorate-login"))});
   }
   void on_call_gone(rpc::Call& call) override {
     if (call.owner != nullptr) {

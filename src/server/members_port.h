@@ -2,8 +2,8 @@
 // The client port of a node that manages the membership itself (node/member_group.h). Serves the RPCs of `quorate
 // member`, `quorate status` and `quorate doctor`, and /metrics, /livez, /readyz and /health.
 //
-// There is no authentication: any client that can connect can change the membership. Use --client-cert-auth to restrict
-// access. Owned by the daemon; runs on the loop.
+// There are no users: any client that can connect can change the membership, unless the node has private data
+// (service::OperatorRights). Use --client-cert-auth to restrict access. Owned by the daemon; runs on the loop.
 
 #include <memory>
 #include <string>

@@ -23,6 +23,16 @@ bool is_recovery_request(const OperatorCalls& calls, ByteView message) {
   return call == calls.end() || call->second.is_for_recovery;
 }
 
+bool needs_operator(const OperatorCalls& calls, ByteView message) {
+  ByteView name;
+  ByteView request;
+  if (!codec::read_fields<1, 2>(message, name, request)) {
+    return true;
+  }
+  const auto call = calls.find(name);
+  return call != calls.end() && call->second.needs_root && call->second.needs_operator;
+}
+
 void serve_operator_request(const OperatorCalls& calls, const Buffer& message, const OperatorCaller& caller,
                             OperatorCall::Done done) {
   ByteView name;

@@ -25,6 +25,20 @@ struct OperatorCaller {
   std::string_view user{};     ///< empty while authentication is disabled
   /// See rpc::Call::remote(). Empty if a gateway or the web UI calls on behalf of someone else.
   std::string_view remote{};
+  ByteView certificates{};  ///< see rpc::Call::peer_certificates(); empty in the same cases as `remote`
+  std::string login{};      ///< the NAME:PASSWORD that came with the call, not yet verified; may be empty
+};
+
+/// Protects the *private data* of a service that has access rules of its own, such as ZooKeeper's tree. Any member can
+/// receive that data. So in a cluster that has some, only an operator may change the members, or decide who is root.
+/// See docs/internals/decisions/backup-rights.md.
+struct OperatorRights {
+  /// True if this member hosts or stores private data. Call it once the node has begun to open its services.
+  std::function<bool()> has_private_data = [] { return false; };
+  /// Succeeds if the caller is an operator. Otherwise it fails with ErrorCode::permission_denied.
+  std::function<Status(const OperatorCaller&)> check = [](const OperatorCaller&) -> Status {
+    return fail(ErrorCode::permission_denied, "permission denied: another member has data that this one does not know");
+  };
 };
 
 struct OperatorCall {
@@ -42,6 +56,9 @@ struct OperatorCall {
   /// True for a call that the recovery of a lost quorum needs. It shows no values. A member without a leader checks it
   /// against the users that it has applied, even if its log may change them: only the recovery can apply that log.
   bool is_for_recovery = false;
+  /// With `needs_root`, the caller must also pass OperatorRights. Clear it only for a call that changes neither members
+  /// nor users, and that shows private data only after a check of its own.
+  bool needs_operator = true;
 };
 /// Keyed by name, such as "ranges/list".
 using OperatorCalls = std::map<std::string, OperatorCall, std::less<>>;
@@ -49,6 +66,8 @@ using OperatorCalls = std::map<std::string, OperatorCall, std::less<>>;
 [[nodiscard]] std::string encode_operator_request(std::string_view name, ByteView request);
 /// True if the encoded request names a call with OperatorCall::is_for_recovery.
 [[nodiscard]] bool is_recovery_request(const OperatorCalls& calls, ByteView message);
+/// True if the encoded request names a call that only an operator may make; see OperatorCall::needs_operator.
+[[nodiscard]] bool needs_operator(const OperatorCalls& calls, ByteView message);
 /// Dispatches an encoded request to the call that it names. Fails with ErrorCode::foreign if this member has no such
 /// call.
 void serve_operator_request(const OperatorCalls& calls, const Buffer& message, const OperatorCaller& caller,

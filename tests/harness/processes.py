@@ -141,6 +141,7 @@ class Node:
         self.binary = None  # if it runs another one than the cluster
         self.extra_flags = []
         self.environment = {}  # of this node only
+        self.trusts_everyone = True  # if it serves ZooKeeper, any client may still change members and users
         self.process = None
         self.log_start = 0  # characters of the log at the last start
 
@@ -192,10 +193,14 @@ class Node:
         assert self.process is None or self.process.poll() is not None, f"{self.name} runs already"
         self.log_start = len(self.log())
         threads = client_threads_of(self.number) if self.cluster.mixes_client_threads else {}
+        arguments = self.arguments()
+        flags = {str(word).partition("=")[0] for word in arguments}
+        is_open = self.trusts_everyone and "--zookeeper-listen" in flags and "--zookeeper-backup-users" not in flags
+        operators = {"ETCD_ZOOKEEPER_BACKUP_USERS": "everyone"} if is_open else {}
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(
-                self.arguments(), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                env={**threads, **os.environ, **self.cluster.environment, **self.environment})
+                arguments, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                env={**threads, **operators, **os.environ, **self.cluster.environment, **self.environment})
         return self
 
     @property

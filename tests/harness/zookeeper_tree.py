@@ -18,6 +18,7 @@ class Tree:
         self.protocol = [f"--zookeeper-consensus={cluster.consensus}"] if cluster.consensus else []
         for node, port in zip(cluster.nodes, self.ports):
             node.extra_flags = [f"--zookeeper-listen=127.0.0.1:{port}", "--zookeeper-4lw-whitelist=*", *self.protocol]
+            node.trusts_everyone = False
             if backup_users:
                 node.environment["ETCD_ZOOKEEPER_BACKUP_USERS"] = backup_users  # older versions would refuse the flag
 

@@ -180,7 +180,18 @@ def test_only_the_backups_login_may_read_the_tree(own):
     assert {"name": "backup-login", "secret": {"secretName": name, "optional": True}} in member["volumes"]
     (archiver,) = of_kind("Deployment", resources)[0]["spec"]["template"]["spec"]["containers"]
     assert {"name": "QUORATE_ZOOKEEPER_LOGIN", "valueFrom": {"secretKeyRef": {"name": name, "key": "login"}}} in archiver["env"]
-    assert "backup-login" not in json.dumps(template(ALL_APIS))
+
+
+def test_commands_in_the_pods_have_the_login_that_a_tree_demands():
+    resources = template(ALL_APIS | USERS)
+    (member,) = member_pod(resources)["spec"]["containers"]
+    assert "--zookeeper-backup-users=file:/etc/quorate/backup-login/login" in member["command"]
+    assert {"name": "QUORATE_ZOOKEEPER_LOGIN_FILE", "value": "/etc/quorate/backup-login/login"} in member["env"]
+    (users,) = [job for job in of_kind("Job", resources) if "users" in job["metadata"]["name"]]
+    login = {"name": "QUORATE_ZOOKEEPER_LOGIN", "valueFrom": {"secretKeyRef": {"name": "quorate-backup-login", "key": "login"}}}
+    assert login in users["spec"]["template"]["spec"]["containers"][0]["env"]
+    assert [one["metadata"]["name"] for one in of_kind("Secret", resources)] == ["quorate-backup-login"]
+    assert "backup-login" not in json.dumps(template(USERS))
 
 
 def test_a_continuous_backup_and_its_restore_use_the_same_bucket_and_key():

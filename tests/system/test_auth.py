@@ -50,9 +50,9 @@ def permit(client, role, key, end=b""):
     auth(client, "RoleGrantPermission", request)
 
 
-def enable(cluster):
-    """Returns a client of the user root."""
-    first = Client(cluster.nodes[0].endpoint)
+def enable(cluster, operator=None):
+    """Returns a client of the user root. `operator`: the NAME:PASSWORD that a cluster with a tree demands."""
+    first = login(cluster.nodes[0].endpoint, *operator.split(":")) if operator else Client(cluster.nodes[0].endpoint)
     wait_for(lambda: all(node.cluster_version() >= 1 for node in cluster.nodes), 20, "the cluster has a version")
     add_user(first, "root", "root")
     auth(first, "AuthEnable")

@@ -224,7 +224,7 @@ def test_two_histories_are_never_mixed(tmp_path, repository):
 def test_the_right_to_one_service_is_not_the_right_to_another(tmp_path, repository):
     (tmp_path / "logins").write_text(f"keeper:{PASSWORD}\n")
     with single(tmp_path / "c", f"file:{tmp_path}/logins") as (cluster, tree):
-        add_user(enable(cluster.start()), "keeper", "nothing")
+        add_user(enable(cluster.start(), f"keeper:{PASSWORD}"), "keeper", "nothing")
 
         def allowed(user):
             outputs = {name: repository.run("create", f"--services={name}", f"--user={user}:{PASSWORD}", at=cluster, code=None) for name in ("etcd", "zookeeper")}

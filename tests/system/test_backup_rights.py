@@ -58,7 +58,7 @@ def test_nothing_that_a_client_sets_opens_the_tree(tmp_path):
             assert not is_denied(cluster.endpoints, b"etcd", b"etcd")
 
             client.set_acls("/", [make_digest_acl("thief", "x", all=True)])
-            root = enable(cluster)
+            root = enable(cluster, "backup:one")
             for name in ("keeper", "guest"):
                 add_user(root, name, name)
             assert not has_right(ROOT_USER, "--zookeeper-login=thief:x")
@@ -92,8 +92,9 @@ def test_the_owner_has_the_right_at_the_socket_but_cannot_lend_it(tmp_path, thre
 def test_a_survivor_is_found_and_saved_with_its_password(tmp_path):
     repository = Repository(tmp_path / "backups")
     with Cluster(tmp_path / "old", 4, ["--bcrypt-cost=4"]) as old, Cluster(tmp_path / "new", 1) as new:
-        Tree(old, "etcd:root")
-        add_user(enable(old.start()), "guest", "guest")
+        (logins := tmp_path / "logins").write_text("backup:one\n")
+        Tree(old, f"etcd:root,file:{logins}")
+        add_user(enable(old.start(), "backup:one"), "guest", "guest")
         stale, newest, *lost = old.nodes
         stale.stop()
         old.leader(60)

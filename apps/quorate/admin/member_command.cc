@@ -14,6 +14,7 @@
 #include "base/text.h"
 #include "cluster/client.h"
 #include "cluster/membership_view.h"
+#include "cluster/zookeeper_login.h"
 #include "codec/json.h"
 #include "env/address.h"
 #include "etcd/rpc.pb.h"
@@ -238,6 +239,7 @@ int member_command(std::span<const std::string> arguments) {
   CLI::App app("list and manage cluster members", "quorate member");
   app.require_subcommand(1);
   add_cluster_flags(app, options.endpoints, options.security);
+  add_zookeeper_login_flags(app, options.security.operator_login);
   add_format_flag(app, options.format);
   app.fallthrough();
   const auto take_member = [&options](CLI::App* command) {

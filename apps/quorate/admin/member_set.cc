@@ -231,8 +231,8 @@ bool MemberSetter::is_confirmed() const {
 // ---- the change ---------------------------------------------------------------------------------------------
 
 Result<std::string> MemberSetter::call_as_root(std::string_view name, const std::string& request) {
-  const Result<std::string> sent = cluster_.call(cluster_.endpoints().front(), service::kCommandMethod,
-                                                 service::encode_operator_request(name, request));
+  const Result<std::string> sent =
+      cluster_.change(service::kCommandMethod, service::encode_operator_request(name, request));
   return sent ? service::decode_operator_response(*sent) : sent;
 }
 

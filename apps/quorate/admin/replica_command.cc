@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "cluster/client.h"
 #include "cluster/progress.h"
+#include "cluster/zookeeper_login.h"
 #include "codec/field_list.h"
 #include "dev/status_output.h"
 #include "server/command_line/command_line.h"
@@ -137,6 +138,7 @@ int replica_command(std::span<const std::string> arguments) {
   app.require_subcommand(1);
   CLI::App& compare = *app.add_subcommand("compare", "compare the replicas of all services now");
   add_cluster_flags(compare, endpoints, security);
+  add_zookeeper_login_flags(compare, security.operator_login);
   compare.footer(
       "Each member reads all of its data. A member that differs from a majority stops serving. Exits with 0 if all "
       "replicas were compared and are equal, and 1 otherwise.");

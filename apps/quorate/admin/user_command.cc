@@ -11,6 +11,7 @@
 
 #include "base/text.h"
 #include "cluster/client.h"
+#include "cluster/zookeeper_login.h"
 #include "etcd/rpc.pb.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
@@ -153,6 +154,7 @@ int user_command(std::span<const std::string> arguments) {
       ->type_name("DIR")
       ->required();
   add_cluster_flags(apply, endpoints, security);
+  add_zookeeper_login_flags(apply, security.operator_login);
   add_seconds_flag(apply, "--wait", wait_seconds, "seconds to retry after an error", 0);
   apply.footer(
       "Each user gets a role of the same name, with exactly the listed permissions. Other users and roles are not "

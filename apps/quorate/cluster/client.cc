@@ -286,23 +286,31 @@ Result<std::string> ClusterClient::inspect(const std::string& request) {
   return response;
 }
 
-Result<std::string> ClusterClient::change(std::string_view path, const google::protobuf::Message& request) {
+Result<std::string> ClusterClient::change(std::string_view path, const std::string& request) {
   Result<std::string> response = fail(ErrorCode::io, "no endpoint given");
+  std::optional<Error> denial;
   for (const std::string& endpoint : endpoints_) {
+    if (denial && !endpoint.starts_with("unix:")) {
+      continue;
+    }
     Result<NodeConnection> connection =
         NodeConnection::open(endpoint, security_, {.connect_timeout_ms = kChangeTimeoutMs});
     if (connection) {
-      response = connection->call(path, request.SerializeAsString());
+      response = connection->call(path, request);
       if (!response && client::may_take_effect(response.error())) {
         return std::unexpected(response.error()
                                    .with_context("the outcome is unknown")
                                    .with_advice("the change may still take effect, so check before you repeat it"));
       }
-      return response;
+      if (response || response.error().code != ErrorCode::permission_denied) {
+        return response;
+      }
+      denial = response.error();
+    } else {
+      response = std::unexpected(connection.error());
     }
-    response = std::unexpected(connection.error());
   }
-  return response;
+  return denial ? std::unexpected(*denial) : response;
 }
 
 Result<std::string> ClusterClient::call(const std::string& endpoint, std::string_view path, std::string_view request) {

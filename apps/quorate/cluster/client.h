@@ -51,8 +51,12 @@ class ClusterClient {
   /// Returns the leader's view, or else that of the most up-to-date node. Fails if no node responded.
   [[nodiscard]] Result<MembershipView> fetch_view();
   /// Sends a change to one node: the leader, if fetch_view() has found it. Tries the next node only if the connection
-  /// fails, because a request that was sent may have been applied. The error says if the outcome is unknown.
-  [[nodiscard]] Result<std::string> change(std::string_view path, const google::protobuf::Message& request);
+  /// fails, because a request that was sent may have been applied. After a denial it also tries the unix sockets, where
+  /// the caller may have more rights. The error says if the outcome is unknown.
+  [[nodiscard]] Result<std::string> change(std::string_view path, const std::string& request);
+  [[nodiscard]] Result<std::string> change(std::string_view path, const google::protobuf::Message& request) {
+    return change(path, request.SerializeAsString());
+  }
   /// Sends an encoded read-only operator call to the first node that responds.
   [[nodiscard]] Result<std::string> inspect(const std::string& request);
 

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "cluster/zookeeper_login.h"
 #include "codec/field_list.h"
 #include "data/live_migration.h"
 #include "etcd/follow/membership.h"
@@ -34,6 +35,7 @@ struct MigrateFlags {
   std::uint32_t compare_seconds = 60;
   std::uint64_t reserve_bytes = 1U << 30;
   SwitchOptions cutover;
+  std::string standby_login;
 };
 
 /// Each call gives a separate login, because a token is valid in only one cluster.
@@ -187,7 +189,9 @@ Status print_status(const FollowerOptions& options, Directory& directory) {
 Result<FollowerOptions> options_of(const MigrateFlags& flags, bool needs_peer_url) {
   const auto from = parse_endpoints("--from", flags.from, flags.security);
   QUORATE_TRY(from);
-  const auto to = parse_endpoints("--to", flags.to, flags.security);
+  client::Security standby_security = flags.security;
+  standby_security.operator_login = flags.standby_login;  // etcd must not get it
+  const auto to = parse_endpoints("--to", flags.to, standby_security);
   QUORATE_TRY(to);
   const tls::Settings& peer = flags.peer_tls;
   const bool has_client_certificate = !peer.client_cert_file.empty();
@@ -272,6 +276,7 @@ void add_common_flags(CLI::App& command, MigrateFlags& flags) {
       ->capture_default_str()
       ->check(whole_number());
   add_security_flags(command, flags.security);
+  add_zookeeper_login_flags(command, flags.standby_login);
 }
 
 void add_verbs(CLI::App& command, SwitchOptions& options) {

@@ -389,6 +389,7 @@ StandbyCluster::ClientUrl StandbyClient::probe(const std::string& url, const cli
     found.server = socket.error().code == ErrorCode::connection_refused ? none : unreachable;
   } else {
     endpoint->login = etcd_->endpoint().login;
+    endpoint->operator_login.clear();
     ClusterConnection connection({*endpoint});
     const auto status = call<pb::StatusResponse>(connection, "Maintenance/Status", pb::StatusRequest());
     found.server = status && status->header().cluster_id() == cluster_ ? etcd : other;

@@ -88,6 +88,7 @@ class StandbyClient final : public StandbyCluster {
   StandbyClient(std::vector<client::Endpoint> endpoints, const EtcdClient* etcd, client::Security security = {})
       : connection_(std::move(endpoints)), etcd_(etcd), security_(std::move(security)) {
     security_.login = connection_.endpoint().login;
+    security_.operator_login = connection_.endpoint().operator_login;
   }
 
   Result<Hash> hash(std::int64_t revision) override;

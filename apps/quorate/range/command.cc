@@ -6,6 +6,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "cluster/zookeeper_login.h"
 #include "range/subcommands.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
@@ -183,6 +184,7 @@ int range_main(std::span<const std::string> arguments) {
   CLI::App app("inspect and manage the ranges that serve TiKV clients", std::string(kRangeCommand));
   app.require_subcommand(1);
   add_cluster_flags(app, endpoints, security);
+  add_zookeeper_login_flags(app, security.operator_login);
   add_format_flag(app, options.format);
   app.add_option("--key-space", key_space, "key space to use; required for split and show --at if the cluster has both")
       ->check(CLI::IsMember({"raw", "txn"}));

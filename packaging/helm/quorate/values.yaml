@@ -124,7 +124,7 @@ backup:
   encryptionSecret: "" # a Secret with the key `key`
   extraArgs: [] # for example --services=etcd
   keep: 24
-  zookeeperLoginSecret: "" # a Secret with the key login (NAME:PASSWORD) that may back up the tree; empty: generated
+  zookeeperLoginSecret: "" # a Secret with the key login (NAME:PASSWORD) that may back up the tree, and change members and users; empty: generated
 
 restore:
   claim: "" # the PersistentVolumeClaim with the backups; empty: backup.repository

@@ -67,6 +67,8 @@ struct ApiConfig {
   std::size_t max_waiting_keep_alives = 4096;  ///< maximum number of pending lease renewals per stream
   std::function<NodeReport(std::uint64_t known_digest)> report_node;  ///< may be empty
   service::OperatorCalls operator_calls;  ///< handlers for operator calls to this member's other services
+  /// Fails if the cluster has private data and the caller is no operator; see operator_check.h. May be empty.
+  std::function<Status(const service::OperatorCaller&)> check_operator;
   std::function<void(std::function<void(const Status&)> done)> defragment;  ///< may be empty
   const history::NodeHistory* history = nullptr;
   history::SentMessages* sent_messages = nullptr;  ///< records sent peer messages for inspection; may be null

@@ -23,7 +23,7 @@ void add_if_set(std::string_view name, ByteView value, json::Object& to) {
 }  // namespace
 
 AuditResult AuditResult::of(RpcStatus status) {
-  if (is_denial(status)) {
+  if (status.code == rpc::Code::permission_denied || is_denial(status)) {
     return {denied, status.text};
   }
   switch (status.code) {

@@ -1,5 +1,6 @@
 #include "etcd/api/authentication.h"
 
+#include "etcd/api/operator_check.h"
 #include "etcd/api/protobuf_arena.h"
 #include "etcd/api/token_user.h"
 #include "etcd/rpc.pb.h"
@@ -7,18 +8,6 @@
 
 namespace quorate::etcd {
 namespace {
-
-std::string_view token_of(const rpc::Call& call) {
-  constexpr std::string_view kBearer = "Bearer ";
-  std::string_view token = call.metadata("token");
-  if (token.empty()) {
-    token = call.metadata("authorization");
-  }
-  if (token.starts_with(kBearer)) {
-    token.remove_prefix(kBearer.size());
-  }
-  return token;
-}
 
 template <Authentication::Wait Waited>
 void on_state(Request& request, const service::Response& response) {
@@ -59,7 +48,47 @@ void authorize(Request& request, Authorizer::Subject subject) {
   auth_result.outcome == service::Outcome::ok ? call_handler(request, auth_result) : request.fail(auth_result);
 }
 
+void apply_policy(Request& request) {
+  using Subject = Authorizer::Subject;
+  switch (const Method& method = request.api.methods.of(request.call); method.auth_policy) {
+    case AuthPolicy::status: authorize(request, Subject::status); break;
+    case AuthPolicy::members:
+      authorize(request,
+                is_linearizable_member_list(request.message.view()) ? Subject::linearizable_members : Subject::members);
+      break;
+    case AuthPolicy::maintenance: authorize(request, Subject::maintenance); break;
+    case AuthPolicy::inspection:
+      authorize(request, service::is_recovery_request(request.api.config.operator_calls, request.message.view())
+                             ? Subject::recovery
+                             : Subject::members);
+      break;
+    case AuthPolicy::service:
+    case AuthPolicy::linearizable:
+    case AuthPolicy::watch:
+    case AuthPolicy::diagnosis:
+    case AuthPolicy::login: method.handler(request); break;
+  }
+}
+
+void apply_policy_if_operator(Request& request, const service::Response& /*caught_up*/) {
+  if (admit_operator(request)) {
+    apply_policy(request);
+  }
+}
+
 }  // namespace
+
+std::string_view token_of(const rpc::Call& call) {
+  constexpr std::string_view kBearer = "Bearer ";
+  std::string_view token = call.metadata("token");
+  if (token.empty()) {
+    token = call.metadata("authorization");
+  }
+  if (token.starts_with(kBearer)) {
+    token.remove_prefix(kBearer.size());
+  }
+  return token;
+}
 
 /// Identifies the client by its token, or else by its certificate. A gateway's certificate is ignored, because many
 /// clients share it (CVE-2018-16886).
@@ -109,7 +138,6 @@ Ticket wait_for_state(Group& group, Authentication::Wait wait, Instant deadline,
 }
 
 void authenticate_and_dispatch(Request& request, Authentication::Wait waited) {
-  using Subject = Authorizer::Subject;
   using Wait = Authentication::Wait;
   Authentication authentication = identify(request.api, request.call, request.group);
   // A queued request is identified again when it is admitted, because its token may have been revoked meanwhile.
@@ -134,23 +162,15 @@ void authenticate_and_dispatch(Request& request, Authentication::Wait waited) {
     return;
   }
   request.client = std::move(authentication.client);
-  switch (const Method& method = request.api.methods.of(request.call); method.auth_policy) {
-    case AuthPolicy::status: authorize(request, Subject::status); break;
-    case AuthPolicy::members:
-      authorize(request,
-                is_linearizable_member_list(request.message.view()) ? Subject::linearizable_members : Subject::members);
-      break;
-    case AuthPolicy::maintenance: authorize(request, Subject::maintenance); break;
-    case AuthPolicy::inspection:
-      authorize(request, service::is_recovery_request(request.api.config.operator_calls, request.message.view())
-                             ? Subject::recovery
-                             : Subject::members);
-      break;
-    case AuthPolicy::service:
-    case AuthPolicy::linearizable:
-    case AuthPolicy::watch:
-    case AuthPolicy::diagnosis:
-    case AuthPolicy::login: method.handler(request); break;
+  if (!request.api.methods.needs_operator(request.call)) {
+    apply_policy(request);
+  } else if (request.api.config.check_operator && request.group.service->catch_up_state() != service::Outcome::ok) {
+    // This member may not know yet that others have private data.
+    request.call_service(apply_policy_if_operator, [](Request& pending, service::ResponseCallback to) {
+      return pending.group.service->await_catch_up(pending.call.deadline(), to);
+    });
+  } else {
+    apply_policy_if_operator(request, {});
   }
 }
 

@@ -26,6 +26,8 @@ struct Authentication {
   return !call.metadata("grpcgateway-accept").empty();
 }
 
+/// Empty if the call has no token.
+[[nodiscard]] std::string_view token_of(const rpc::Call& call);
 [[nodiscard]] Authentication identify(const ApiContext& api, const rpc::Call& call, Group& group);
 [[nodiscard]] Ticket wait_for_state(Group& group, Authentication::Wait wait, Instant deadline,
                                     service::ResponseCallback to);

@@ -10,6 +10,17 @@ constexpr std::string_view kKindNames[] = {"unary", "server_stream", "bidi_strea
 
 std::string_view service_of(std::string_view path) { return path.substr(1, path.rfind('/') - 1); }
 
+/// These change neither members nor users, and reach only etcd's store. The Operator service checks each of its calls.
+constexpr std::string_view kServicesForAll[] = {
+    "etcdserverpb.KV", "etcdserverpb.Watch",    "etcdserverpb.Lease",    "etcdserverpb.Maintenance",
+    "v3lockpb.Lock",   "v3electionpb.Election", "grpc.health.v1.Health", "quorate.v1.Operator"};
+
+/// In any other service, everybody may log in, and may call the methods that only read.
+bool is_for_all(const Method& row) {
+  return std::ranges::count(kServicesForAll, service_of(row.path)) != 0 || row.auth_policy == AuthPolicy::login ||
+         row.audit == Audit::denials;
+}
+
 }  // namespace
 
 Methods::Methods(std::span<const Method> table) : table_(table) {
@@ -21,6 +32,7 @@ Methods::Methods(std::span<const Method> table) : table_(table) {
                         .id = static_cast<std::uint32_t>(methods_.size()),
                         .is_long_lived = row.traits.is_long_lived});
     by_path_.emplace(row.path, &methods_.back());
+    needs_operator_.push_back(!is_for_all(row));
     MethodStats& stats = stats_.emplace_back();
     stats.service = service_of(row.path);
     stats.method = row.path.substr(row.path.rfind('/') + 1);

@@ -104,6 +104,8 @@ class Methods {
   [[nodiscard]] bool serves(std::string_view service) const;
 
   [[nodiscard]] const Method& of(const rpc::Call& call) const { return table_[call.method().id]; }
+  /// True if the method must pass operator_check.h.
+  [[nodiscard]] bool needs_operator(const rpc::Call& call) const { return needs_operator_[call.method().id]; }
   [[nodiscard]] MethodStats& stats_of(const rpc::Call& call) { return stats_[call.method().id]; }
   [[nodiscard]] std::span<const MethodStats> stats() const { return stats_; }
 
@@ -111,6 +113,7 @@ class Methods {
   const std::span<const Method> table_;
   std::vector<rpc::Method> methods_;  ///< one per row of `table_`; each one's id is the index of its row
   std::vector<MethodStats> stats_;    ///< indexed like methods_
+  std::vector<bool> needs_operator_;  ///< indexed like methods_
   std::unordered_map<std::string_view, const rpc::Method*> by_path_;
 };
 

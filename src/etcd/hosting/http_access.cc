@@ -12,6 +12,7 @@
 #include "env/posix/system_error.h"
 #include "env/posix/unix_socket.h"
 #include "etcd/api/grpc_errors.h"
+#include "etcd/api/operator_check.h"
 #include "etcd/api/token_user.h"
 #include "net/rpc/http_target.h"
 #include "net/tls/certificate_files.h"
@@ -40,14 +41,24 @@ void ZnodeUiAccess::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::Ht
       quorate::http::parse_target(request.target).path == "/ui/data/znode") {
     constexpr std::string_view kBearer = "Bearer ";
     const std::string_view header = request.header("authorization");
-    const Client visitor = client_of_token(header.substr(header.starts_with(kBearer) ? kBearer.size() : 0), service_,
-                                           token_signer_, clock_.now(), Instant::max());
+    const std::string_view token = header.substr(header.starts_with(kBearer) ? kBearer.size() : 0);
+    const Client visitor = client_of_token(token, service_, token_signer_, clock_.now(), Instant::max());
     const service::Response auth_result = authorizer_.check(Authorizer::Subject::maintenance, visitor);
     if (auth_result.outcome != service::Outcome::ok) {
       const bool is_denied = auth_result.outcome == service::Outcome::failed;
       const std::string_view reason = is_denied ? "only a user with the root role may view znodes here"
                                                 : status_of(auth_result.outcome, store::Failure::none).text;
       responder->respond({.status = is_denied ? 403 : 503, .body = std::string(reason) + "\n"});
+      return;
+    }
+    const service::OperatorCaller caller{.is_local_root = true,
+                                         .user = service_.store().auth().is_enabled() ? visitor.user.view() : "",
+                                         .remote = request.remote,
+                                         .login = login_in_token(token)};
+    if (!check_operator_(caller)) {
+      responder->respond({.status = 403,
+                          .body = "to view znodes here, log in as ZooKeeper's superuser, or with a login from the "
+                                  "members' --zookeeper-backup-users\n"});
       return;
     }
   }

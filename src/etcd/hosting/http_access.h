@@ -3,11 +3,13 @@
 //
 // Owned by the EtcdService, on the loop.
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 
 #include "env/clock.h"
+#include "etcd/api/api_context.h"
 #include "etcd/api/auth_interfaces.h"
 #include "etcd/service/authorizer.h"
 #include "net/rpc/server.h"
@@ -32,9 +34,17 @@ class MonitoringEndpoints final : public rpc::HttpHandler {
 /// ZooKeeper's, and etcd's permissions do not cover znodes.
 class ZnodeUiAccess final : public rpc::HttpHandler {
  public:
-  /// `token_signer`: null for simple tokens.
-  ZnodeUiAccess(rpc::HttpHandler& page, KvService& service, TokenSigner* token_signer, const env::Clock& clock)
-      : page_(page), service_(service), authorizer_(service), token_signer_(token_signer), clock_(clock) {}
+  using CheckOperator = std::function<Status(const service::OperatorCaller&)>;
+
+  /// `token_signer`: null for simple tokens. `check_operator`: as in ApiConfig.
+  ZnodeUiAccess(rpc::HttpHandler& page, KvService& service, TokenSigner* token_signer, const env::Clock& clock,
+                CheckOperator check_operator)
+      : page_(page),
+        service_(service),
+        authorizer_(service),
+        token_signer_(token_signer),
+        clock_(clock),
+        check_operator_(std::move(check_operator)) {}
   void on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) override;
 
  private:
@@ -43,6 +53,7 @@ class ZnodeUiAccess final : public rpc::HttpHandler {
   Authorizer authorizer_;
   TokenSigner* token_signer_;
   const env::Clock& clock_;
+  const CheckOperator check_operator_;
 };
 
 /// Handles the case that the members require client certificates, but the web UI's certificate is valid only for

@@ -108,7 +108,7 @@ Status EtcdService::open() {
       .files = index_files_.get(), .on_failed_save = Callback<const Error&>::to<&EtcdService::on_failed_save>(this)};
   store_ = store::make_store(id, node_.environment().records,
                              store_options_of(options_, context_.clients, node_.options(), saved_index), *service_);
-  members_ = std::make_unique<StoreMembers>(*service_, *store_);
+  members_ = std::make_unique<StoreMembers>(*service_, *store_, context_.operator_rights->has_private_data());
   const node::GroupSpec spec{.id = id,
                              .cores = history::watched(context_.protocol.cores, *sent_),
                              .is_quiet = false,
@@ -151,6 +151,12 @@ void EtcdService::start(const std::function<void()>& ready) {
   corruption_ = std::make_unique<CorruptionCheck>(options_, node_, *service_, ready);
 }
 
+Status EtcdService::check_operator(const service::OperatorCaller& caller) const {
+  const bool has_logged_in_as_root = caller.is_local_root && !caller.user.empty();  // see api/operator_check.h
+  return has_logged_in_as_root || !members_->has_cluster_private_data() ? Status()
+                                                                        : context_.operator_rights->check(caller);
+}
+
 Result<ApiConfig> EtcdService::api_config() {
   posix::EventLoop& loop = *context_.resources.loop;
   const server::ClusterIdentity& identity = node_.identity();
@@ -170,6 +176,7 @@ Result<ApiConfig> EtcdService::api_config() {
   config.admission = &context_.admission;
   config.report_node = [this](std::uint64_t known_digest) { return report_node(known_digest); };
   config.operator_calls = context_.operator_calls();
+  config.check_operator = std::bind_front(&EtcdService::check_operator, this);
   config.defragment = [this](auto done) {
     service_->after_compaction([this, done = std::move(done)] { node_.host().defragment(done); });
   };
@@ -237,7 +244,8 @@ Status EtcdService::listen() {
                                            context_.member.data_dir, context_.log, ui_context);
     front_end_->operator_page = make_page_(std::move(ui_context));
     front_end_->tree_page =
-        std::make_unique<ZnodeUiAccess>(*front_end_->operator_page, *service_, front_end_->token_signer.get(), loop);
+        std::make_unique<ZnodeUiAccess>(*front_end_->operator_page, *service_, front_end_->token_signer.get(), loop,
+                                        std::bind_front(&EtcdService::check_operator, this));
     http = front_end_->tree_page.get();
   }
   front_end_->monitoring_endpoints = std::make_unique<MonitoringEndpoints>(*front_end_->pages);

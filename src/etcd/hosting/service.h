@@ -49,6 +49,7 @@ class EtcdService final : public server::HostedService {
  private:
   struct FrontEnd;
 
+  [[nodiscard]] Status check_operator(const service::OperatorCaller& caller) const;
   [[nodiscard]] Result<ApiConfig> api_config();
   [[nodiscard]] Status open_ports(rpc::HttpHandler& http);
   [[nodiscard]] NodeReport report_node(std::uint64_t known_digest) const;

@@ -3,6 +3,7 @@
 //
 // Owned by `server` or `sim`, on the node's loop. The service and the store outlive it.
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -17,7 +18,19 @@ namespace quorate::etcd {
 
 class StoreMembers final : public service::ClusterMembers {
  public:
-  StoreMembers(KvService& service, const store::Store& store) : service_(service), store_(store) {}
+  /// `has_private_data`: see service::OperatorRights. This member publishes it with its name.
+  StoreMembers(KvService& service, const store::Store& store, bool has_private_data = false)
+      : service_(service), store_(store), has_private_data_(has_private_data) {}
+
+  /// True if this member has private data, or a current member has published that it has.
+  [[nodiscard]] bool has_cluster_private_data() const {
+    const auto has_some = [this](const auto& published) {
+      std::uint64_t flag = 0;
+      return codec::read_fields<kHasPrivateData>(published.second.view(), flag) && flag != 0 &&
+             status().membership.contains(published.first);
+    };
+    return has_private_data_ || std::ranges::any_of(store_.members(), has_some);
+  }
 
   Ticket change(service::MemberChange wanted, Instant deadline, service::ResponseCallback to) override {
     return service_.change_members(std::move(wanted), deadline, to);
@@ -30,6 +43,9 @@ class StoreMembers final : public service::ClusterMembers {
     message.bytes(kName, member.name);
     for (const std::string& url : member.client_urls) {
       message.bytes(kClientUrls, url);
+    }
+    if (has_private_data_) {
+      message.number(kHasPrivateData, 1);
     }
     return service_.publish_member(Buffer::adopt(message.take()), deadline, to);
   }
@@ -62,9 +78,11 @@ class StoreMembers final : public service::ClusterMembers {
   // The fields of an etcdserverpb.Member
   static constexpr std::uint32_t kName = 2;
   static constexpr std::uint32_t kClientUrls = 4;
+  static constexpr std::uint32_t kHasPrivateData = 1002;  // Quorate's own
 
   KvService& service_;
   const store::Store& store_;
+  const bool has_private_data_;
 };
 
 }  // namespace quorate::etcd

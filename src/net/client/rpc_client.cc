@@ -5,6 +5,8 @@
 #include <cstring>
 #include <vector>
 
+#include "base/text.h"
+
 namespace quorate::client {
 namespace {
 
@@ -33,6 +35,9 @@ constexpr std::pair<std::string_view, ErrorCode> kEtcdRefusals[] = {
 
 /// They have the same status as refusals that come before a change, such as "no leader".
 constexpr std::string_view kEtcdUnknownOutcomes[] = {"etcdserver: request timed out", "etcdserver: server stopped"};
+
+/// These do not say which permission is missing. Quorate's own denials do.
+constexpr std::string_view kEtcdDenials[] = {"etcdserver: permission denied", "auth: permission denied"};
 
 /// True for the methods that a member serves from its own state, even without a quorum.
 bool takes_local_token(std::string_view path) {
@@ -86,7 +91,8 @@ RpcClient::RpcClient(Socket socket, const Endpoint& endpoint)
     : socket_(std::move(socket)),
       authority_(endpoint.authority()),
       scheme_(endpoint.security == nullptr ? "http" : "https"),
-      login_(endpoint.login) {
+      login_(endpoint.login),
+      operator_login_(bytes_to_hex(endpoint.operator_login)) {
   nghttp2_session_callbacks* callbacks = nullptr;
   nghttp2_session_callbacks_new(&callbacks);
   nghttp2_session_callbacks_set_on_header_callback(callbacks, on_header);
@@ -201,6 +207,8 @@ Status RpcClient::call_with(std::string_view token, std::string_view path, std::
     // Mark the request as etcd's gateway does, so that the node does not use our client certificate as the user's
     // identity.
     headers.push_back(field("grpcgateway-accept", "application/json"));
+  } else if (!operator_login_.empty()) {
+    headers.push_back(field("quorate-login", operator_login_));
   }
   nghttp2_data_provider body{};
   body.read_callback = read_body;
@@ -226,7 +234,7 @@ std::string RpcClient::advice_for(ErrorCode code, std::string_view path) const {
   if (code == ErrorCode::login_required) {
     return "authentication is enabled: log in with --user NAME:PASSWORD, or set ETCDCTL_USER";
   }
-  if (code == ErrorCode::permission_denied && !path.starts_with("/etcdserverpb.KV/")) {
+  if (std::ranges::count(kEtcdDenials, text_) != 0 && !path.starts_with("/etcdserverpb.KV/")) {
     return (login_ == nullptr ? "the certificate's user" : "user " + login_->user()) +
            " needs the root role for this operation";
   }

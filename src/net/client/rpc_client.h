@@ -64,7 +64,8 @@ class RpcClient {
   std::string authority_;
   std::string_view scheme_;
   std::shared_ptr<Login> login_;
-  std::string local_token_;  ///< from a login without a quorum; valid only on this member
+  std::string operator_login_;  ///< in hexadecimal, because a password may have any bytes
+  std::string local_token_;     ///< from a login without a quorum; valid only on this member
   nghttp2_session* session_ = nullptr;
   std::string body_;                       ///< the framed request
   std::size_t sent_ = 0;                   ///< the bytes of body_ that were sent

@@ -23,6 +23,7 @@ struct Security {
   bool skip_verify = false;
   std::string own_endpoint;      ///< host:port where this process itself serves; its certificate is not checked
   std::shared_ptr<Login> login;  ///< null: do not log in
+  std::string operator_login{};  ///< a NAME:PASSWORD from the members' configuration, sent with each call; may be empty
 
   /// True if the connection to `endpoint` needs TLS.
   [[nodiscard]] bool applies_to(std::string_view endpoint) const;

@@ -70,6 +70,7 @@ Result<Endpoint> Endpoint::parse(std::string_view text, const Security& security
   Endpoint endpoint =
       url->is_unix() ? Endpoint{.socket_path = url->host} : Endpoint{.host = url->host, .port = url->port};
   endpoint.login = security.login;
+  endpoint.operator_login = security.operator_login;
   if (url->is_unix() ? url->is_secure() : security.applies_to(text)) {
     auto own = std::make_shared<Security>(security);
     own->skip_verify = own->skip_verify || (!url->is_unix() && url->address() == security.own_endpoint);

@@ -23,6 +23,7 @@ struct Endpoint {
   std::string socket_path;                   ///< the path of a unix socket; empty: TCP
   std::shared_ptr<const Security> security;  ///< null: plaintext
   std::shared_ptr<Login> login;              ///< null: do not log in
+  std::string operator_login{};              ///< see Security
 
   /// Parses `host:port` (optionally prefixed with `http://` or `https://`), `unix:PATH` or `unix://PATH`. As with
   /// etcdctl, a `unixs:` socket uses TLS.

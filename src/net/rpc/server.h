@@ -115,6 +115,9 @@ class Call {
   [[nodiscard]] virtual Instant deadline() const = 0;
   /// The common name in the client's verified certificate. Empty if it presented none, or none was requested.
   [[nodiscard]] virtual std::string_view peer_common_name() const { return {}; }
+  /// The certificates with which the client has proved its identity; see env::MemberCertificate::chain. Empty on ports
+  /// that do not keep them.
+  [[nodiscard]] virtual ByteView peer_certificates() const { return {}; }
 
   /// Sends one response message that consists of the parts in order.
   virtual void send(std::span<const Buffer> parts) = 0;
@@ -146,6 +149,7 @@ struct HttpRequest {
   std::string body;
   bool is_encrypted = false;  ///< the request came over TLS
   std::string remote{};       ///< see Call::remote()
+  std::string common_name{};  ///< see Call::peer_common_name()
 
   /// The value of the first header named `name`, which must be in lower case. Empty if there is none.
   [[nodiscard]] std::string_view header(std::string_view name) const {
@@ -250,6 +254,8 @@ class Output {
   virtual void limit_kernel_queue(std::size_t /*bytes*/) {}
   /// See Call::peer_common_name(). Does not change while the connection exists.
   [[nodiscard]] virtual std::string_view peer_common_name() const { return {}; }
+  /// See Call::peer_certificates().
+  [[nodiscard]] virtual ByteView peer_certificates() const { return {}; }
   /// See HttpRequest::is_encrypted.
   [[nodiscard]] virtual bool is_encrypted() const { return false; }
   /// The connection needs a flush(): call it at the end of this loop iteration. The connection calls this whenever a

@@ -34,6 +34,9 @@ class RemoteStream final : public env::Stream {
   void set_reading(bool reads) override;
   [[nodiscard]] env::SocketActivity activity() const override { return activity_; }
   [[nodiscard]] std::string_view peer_common_name() const override { return accepted_.common_name; }
+  [[nodiscard]] const env::MemberCertificate* member_certificate() const override {
+    return accepted_.certificate.get();
+  }
   [[nodiscard]] bool is_encrypted() const override { return accepted_.is_encrypted; }
 
  private:

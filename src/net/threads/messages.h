@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "env/member_certificate.h"
 #include "env/transport.h"
 #include "net/rpc/server.h"
 #include "net/rpc/shared_bytes.h"
@@ -32,6 +33,7 @@ struct Accepted {
   std::string remote;
   std::string common_name;
   bool is_encrypted = false;
+  std::shared_ptr<const env::MemberCertificate> certificate{};  ///< a copy; null if the stream has none
 };
 /// Bytes of a connection whose protocol runs on the loop.
 struct Received {

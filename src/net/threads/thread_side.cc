@@ -8,6 +8,21 @@
 namespace quorate::threads {
 namespace {
 
+/// The fields of a certificate, for the loop. The original belongs to its TLS session, on this thread.
+class CertificateCopy final : public env::MemberCertificate {
+ public:
+  explicit CertificateCopy(const env::MemberCertificate& original) : env::MemberCertificate(original) {}
+
+  [[nodiscard]] static std::shared_ptr<const CertificateCopy> of(const env::MemberCertificate* original) {
+    return original == nullptr ? nullptr : std::make_shared<const CertificateCopy>(*original);
+  }
+  /// Only `chain` can tell, once it has been verified against the peer port's CAs.
+  [[nodiscard]] bool is_valid_for(std::string_view /*address*/) const override { return false; }
+};
+
+}  // namespace
+namespace {
+
 constexpr Duration kTimeoutCheckInterval = std::chrono::seconds(1);
 constexpr std::size_t kFullBatchBytes = 1U << 20;
 /// Much less than rpc::kResumeBelowBytes, so that no producer on the loop waits for an event that is not urgent.
@@ -40,7 +55,8 @@ ThreadSide::~ThreadSide() = default;
 
 env::StreamEvents& ThreadSide::on_accepted(std::unique_ptr<env::Stream> stream, std::string_view remote) {
   const Id id = connection_ids_.take();
-  emit(event::Accepted{id, std::string(remote), std::string(stream->peer_common_name()), stream->is_encrypted()});
+  emit(event::Accepted{id, std::string(remote), std::string(stream->peer_common_name()), stream->is_encrypted(),
+                       CertificateCopy::of(stream->member_certificate())});
   if (!timer_.is_armed()) {
     timer_.arm(clock_.now() + kTimeoutCheckInterval);
   }

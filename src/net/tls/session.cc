@@ -11,6 +11,7 @@
 #include "env/address.h"
 #include "net/tls/certificate_chain.h"
 #include "net/tls/certificate_rules.h"
+#include "net/tls/encoded_chain.h"
 
 namespace quorate::tls {
 namespace {
@@ -160,6 +161,7 @@ Session::Progress Session::handshake(ByteView bytes) {
   X509* const certificate = SSL_get0_peer_certificate(ssl_.get());
   if (is_server_ && files_->settings.identifies_members && certificate != nullptr) {
     member_certificate_ = member_certificate_of(*certificate, files_->settings);
+    member_certificate_->chain = encode_chain(*certificate, SSL_get_peer_cert_chain(ssl_.get()));
   }
   if (is_server_ && files_->settings.client_cert_auth && certificate != nullptr) {
     peer_common_name_ = files_->settings.names_whole_subject ? subject_of(*certificate) : common_name_of(*certificate);

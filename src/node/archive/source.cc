@@ -40,6 +40,7 @@ Source::Source(node::Node& node, std::string service, GroupId group, Authorize a
 void Source::add_to(service::OperatorCalls& calls) {
   calls[call_of(service_)].check_and_serve = std::bind_front(&Source::serve, this);
   calls[call_of(service_)].is_polled = true;
+  calls[call_of(service_)].needs_operator = false;
 }
 
 Status Source::admit(const std::optional<Request>& request, const service::OperatorCaller& caller) const {

@@ -48,6 +48,7 @@ void AdminRpcHandlers::add_to(service::OperatorCalls& calls) {
   const auto add = [&](std::string_view name, bool needs_root, void (AdminRpcHandlers::*serve)(const Buffer&, Done)) {
     calls[call_name(kind(), name)] = {
         needs_root, [this, serve](const Buffer& request, Done done) { (this->*serve)(request, std::move(done)); }};
+    calls[call_name(kind(), name)].needs_operator = false;  // they concern only the ranges
   };
   add(kNodesCall, false, &AdminRpcHandlers::serve_nodes);
   add(kListCall, false, &AdminRpcHandlers::serve_list);

@@ -63,6 +63,8 @@ struct MemberOptions {
   std::string initial_cluster_state = "new";
   /// --join: client addresses of a running cluster. The node learns the membership from that cluster.
   std::vector<std::string> join;
+  /// NAME:PASSWORD for --join, from a product's settings; see service::OperatorRights.
+  std::string operator_login{};
   bool force_new_cluster = false;    ///< start a single-member cluster from this member's data
   bool force_new_peer_urls = false;  ///< the members have moved to the URLs of `initial_cluster`
   std::optional<EntrySkip> skip_entry{};

@@ -30,6 +30,7 @@ class CallAdmission::Stream final : public rpc::Call, public rpc::CallOwner {
   [[nodiscard]] std::string_view metadata(std::string_view key) const override { return real_.metadata(key); }
   [[nodiscard]] Instant deadline() const override { return real_.deadline(); }
   [[nodiscard]] std::string_view peer_common_name() const override { return real_.peer_common_name(); }
+  [[nodiscard]] ByteView peer_certificates() const override { return real_.peer_certificates(); }
   void send(std::span<const Buffer> parts) override { real_.send(parts); }
   void begin_message(std::size_t size) override { real_.begin_message(size); }
   void add_part(Buffer bytes) override { real_.add_part(std::move(bytes)); }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "env/address.h"
+#include "env/member_certificate.h"
 #include "net/rpc/connection/sniffing_connection.h"
 #include "net/rpc/memory/progress_meter.h"
 #include "server/listen/port_admission.h"
@@ -97,6 +98,10 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
   }
   [[nodiscard]] std::string_view peer_common_name() const override {
     return stream_ == nullptr ? std::string_view() : stream_->peer_common_name();
+  }
+  [[nodiscard]] ByteView peer_certificates() const override {
+    const env::MemberCertificate* const certificate = stream_ == nullptr ? nullptr : stream_->member_certificate();
+    return certificate == nullptr ? ByteView() : ByteView(certificate->chain);
   }
   [[nodiscard]] bool is_encrypted() const override { return stream_ != nullptr && stream_->is_encrypted(); }
   void request_flush() override {

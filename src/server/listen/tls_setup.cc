@@ -87,7 +87,9 @@ tls::Reports logged_tls_reports(EventLog& log, std::string_view rejection, std::
 
 Result<tls::Settings> client_tls_settings(const ClientOptions& options, const std::string& data_dir, EventLog& log) {
   warn_of_unused_settings(options.tls.settings, options.listen_urls, "client-url", "--client-cert-auth", log);
-  return with_own_certificate(options.tls, data_dir + "/fixtures/client", options.listen_urls);
+  TlsOptions tls = options.tls;
+  tls.settings.identifies_members = true;  // see peer_certificates.h
+  return with_own_certificate(tls, data_dir + "/fixtures/client", options.listen_urls);
 }
 
 TlsTransportOrError add_peer_tls(const PeerOptions& options, const std::string& data_dir, posix::EventLoop& loop,

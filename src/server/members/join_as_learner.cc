@@ -73,6 +73,7 @@ client::Security security_to_join(const ServerOptions& server) {
                             .key_file = variable_or("ETCDCTL_KEY", shows_certificate ? own.key_file : ""),
                             .insecure_transport = !is_secure,
                             .skip_verify = variable_or("ETCDCTL_INSECURE_SKIP_TLS_VERIFY", "") == "true"};
+  security.operator_login = variable_or("QUORATE_ZOOKEEPER_LOGIN", server.member.operator_login);
   if (const std::string user = variable_or("ETCDCTL_USER", ""); !user.empty()) {
     const std::size_t colon = user.find(':');
     security.login = std::make_shared<client::Login>(

@@ -11,6 +11,7 @@
 #include "zookeeper/config/consensus_protocol.h"
 #include "zookeeper/config/other_data.h"
 #include "zookeeper/config/zookeeper_fence.h"
+#include "zookeeper/hosting/operators.h"
 #include "zookeeper/hosting/security_files.h"
 #include "zookeeper/hosting/service.h"
 
@@ -111,8 +112,9 @@ server::Flags ZookeeperProduct::flags(server::ServerOptions& server) {
           .critical(),
       server::Flag{
           "zookeeper-backup-users", "",
-          "comma-separated users who may back up the whole ZooKeeper tree, besides its superuser: `file:PATH` for a "
-          "file with lines of NAME:PASSWORD, `etcd:NAME` for a user of the etcd API, or `everyone`; Quorate only",
+          "comma-separated users who may back up the whole ZooKeeper tree and change the members of its cluster, "
+          "besides its superuser: `file:PATH` for a file with lines of NAME:PASSWORD, `etcd:NAME` for a user of the "
+          "etcd API, or `everyone`; Quorate only",
           set_backup_users},
       server::flag("zookeeper-max-client-cnxns", "60",
                    "maximum number of ZooKeeper client connections per IP address; 0 means no limit; Quorate only",
@@ -141,6 +143,7 @@ Status ZookeeperProduct::complete(server::ServerOptions& server, server::EventLo
     return fail(ErrorCode::invalid, "ssl.quorum.crl=true requires a certificate revocation list: --peer-crl-file");
   }
   QUORATE_TRY(choose_zookeeper_protocol(settings_.consensus, {}));
+  server.member.operator_login = own_operator_login(settings_);
   server::ClientOptions& clients = server.clients;
   clients.skips_long_sockets = !settings_.data_dir.empty();
   // Serve the etcd API on a Unix socket by default; see zookeeper/config/config.h.
@@ -188,6 +191,7 @@ Result<std::unique_ptr<server::HostedService>> ZookeeperProduct::make_service(co
   } else if (!notice->empty()) {
     context.log.info("ZooKeeper now refuses to start in this dataDir", {{"why", *notice}});
   }
+  *context.operator_rights = operator_rights_of(settings_, context, is_wanted());
   return is_wanted() ? std::make_unique<ZookeeperService>(context, settings_) : nullptr;
 }
 

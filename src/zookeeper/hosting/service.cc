@@ -6,12 +6,8 @@
 #include <string>
 #include <utility>
 
-#include <sys/stat.h>
-
 #include "base/name_list.h"
 #include "env/address.h"
-#include "env/posix/input/text_file.h"
-#include "env/posix/unix_socket.h"
 #include "server/client_port.h"
 #include "server/listen/client_listener.h"
 #include "server/listen/tls_setup.h"
@@ -27,6 +23,7 @@
 #include "zookeeper/hosting/dynamic_file.h"
 #include "zookeeper/hosting/kerberos_thread.h"
 #include "zookeeper/hosting/metrics.h"
+#include "zookeeper/hosting/operators.h"
 #include "zookeeper/hosting/security_files.h"
 #include "zookeeper/hosting/server_info.h"
 #include "zookeeper/hosting/znode_browser.h"
@@ -100,23 +97,6 @@ std::optional<std::uint64_t> find_server_id(const server::ServiceContext& contex
   return has_number ? std::optional(id) : std::nullopt;
 }
 
-Result<std::string> read_login_file(const std::string& path) {
-  if (struct stat file{}; ::stat(path.c_str(), &file) != 0 || !S_ISREG(file.st_mode)) {
-    return fail(ErrorCode::not_found, "'" + path + "' is not a file");  // a pipe would block the loop
-  }
-  return posix::read_text_file(path);
-}
-
-/// The system's root counts as an owner, because it can read the data directory too.
-BackupRights::Config backup_rights_of(const ZookeeperSettings& settings, const std::string& data_dir) {
-  BackupRights::Config config{
-      .users = settings.backup_users, .super_users = settings.super_users, .read_file = read_login_file};
-  if (struct stat directory{}; ::stat(data_dir.c_str(), &directory) == 0) {
-    config.owners = {posix::unix_remote_of_user(directory.st_uid), posix::unix_remote_of_user(0)};
-  }
-  return config;
-}
-
 }  // namespace
 
 struct ZookeeperService::FrontEnd {
@@ -146,7 +126,7 @@ struct ZookeeperService::FrontEnd {
 ZookeeperService::ZookeeperService(const server::ServiceContext& context, const ZookeeperSettings& settings)
     : context_(context),
       settings_(settings),
-      backup_rights_(backup_rights_of(settings, context.member.data_dir), *context.resources.loop) {}
+      backup_rights_(backup_rights_of(settings, context), *context.resources.loop) {}
 ZookeeperService::~ZookeeperService() = default;
 
 Status ZookeeperService::open() {

@@ -43,7 +43,7 @@ class SecureNode(RawAndTxnNode):
 
     def arguments(self):
         return [*super().arguments(), f"--listen-metrics-urls=http://{self.http_endpoint}", f"--zookeeper-secure-listen=127.0.0.1:{self.tree_port}",
-                "--zookeeper-backup-users=etcd:root"]
+                f"--zookeeper-backup-users=etcd:root,file:{self.cluster.directory}/operator"]
 
 
 class NodeWithoutRanges(SecureNode):
@@ -164,10 +164,11 @@ class Deployment(Field):
             self._relay_peers()  # outside the members' cgroups
             for node in self.nodes:
                 node.prefix = self._new_cgroup(node.name)
+            (self.cluster.directory / "operator").write_text(f"operator:{PASSWORD}\n")
             self.cluster.start()
             for command in (f"user add root:{PASSWORD}", f"user add {USER}:{PASSWORD}", f"role add {USER}", f"user grant-role {USER} {USER}",
                             f"role grant-permission {USER} readwrite / --prefix", "auth enable"):
-                etcdctl(*command.split(), "--dial-timeout=60s", "--command-timeout=60s", endpoint=self.survivor.client_urls)
+                etcdctl(*command.split(), f"--user=operator:{PASSWORD}", "--dial-timeout=60s", "--command-timeout=60s", endpoint=self.survivor.client_urls)
             with self.session(self.survivor) as session:
                 session.restrict("/")
         except BaseException:

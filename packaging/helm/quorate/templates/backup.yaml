@@ -30,9 +30,9 @@
 {{- end }}
 {{- end }}
 
-{{- /* The Secret with the login that may back up the tree. Empty if none is needed. */ -}}
+{{- /* The Secret with the login that may back up the tree, and change the members and users. Empty without ZooKeeper. */ -}}
 {{- define "quorate.backupLoginSecret" -}}
-{{- if and .Values.zookeeper.enabled (or .Values.backup.schedule .Values.backup.continuous .Values.backup.zookeeperLoginSecret) }}
+{{- if .Values.zookeeper.enabled }}
 {{- .Values.backup.zookeeperLoginSecret | default (printf "%s-backup-login" (include "quorate.name" .)) }}
 {{- end }}
 {{- end }}

@@ -133,6 +133,9 @@ spec:
             - {name: ETCD_MAX_CLUSTER_VERSION, value: {{ quote . }}}
             {{- end }}
             {{- include "quorate.clientEnv" (list . $host) | nindent 12 }}
+            {{- if $backupLogin }}
+            - {name: QUORATE_ZOOKEEPER_LOGIN_FILE, value: /etc/quorate/backup-login/login} # for `kubectl exec`
+            {{- end }}
             {{- include "quorate.items" .Values.extraEnv | indent 12 }}
           ports:
             - {name: etcd, containerPort: 2379}

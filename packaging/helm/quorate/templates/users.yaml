@@ -3,7 +3,11 @@ containers:
   - name: quorate
     {{- include "quorate.jobContainer" . | nindent 4 }}
     command: [quorate, user, apply, /etc/quorate/users/users, --passwords=/etc/quorate/passwords, --wait=3600]
-    env: {{- include "quorate.clientEnv" (list . (include "quorate.clientHost" .)) | nindent 6 }}
+    env:
+      {{- include "quorate.clientEnv" (list . (include "quorate.clientHost" .)) | nindent 6 }}
+      {{- with include "quorate.backupLoginSecret" . }}
+      - {name: QUORATE_ZOOKEEPER_LOGIN, valueFrom: {secretKeyRef: {name: {{ . | quote }}, key: login}}}
+      {{- end }}
     volumeMounts:
       - {name: users, mountPath: /etc/quorate/users, readOnly: true}
       - {name: passwords, mountPath: /etc/quorate/passwords, readOnly: true}

@@ -9,6 +9,7 @@
 #include "codec/base64.h"
 #include "env/address.h"
 #include "etcd/api/auth_interfaces.h"
+#include "etcd/api/operator_check.h"
 #include "etcd/api/protobuf_arena.h"
 #include "etcd/rpc.pb.h"
 
@@ -129,6 +130,22 @@ std::optional<AuthRequest> read_auth_request(Operation operation, ByteView messa
   return std::nullopt;
 }
 
+/// Responds, and returns true, if this is the login of an operator while authentication is disabled.
+bool log_in_operator(Request& request, const AuthRequest& decoded) {
+  const store::Store& store = request.group.service->store();
+  if (decoded.operation != Operation::authenticate || store.auth().is_enabled()) {
+    return false;
+  }
+  const auto token = token_of_operator(request.api.config, decoded.fields.name + ":" + decoded.password);
+  if (token) {
+    google::protobuf::Arena arena;
+    auto& response = make<pb::AuthenticateResponse>(arena);
+    response.set_token(*token);
+    request.reply(store.revision(), encode(response));
+  }
+  return token.has_value();
+}
+
 }  // namespace
 
 void AuthService::serve(Operation operation, Request& request, TokenScope scope) {
@@ -146,7 +163,7 @@ void AuthService::serve(Operation operation, Request& request, TokenScope scope)
     });
   } else if (!decoded) {
     request.finish(kMalformed);
-  } else {
+  } else if (!log_in_operator(request, *decoded)) {
     Waiting& waiting = waiting_[++last_number_];
     waiting.owner = this;
     waiting.number = last_number_;

@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "etcd/api/authentication.h"
+#include "etcd/api/operator_check.h"
 #include "etcd/api/services/unary_handlers.h"
 #include "service/operator_call.h"
 
@@ -43,16 +43,17 @@ class OperatorsCall final : public rpc::CallOwner {
 };
 
 void pass_to_service(Request& request, bool is_root) {
+  if (service::needs_operator(request.api.config.operator_calls, request.message.view()) && !admit_operator(request)) {
+    return;
+  }
   const Authorizer& authorizer = *request.group.authorizer;
   const service::Response as_root =
       service::is_recovery_request(request.api.config.operator_calls, request.message.view())
           ? authorizer.check_permissions(Authorizer::Subject::maintenance, request.client)
           : authorizer.check(Authorizer::Subject::maintenance, request.client);
-  const bool has_users = request.group.service->store().auth().is_enabled();
-  const service::OperatorCaller caller{.is_root = is_root,
-                                       .is_local_root = as_root.outcome == service::Outcome::ok,
-                                       .user = has_users ? request.client.user.view() : "",
-                                       .remote = is_from_gateway(request.call) ? "" : request.call.remote()};
+  service::OperatorCaller caller = operator_caller_of(request);
+  caller.is_root = is_root;
+  caller.is_local_root = as_root.outcome == service::Outcome::ok;
   const auto call = std::make_shared<OperatorsCall>(request);
   service::serve_operator_request(
       request.api.config.operator_calls, request.message, caller,

@@ -1,7 +1,8 @@
 #pragma once
-// Decides who may see the whole tree regardless of its ACLs: through a backup, a snapshot file or `quorate top`.
+// Decides who may see the whole tree regardless of its ACLs: through a backup, a snapshot file, `quorate top`, or by
+// adding a member. These are the operators of service::OperatorRights.
 //
-// Invariant: only the operator's configuration grants this right. The tree's content never does, because clients
+// Invariant: this right comes only from what clients cannot change. The tree's content never grants it, because clients
 // write it. Owned by the tree's hosting, on the loop. See docs/internals/decisions/backup-rights.md.
 
 #include <functional>
@@ -35,6 +36,8 @@ class BackupRights {
     /// The remote addresses that the owners of the data directory have at a unix socket, without a port.
     std::vector<std::string> owners{};
     std::function<Result<std::string>(const std::string& path)> read_file{};
+    /// Takes OperatorCaller::certificates. May be empty.
+    std::function<bool(ByteView certificates)> is_of_member{};
   };
   /// Login files are read again after this time, so that a new password needs no restart.
   static constexpr Duration kMaxFileAge = std::chrono::seconds(1);
@@ -43,6 +46,8 @@ class BackupRights {
 
   /// `login`: NAME:PASSWORD, or empty. Fails with ErrorCode::permission_denied.
   [[nodiscard]] Status check(const service::OperatorCaller& caller, ByteView login);
+  /// The first login in the login files, with which this member can join a cluster. Empty if there is none.
+  [[nodiscard]] static std::string first_login(const Config& config);
 
  private:
   [[nodiscard]] bool accepts_login(ByteView login);

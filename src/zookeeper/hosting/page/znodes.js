@@ -19,7 +19,9 @@ async function read(after) {
   const asked = open;
   const node = await ask("znode", { path: asked.path, after }).catch((error) => {
     asked.node = null;
-    if (asked === open) showRefusal(error.message);
+    if (asked !== open) return;
+    showRefusal(error.message);
+    if (error.status === 403) $("znode-about").append(make("button", { type: "button", onclick: () => $("log-out").click() }, "Log in"));
   });
   return (asked === open && node) || null;
 }
