@@ -22,6 +22,7 @@
 #include "server/logging/crash_report.h"
 #include "server/logging/event_log.h"
 #include "server/members/other_data.h"
+#include "server/process/log_signals.h"
 #include "server/starter.h"
 
 namespace quorate::server {
@@ -195,6 +196,7 @@ Flags flags_of_program(const Program& program, ServerOptions& options) {
 }
 
 int serve_main(const Program& program, std::span<const std::string> arguments) {
+  block_log_signals();
   if (std::ranges::find(arguments, "--version") != arguments.end()) {
     std::puts(version_text().c_str());
     return 0;
@@ -220,6 +222,7 @@ int serve_main(const Program& program, std::span<const std::string> arguments) {
     return print_error(outputs.error(), 1);
   }
   EventLog log(wanted.format, wanted.level, std::move(*outputs));
+  const LogSignals signals(wanted, log.outputs());
   if (const Status completed = complete_with_retries(program, options, log); !completed) {
     return print_error(completed.error(), 2);
   }

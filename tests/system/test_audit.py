@@ -1,13 +1,19 @@
 """The audit log of real clients, through every way into a member."""
 
+import contextlib
+import http.client
 import json
+import ssl
+import urllib.parse
 
 import grpc
 import pytest
+import websocket
 
 from backups import etcdctl
+from certificates import Authority
 from etcd_client import Client, pb
-from processes import Cluster, wait_for
+from processes import Cluster, free_ports, wait_for
 from test_auth import PASSWORD, add_user, enable, login, permit
 from test_backup_rights import quorate
 from test_websockets import ask, connect, encoded, post
@@ -102,6 +108,75 @@ def test_who_did_what(tmp_path):
         assert absent not in log
     assert sum(record["operation"] == "KV/Txn" and record.get("user") == "alice" for record in records) == 1
     assert path.stat().st_mode & 0o777 == 0o600
+
+
+@pytest.mark.parametrize("threads", [0, 2])
+def test_every_route_names_the_certificate_and_only_grpc_logs_it_in(tmp_path, threads):
+    path, authority, (tikv_port,) = tmp_path / "audit.log", Authority(tmp_path / "certificates"), free_ports(1)
+    authority.issue("member", "member")
+    authority.issue("visitor", "root")
+    (logins := tmp_path / "logins").write_text(f"keeper:{PASSWORD}\n")
+    tls = ssl.create_default_context(cafile=authority.path("ca"))
+    tls.load_cert_chain(authority.path("visitor"), authority.path("visitor-key"))
+    flags = [f"--audit-log-output={path}", "--ui-write", "--bcrypt-cost=4", f"--client-threads={threads}",
+             f"--tikv-raw-listen=127.0.0.1:{tikv_port}", "--tikv-serve-etcd-api", "--tikv-trust-client-urls", *authority.flags("member", "tikv-")[:3]]
+    with Cluster(tmp_path / "c", 1, flags, tls_flags=[*authority.flags("member"), "--peer-auto-tls"]) as cluster:
+        cluster.mixes_client_threads = False
+        tree = Tree(cluster, f"file:{logins}")
+        (node,), (secure_port, admin_port) = cluster.nodes, free_ports(2)
+        node.extra_flags += [f"--zookeeper-secure-listen=127.0.0.1:{secure_port}", f"--zookeeper-admin-listen=127.0.0.1:{admin_port}"]
+        cluster.start()
+
+        def send(target, body, **headers):
+            with contextlib.closing(http.client.HTTPSConnection(node.endpoint, timeout=60, context=tls)) as link:
+                link.request("POST", target, body, headers)
+                return "{}:{}".format(*link.sock.getsockname()), link.getresponse().status
+
+        direct, through_tikv = (Client(at, credentials=authority.credentials("visitor")) for at in (node.endpoint, f"127.0.0.1:{tikv_port}"))
+        direct.put(b"grpc", b"", timeout=60)
+        through_tikv.put(b"tikv", b"", timeout=60)
+        send("/v3/kv/put", json.dumps({"key": encoded(b"gateway")}))
+        send("/v3/lock/unlock", json.dumps({"key": encoded(b"grpc")}))
+        with contextlib.closing(websocket.create_connection(f"wss://{node.endpoint}/v3/kv/put", 60, sslopt={"context": tls}, http_no_proxy=["*"])) as socket:
+            ask(socket, {"key": encoded(b"websocket")})
+        visitor, _ = send("/ui/change/put", urllib.parse.urlencode({"key": b"page".hex(), "revision": 0, "value": ""}), **{"X-Quorate-Page": "1"})
+        files = [f"--cacert={authority.path('ca')}", f"--cert={authority.path('visitor')}", f"--key={authority.path('visitor-key')}"]
+        assert "created backup" in quorate("backup", "create", tmp_path / "backups", "--services=zookeeper", f"--endpoints={node.endpoint}",
+                                           f"--zookeeper-login-file={logins}", *files)
+        tree.ports = [secure_port]
+        with tree.client(timeout=40, use_ssl=True, ca=authority.path("ca"), certfile=authority.path("visitor"), keyfile=authority.path("visitor-key")) as client:
+            client.create("/znode")
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", admin_port, timeout=60)) as link:
+            link.request("GET", "/commands/snapshot", headers={"Authorization": f"digest keeper:{PASSWORD}"})
+            link.getresponse().read()
+
+        enable(cluster, f"keeper:{PASSWORD}")
+        direct.put(b"as-root", b"", timeout=60)
+        with pytest.raises(grpc.RpcError, match="user name is empty"):
+            through_tikv.put(b"refused", b"", timeout=60)
+        for accept in ("*/*", ""):
+            assert send("/v3/kv/put", json.dumps({"key": encoded(b"refused")}), Accept=accept)[1] == 400
+        assert node.stop() == 0
+
+    log = path.read_text()
+    records = [json.loads(line) for line in log.splitlines()]
+
+    def find(**fields):
+        found = [record for record in records if fields.items() <= record.items()]
+        assert found, f"{fields}\n{log}"
+        return found[0]
+
+    for key in ("grpc", "tikv", "gateway", "websocket"):
+        assert "user" not in find(changes=[{"op": "put", "key": key}], certificate="root")
+    find(operation="KV/DeleteRange", certificate="root")
+    find(changes=[{"op": "put", "key": "page"}], certificate="member", forwarded_for=visitor, forwarded_certificate="root")
+    find(call="backup/zookeeper", certificate="root", login="keeper")
+    assert "CN=root" in find(znode="/znode")["user"]
+    find(operation="AdminServer/snapshot", user="keeper")
+    find(operation="Auth/Authenticate", target_user="keeper", result="success")
+    find(operation="Auth/AuthEnable", login="keeper")
+    find(changes=[{"op": "put", "key": "as-root"}], user="root")
+    assert PASSWORD not in log and PASSWORD.encode().hex() not in log
 
 
 def test_a_stranger_cannot_rotate_a_change_away(tmp_path):

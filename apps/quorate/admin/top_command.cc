@@ -259,6 +259,7 @@ int top_command(std::span<const std::string> arguments) {
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;
   }
+  security.operator_login = zookeeper_login;  // for the audit log
   ClusterClient cluster(endpoints, security);
   cluster.announce_waits("quorate top");
   const Result<TopTables> top = collect_top(cluster, sort, max_rows, zookeeper_login);

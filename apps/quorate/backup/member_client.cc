@@ -26,7 +26,9 @@ SourceRank source_rank_of(const NodeResponse& response) {
 }  // namespace
 
 Result<MemberClient> MemberClient::discover(const Options& options, const std::string& endpoints) {
-  ClusterClient given(endpoints, options.security);
+  client::Security security = options.security;
+  security.operator_login = options.zookeeper_login;  // for the audit log
+  ClusterClient given(endpoints, security);
   std::vector<NodeResponse> responses = given.query_all();
   std::ranges::stable_sort(responses, {}, source_rank_of);
   ClusterClient members("", given.security(), kMemberLimits);

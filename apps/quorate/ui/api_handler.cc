@@ -51,7 +51,7 @@ ui::ApiResponse from_members(const std::vector<NodeResponse>& responses,
 
 ui::ApiResponse log_in(const std::string& endpoint, client::Security security, const ui::ApiRequest& api_request) {
   client::Login login(std::string(api_request.parameter("name")), std::string(api_request.parameter("password")));
-  security.login = client::Login::forwarded("");
+  security.login = client::Login::forwarded("", {api_request.remote, api_request.common_name});
   const Result<std::string> response =
       client::call_node(endpoint, "/etcdserverpb.Auth/Authenticate", login.request(), kOnceTimeoutMs, security);
   if (!response) {
@@ -124,7 +124,7 @@ ui::ApiResponse map_ranges(const std::string& endpoint, const client::Security& 
 client::Security ApiHandler::security_for(const ui::ApiRequest& api_request) const {
   client::Security security = source_.security;
   if (!api_request.token.empty() || (security.login == nullptr && !source_.certificate_counts)) {
-    security.login = client::Login::forwarded(api_request.token);
+    security.login = client::Login::forwarded(api_request.token, {api_request.remote, api_request.common_name});
   }
   return security;
 }

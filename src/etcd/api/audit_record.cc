@@ -2,6 +2,10 @@
 
 #include <algorithm>
 #include <array>
+#include <string>
+
+#include "base/text.h"
+#include "etcd/api/operator_check.h"
 
 namespace quorate::etcd {
 namespace {
@@ -40,8 +44,15 @@ json::Object audit_head(const rpc::Call& call, ByteView user) {
   const std::string_view path = call.method().path;
   json::Object head;
   add_if_set("user", user, head);
-  add_if_set("certificate", call.peer_common_name(), head);
+  add_if_set("certificate", call.certificate_name(), head);
   add_if_set("remote", call.remote(), head);
+  // The remaining fields are only what the client says. They are short, so that nobody can inflate the log with them.
+  constexpr std::size_t kMaxClaimBytes = 128;
+  const std::string login = operator_login_of(call);
+  add_if_set("login", login.substr(0, login.contains(':') ? std::min(login.find(':'), kMaxClaimBytes) : 0), head);
+  add_if_set("forwarded_for", call.metadata("quorate-forwarded-for").substr(0, kMaxClaimBytes), head);
+  add_if_set("forwarded_certificate",
+             bytes_from_hex(call.metadata("quorate-forwarded-certificate")).substr(0, kMaxClaimBytes), head);
   return head.text("operation", path.substr(path.rfind('.') + 1));
 }
 

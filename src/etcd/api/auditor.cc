@@ -181,7 +181,8 @@ void Auditor::record(const OpenCall& open, AuditResult result) {
                                         .response = open.response.transform(&Buffer::view),
                                         .kind = kind});
   // A name that no user has may be a password that was typed into the wrong field.
-  if (open.audit == Audit::login && service_.store().auth().find_user(requested_name(open.request)) == nullptr) {
+  if (open.audit == Audit::login && result.verdict != AuditResult::success &&
+      service_.store().auth().find_user(requested_name(open.request)) == nullptr) {
     subject.fields = json::Object().flag("unknown_user", true);
   }
   if (result.verdict == AuditResult::success || result.verdict == AuditResult::started) {

@@ -10,16 +10,20 @@ constexpr std::string_view kOperatorTokenPrefix = "login:";
 
 }  // namespace
 
+std::string operator_login_of(const rpc::Call& call) {
+  const std::string_view login = call.metadata("quorate-login");
+  return login.empty() ? login_in_token(token_of(call)) : bytes_from_hex(login);
+}
+
 service::OperatorCaller operator_caller_of(const Request& request) {
   const rpc::Call& call = request.call;
   const auth::AuthState& users = request.group.service->store().auth();
-  const std::string_view login = call.metadata("quorate-login");
   const bool is_direct = !is_from_gateway(call);
   return {.is_local_root = users.check_root(request.client.caller()) == auth::AuthError::none,
           .user = users.is_enabled() ? request.client.user.view() : "",
           .remote = is_direct ? call.remote() : "",
           .certificates = is_direct ? call.peer_certificates() : "",
-          .login = login.empty() ? login_in_token(token_of(call)) : bytes_from_hex(login)};
+          .login = operator_login_of(call)};
 }
 
 bool admit_operator(Request& request) {

@@ -17,6 +17,8 @@
 
 namespace quorate::etcd {
 
+/// See OperatorCaller::login.
+[[nodiscard]] std::string operator_login_of(const rpc::Call& call);
 /// The sender of a request that has been identified. OperatorCaller::is_root is not set.
 [[nodiscard]] service::OperatorCaller operator_caller_of(const Request& request);
 

@@ -57,7 +57,7 @@ std::string_view GatewayCall::metadata(std::string_view key) const {
   for (const auto& [name, value] : request_.headers) {
     const std::string_view header = name;
     if (is_header ? header == wanted : header.starts_with(kMetadata) && header.substr(kMetadata.size()) == wanted) {
-      return value;
+      return key == kAccept && value.empty() ? "*/*" : std::string_view(value);
     }
   }
   return key == kAccept ? "*/*" : std::string_view();

@@ -46,6 +46,7 @@ class GatewayCall final : public rpc::Call, public rpc::HttpProducer, public std
   /// own name.
   [[nodiscard]] std::string_view metadata(std::string_view key) const override;
   [[nodiscard]] std::string_view remote() const override { return request_.remote; }
+  [[nodiscard]] std::string_view certificate_name() const override { return request_.certificate_name; }
   [[nodiscard]] Instant deadline() const override { return deadline_; }
   void send(std::span<const Buffer> parts) override;
   void begin_message(std::size_t size) override;

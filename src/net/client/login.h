@@ -10,19 +10,27 @@
 
 namespace quorate::client {
 
+/// The client on whose behalf a program calls, as that program has seen it.
+struct ForwardedClient {
+  std::string remote{};
+  std::string common_name{};  ///< of its certificate
+};
+
 class Login {
  public:
   Login(std::string user, std::string password) : user_(std::move(user)), password_(std::move(password)) {}
 
   /// Creates a Login for requests on behalf of another user. `token` is that user's token, or empty if the user has not
   /// logged in. Such requests never authenticate with the program's own certificate.
-  [[nodiscard]] static std::shared_ptr<Login> forwarded(std::string token) {
+  [[nodiscard]] static std::shared_ptr<Login> forwarded(std::string token, ForwardedClient client = {}) {
     auto login = std::make_shared<Login>("", "");
     login->token_ = std::move(token);
     login->is_forwarded_ = true;
+    login->forwarded_client_ = std::move(client);
     return login;
   }
   [[nodiscard]] bool is_forwarded() const { return is_forwarded_; }
+  [[nodiscard]] const ForwardedClient& forwarded_client() const { return forwarded_client_; }
 
   /// The same user, for another cluster.
   [[nodiscard]] std::shared_ptr<Login> without_token() const { return std::make_shared<Login>(user_, password_); }
@@ -44,6 +52,7 @@ class Login {
   const std::string user_;
   const std::string password_;
   bool is_forwarded_ = false;
+  ForwardedClient forwarded_client_;
   mutable std::mutex mutex_;
   std::string token_;
 };

@@ -203,7 +203,11 @@ Status RpcClient::call_with(std::string_view token, std::string_view path, std::
     headers.push_back(field("grpc-timeout", "2S"));
     headers.push_back(field("quorate-stays", "true"));  // a member that is behind would close the connection
   }
+  std::string forwarded_name;
   if (login_ != nullptr && login_->is_forwarded()) {
+    forwarded_name = bytes_to_hex(login_->forwarded_client().common_name);
+    headers.push_back(field("quorate-forwarded-for", login_->forwarded_client().remote));
+    headers.push_back(field("quorate-forwarded-certificate", forwarded_name));
     // Mark the request as etcd's gateway does, so that the node does not use our client certificate as the user's
     // identity.
     headers.push_back(field("grpcgateway-accept", "application/json"));

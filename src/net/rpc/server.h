@@ -118,6 +118,8 @@ class Call {
   /// The certificates with which the client has proved its identity; see env::MemberCertificate::chain. Empty on ports
   /// that do not keep them.
   [[nodiscard]] virtual ByteView peer_certificates() const { return {}; }
+  /// For the audit log: like peer_common_name(), but also set where a certificate logs nobody in.
+  [[nodiscard]] virtual std::string_view certificate_name() const { return peer_common_name(); }
 
   /// Sends one response message that consists of the parts in order.
   virtual void send(std::span<const Buffer> parts) = 0;
@@ -147,9 +149,9 @@ struct HttpRequest {
   std::string target;                                        ///< path and query as sent
   std::vector<std::pair<std::string, std::string>> headers;  ///< names in lower case
   std::string body;
-  bool is_encrypted = false;  ///< the request came over TLS
-  std::string remote{};       ///< see Call::remote()
-  std::string common_name{};  ///< see Call::peer_common_name()
+  bool is_encrypted = false;       ///< the request came over TLS
+  std::string remote{};            ///< see Call::remote()
+  std::string certificate_name{};  ///< see Call::certificate_name()
 
   /// The value of the first header named `name`, which must be in lower case. Empty if there is none.
   [[nodiscard]] std::string_view header(std::string_view name) const {
@@ -256,6 +258,8 @@ class Output {
   [[nodiscard]] virtual std::string_view peer_common_name() const { return {}; }
   /// See Call::peer_certificates().
   [[nodiscard]] virtual ByteView peer_certificates() const { return {}; }
+  /// See Call::certificate_name().
+  [[nodiscard]] virtual std::string_view certificate_name() const { return {}; }
   /// See HttpRequest::is_encrypted.
   [[nodiscard]] virtual bool is_encrypted() const { return false; }
   /// The connection needs a flush(): call it at the end of this loop iteration. The connection calls this whenever a

@@ -16,6 +16,7 @@ RemoteSession& RemoteCall::session() const {
 std::string_view RemoteCall::remote() const { return session().client().remote(); }
 std::string_view RemoteCall::peer_common_name() const { return session().client().peer_common_name(); }
 ByteView RemoteCall::peer_certificates() const { return session().client().peer_certificates(); }
+std::string_view RemoteCall::certificate_name() const { return session().client().certificate_name(); }
 
 std::string_view RemoteCall::metadata(std::string_view key) const {
   return rpc::ServerCall::find_metadata(metadata_, key);

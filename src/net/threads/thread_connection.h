@@ -12,6 +12,7 @@
 #include <memory>
 #include <span>
 
+#include "env/member_certificate.h"
 #include "net/threads/thread_side.h"
 
 namespace quorate::threads {
@@ -56,6 +57,10 @@ class ThreadConnection final : public env::StreamEvents,
   void write(std::span<const Buffer> chunks) override;
   [[nodiscard]] std::size_t unsent_bytes() const override { return stream_->unsent_bytes(); }
   void limit_kernel_queue(std::size_t bytes) override { stream_->limit_kernel_queue(bytes); }
+  [[nodiscard]] std::string_view certificate_name() const override {
+    const env::MemberCertificate* const certificate = stream_->member_certificate();
+    return certificate == nullptr ? std::string_view() : std::string_view(certificate->common_name);
+  }
   [[nodiscard]] bool is_encrypted() const override { return stream_->is_encrypted(); }
   void request_flush() override;
   void request_later_flush() override;

@@ -36,6 +36,7 @@ Status complete_tikv_tls(tls::Settings& tls, const tls::Settings& of_client_port
   if (!tls.trusted_ca_file.empty() && !tls.has_certificate()) {
     return fail(ErrorCode::invalid, "--tikv-trusted-ca-file needs --tikv-cert-file and --tikv-key-file");
   }
+  tls.identifies_members = true;  // keeps the client's certificate for calls of etcd's API, without making it a user
   tls.crl_file = of_client_port.crl_file;
   tls.cipher_suites = of_client_port.cipher_suites;
   tls.min_version = of_client_port.min_version;

@@ -31,6 +31,7 @@ class CallAdmission::Stream final : public rpc::Call, public rpc::CallOwner {
   [[nodiscard]] Instant deadline() const override { return real_.deadline(); }
   [[nodiscard]] std::string_view peer_common_name() const override { return real_.peer_common_name(); }
   [[nodiscard]] ByteView peer_certificates() const override { return real_.peer_certificates(); }
+  [[nodiscard]] std::string_view certificate_name() const override { return real_.certificate_name(); }
   void send(std::span<const Buffer> parts) override { real_.send(parts); }
   void begin_message(std::size_t size) override { real_.begin_message(size); }
   void add_part(Buffer bytes) override { real_.add_part(std::move(bytes)); }

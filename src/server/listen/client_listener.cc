@@ -103,6 +103,10 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
     const env::MemberCertificate* const certificate = stream_ == nullptr ? nullptr : stream_->member_certificate();
     return certificate == nullptr ? ByteView() : ByteView(certificate->chain);
   }
+  [[nodiscard]] std::string_view certificate_name() const override {
+    const env::MemberCertificate* const certificate = stream_ == nullptr ? nullptr : stream_->member_certificate();
+    return certificate == nullptr ? std::string_view() : std::string_view(certificate->common_name);
+  }
   [[nodiscard]] bool is_encrypted() const override { return stream_ != nullptr && stream_->is_encrypted(); }
   void request_flush() override {
     count_memory();

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <filesystem>
 
-#include <spdlog/sinks/basic_file_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
 #include <unistd.h>
 
@@ -19,11 +18,11 @@ constexpr std::string_view kAuditFlag = "audit-log-output";
 bool is_stream(std::string_view output) { return output == "default" || output == "stderr" || output == "stdout"; }
 
 Result<std::shared_ptr<spdlog::sinks::sink>> open_file_sink(const std::string& path) {
-  try {
-    return std::make_shared<spdlog::sinks::basic_file_sink_mt>(path);
-  } catch (const spdlog::spdlog_ex& error) {
-    return fail(ErrorCode::invalid, format_flag("log-outputs", path) + ": " + error.what());
+  Result<std::shared_ptr<RotatingLog>> opened = RotatingLog::open(path);
+  if (!opened) {
+    return fail(ErrorCode::invalid, format_flag("log-outputs", path) + ": " + opened.error().text);
   }
+  return std::move(*opened);
 }
 
 Result<std::vector<std::string>> distinct_outputs(const std::vector<std::string>& outputs, bool rotates) {

@@ -113,6 +113,38 @@ TEST_F(LogOutputsTest, the_audit_log_is_rotated_even_after_its_file_was_deleted)
   EXPECT_LT(fs::file_size(path("audit.log")), 1U << 20);
 }
 
+TEST_F(LogOutputsTest, a_record_that_could_only_go_to_a_deleted_file_is_counted) {
+  AuditLog log(open_audit_output({path("audit.log")}, {}).value());
+  const auto write = [&log](std::string_view key) {
+    log.write(service::AuditKind::effect, json::Object().text("key", key));
+    log.drain();
+  };
+  fs::rename(path("audit.log"), path("moved"));
+  fs::create_directory(path("audit.log"));  // not even root can open it
+  write("kept");
+  EXPECT_TRUE(read(path("moved")).contains("kept"));
+  EXPECT_FALSE(RotatingLog::reopen_all().has_value());
+  fs::remove(path("moved"));
+  write("lost");
+  EXPECT_EQ(log.dropped(AuditLog::write_failed), 1U);
+  fs::remove(path("audit.log"));
+  write("again");
+  EXPECT_TRUE(read(path("audit.log")).contains("again"));
+}
+
+TEST_F(LogOutputsTest, a_truncated_file_is_not_rotated_before_it_is_full_again) {
+  AuditLog log(open_audit_output({path("audit.log"), {.max_megabytes = 1, .max_backups = 1}}, {}).value());
+  for (int i = 0; i < 2; ++i) {
+    fs::resize_file(path("audit.log"), 0);
+    for (int part = 0; part < 6; ++part) {
+      log.write(service::AuditKind::effect, json::Object().text("text", std::string(100'000, 'a')));
+    }
+    log.drain();
+  }
+  EXPECT_EQ(names(), (std::vector<std::string>{"audit.log", "audit.overflow.log"}));
+  EXPECT_TRUE(read(path("audit.log")).starts_with('{'));
+}
+
 TEST_F(LogOutputsTest, refusals_never_rotate_the_audit_log) {
   AuditLog log(open_audit_output({path("audit.log"), {.max_megabytes = 1, .max_backups = 1}}, {}).value());
   log.write(service::AuditKind::effect, json::Object().text("key", "kept"));

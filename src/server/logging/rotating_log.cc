@@ -104,12 +104,54 @@ void clean_up(const fs::path& path, const LogRotation& rotation) {
   }
 }
 
+/// A signal concerns the whole process, and the logs have different owners.
+struct OpenLogs {
+  std::mutex mutex;
+  std::vector<std::weak_ptr<RotatingLog>> logs;
+};
+
+OpenLogs& open_logs() {
+  static OpenLogs all;
+  return all;
+}
+
 }  // namespace
 
 Result<std::shared_ptr<RotatingLog>> RotatingLog::open(const std::string& path, const LogRotation& rotation) {
-  auto log = std::make_shared<RotatingLog>(path, rotation);
+  return start(std::make_shared<RotatingLog>(path, rotation));
+}
+
+Result<std::shared_ptr<RotatingLog>> RotatingLog::open(const std::string& path) {
+  return start(std::make_shared<RotatingLog>(path, std::nullopt));
+}
+
+Result<std::shared_ptr<RotatingLog>> RotatingLog::start(std::shared_ptr<RotatingLog> log) {
   QUORATE_TRY(log->open_file());
+  const std::scoped_lock lock(open_logs().mutex);
+  std::erase_if(open_logs().logs, [](const std::weak_ptr<RotatingLog>& one) { return one.expired(); });
+  open_logs().logs.push_back(log);
   return log;
+}
+
+Status RotatingLog::reopen_all() {
+  std::unique_lock listing(open_logs().mutex);
+  const std::vector<std::weak_ptr<RotatingLog>> logs = open_logs().logs;
+  listing.unlock();
+  Status all;
+  for (const std::weak_ptr<RotatingLog>& listed : logs) {
+    if (const std::shared_ptr<RotatingLog> log = listed.lock()) {
+      const std::scoped_lock lock(log->mutex_);
+      const Status followed = log->follow_path();
+      all = all ? followed : all;
+    }
+  }
+  return all;
+}
+
+void RotatingLog::drain() {
+  if (worker_) {
+    worker_->drain();
+  }
 }
 
 Status RotatingLog::open_file() {
@@ -117,32 +159,56 @@ Status RotatingLog::open_file() {
   if (const fs::path directory = fs::path(path_).parent_path(); !directory.empty()) {
     fs::create_directories(directory, ignored);
   }
-  posix::Descriptor opened(::open(path_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
+  const mode_t mode = rotation_ ? 0600 : 0666;  // as in etcd
+  posix::Descriptor opened(::open(path_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, mode));
   struct stat about{};
   if (!opened.is_open() || ::fstat(opened.get(), &about) != 0) {
     return fail(ErrorCode::io, "cannot open log file '" + path_ + "': " + std::strerror(errno));
   }
   file_ = std::move(opened);
+  file_id_ = {about.st_dev, about.st_ino};
   size_ = static_cast<std::uint64_t>(about.st_size);
+  ends_within_line_ = ends_within_line_ && size_ > 0;
+  return {};
+}
+
+/// Notices that another program has moved, deleted or truncated the file.
+Status RotatingLog::follow_path() {
+  struct stat about{};
+  if (::stat(path_.c_str(), &about) != 0 || std::pair(about.st_dev, about.st_ino) != file_id_) {
+    return open_file();
+  }
+  if (S_ISREG(about.st_mode) && std::cmp_less(about.st_size, size_)) {
+    size_ = static_cast<std::uint64_t>(about.st_size);
+    ends_within_line_ = false;
+  }
   return {};
 }
 
 void RotatingLog::rotate() {
   const std::string backup =
-      backup_of(path_, time_text(std::chrono::system_clock::now(), rotation_.has_local_time)).string();
+      backup_of(path_, time_text(std::chrono::system_clock::now(), rotation_->has_local_time)).string();
   // If someone has moved or deleted the file, it must not keep growing unseen.
   const bool is_path_free = ::rename(path_.c_str(), backup.c_str()) == 0 || errno == ENOENT;
   if (!is_path_free || !open_file()) {
     size_ = 0;  // rotation failed; retry once the file has grown by the size limit again
     return;
   }
-  worker_.add([path = path_, rotation = rotation_] { clean_up(path, rotation); });
+  if (!worker_) {
+    worker_.emplace("log-rotation");
+  }
+  worker_->add([path = path_, rotation = *rotation_] { clean_up(path, rotation); });
 }
 
 void RotatingLog::sink_it_(const spdlog::details::log_msg& line) {
+  if (const Status followed = follow_path(); !followed) {
+    if (struct stat old{}; ::fstat(file_.get(), &old) != 0 || old.st_nlink == 0) {
+      spdlog::throw_spdlog_ex(followed.error().text);
+    }
+  }
   const std::string text =
       (ends_within_line_ ? "\n" : "") + std::string(line.payload.data(), line.payload.size()) + "\n";
-  if (size_ > 0 && size_ + text.size() > rotation_.max_megabytes * kMegabyte) {
+  if (rotation_ && size_ > 0 && size_ + text.size() > rotation_->max_megabytes * kMegabyte) {
     rotate();
   }
   for (std::size_t done = 0; done < text.size();) {

@@ -13,8 +13,10 @@ namespace quorate::ui {
 struct ApiRequest {
   std::string name;                                             ///< such as "cluster" or "keys"
   std::vector<std::pair<std::string, std::string>> parameters;  ///< URL-decoded names and values
-  std::string token;       ///< the logged-in user's token; empty if no user is logged in
-  bool is_change = false;  ///< true for a write
+  std::string token;          ///< the logged-in user's token; empty if no user is logged in
+  bool is_change = false;     ///< true for a write
+  std::string remote{};       ///< the visitor's address
+  std::string common_name{};  ///< of the visitor's certificate
 
   /// The value of the parameter `name`; empty if it is missing.
   [[nodiscard]] std::string_view parameter(std::string_view name) const;

@@ -118,7 +118,9 @@ void WebUi::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpRespon
   ApiRequest api_request{.name = target.path.substr((is_change ? kChange : kData).size()),
                          .parameters = is_post ? http::parse_target("?" + request.body).query : std::move(target.query),
                          .token = std::string(token_of(request)),
-                         .is_change = is_change};
+                         .is_change = is_change,
+                         .remote = request.remote,
+                         .common_name = request.certificate_name};
   ApiDispatcher::Done done = [responder = std::move(responder)](const ApiResponse& response) {
     respond(*responder,
             {.status = response.status, .content_type = "application/json; charset=utf-8", .body = response.json});

@@ -7,7 +7,8 @@
 
 namespace quorate::etcd {
 
-Caller::Caller(const rpc::Call& call) : common_name(call.peer_common_name()), remote(call.remote()) {
+Caller::Caller(const rpc::Call& call)
+    : common_name(call.peer_common_name()), certificate_name(call.certificate_name()), remote(call.remote()) {
   for (std::size_t i = 0; i < kKeys.size(); ++i) {
     values[i] = call.metadata(kKeys[i]);
   }

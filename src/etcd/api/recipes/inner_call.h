@@ -31,6 +31,7 @@ struct Caller {
   static constexpr std::array<std::string_view, 3> kKeys = {"token", "authorization", "grpcgateway-accept"};
   std::array<std::string, kKeys.size()> values;  ///< one value for each of kKeys
   std::string common_name;
+  std::string certificate_name;
   std::string remote;
 };
 
@@ -56,6 +57,7 @@ class InnerCall final : public rpc::Call {
   [[nodiscard]] std::string_view remote() const override { return caller_.remote; }
   [[nodiscard]] Instant deadline() const override { return deadline_; }
   [[nodiscard]] std::string_view peer_common_name() const override { return caller_.common_name; }
+  [[nodiscard]] std::string_view certificate_name() const override { return caller_.certificate_name; }
   void send(std::span<const Buffer> parts) override;
   void begin_message(std::size_t size) override { missing_bytes_ = size; }
   void add_part(Buffer bytes) override;

@@ -157,7 +157,7 @@ void Http1Session::read_requests(std::string_view input) {
     }
     HttpRequest request = parser_.take_request();
     request.is_encrypted = output_.is_encrypted();
-    request.common_name = output_.peer_common_name();
+    request.certificate_name = output_.certificate_name();
     request.remote = output_.remote();
     keeps_alive_ = parser_.keeps_alive();
     has_chunks_ = !parser_.is_http_1_0();

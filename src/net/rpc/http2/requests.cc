@@ -179,7 +179,7 @@ void InboundFlow::begin_exchange(ServerCall& call) {
   request.method = call.is_post_ ? "POST" : call.http_method_;
   request.target = std::exchange(call.path_, {});
   request.is_encrypted = output_.is_encrypted();
-  request.common_name = output_.peer_common_name();
+  request.certificate_name = output_.certificate_name();
   request.remote = output_.remote();
   const std::string_view all = call.metadata_;
   for (const ServerCall::Entry& entry : call.entries_) {

@@ -87,6 +87,7 @@ void ServerCall::clear() {
 std::string_view ServerCall::remote() const { return output_->remote(); }
 std::string_view ServerCall::peer_common_name() const { return output_->peer_common_name(); }
 ByteView ServerCall::peer_certificates() const { return output_->peer_certificates(); }
+std::string_view ServerCall::certificate_name() const { return output_->certificate_name(); }
 
 std::string_view ServerCall::metadata(std::string_view key) const {
   const std::string_view all = metadata_;

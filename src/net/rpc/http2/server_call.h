@@ -42,6 +42,7 @@ class ServerCall final : public Call {
   [[nodiscard]] Instant deadline() const override { return deadline_; }
   [[nodiscard]] std::string_view peer_common_name() const override;
   [[nodiscard]] ByteView peer_certificates() const override;
+  [[nodiscard]] std::string_view certificate_name() const override;
   void send(std::span<const Buffer> parts) override;
   void begin_message(std::size_t size) override;
   void add_part(Buffer bytes) override;
