@@ -174,7 +174,7 @@ Status ZookeeperProduct::check_files(const server::ServerOptions& server) const 
   return {};
 }
 
-Status ZookeeperProduct::prepare(const server::ServerOptions& server, std::span<server::Product* const> /*all*/,
+Status ZookeeperProduct::prepare(const server::ServerOptions& /*server*/, std::span<server::Product* const> /*all*/,
                                  server::EventLog& /*log*/) {
   return make_zookeeper_directories(settings_);
 }
