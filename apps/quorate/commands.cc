@@ -15,11 +15,11 @@
 #include "admin/top_command.h"
 #include "admin/user_command.h"
 #include "backup/command.h"
+#include "backup/export_command.h"
 #include "backup/snapshot_command.h"
 #include "base/text.h"
 #include "bench/command.h"
 #include "consensus/protocols/protocols.h"
-#include "data/export_command.h"
 #include "data/import_command.h"
 #include "data/migrate_command.h"
 #include "dev/command.h"
@@ -212,7 +212,7 @@ int unknown_command(const std::vector<std::string>& args) {
   } else if (is_command_of_etcdctl(word)) {
     text = "`" + word + "` is an etcdctl command, and etcdctl works with Quorate: etcdctl " + word;
   }
-  std::fprintf(stderr, "quorate: %s (`quorate --help` lists the commands)\n", text.c_str());
+  print_format(stderr, "quorate: %s (`quorate --help` lists the commands)\n", text.c_str());
   return 2;
 }
 
@@ -233,7 +233,7 @@ int run_quorate(std::vector<std::string> args) {
     args.emplace_back("--help");
   }
   if (args.empty() || args[0] == "--help" || args[0] == "-h" || args[0] == "help") {
-    std::fputs(help_text(usage_of_quorate()).c_str(), args.empty() ? stderr : stdout);
+    print_text(help_text(usage_of_quorate()), args.empty() ? stderr : stdout);
     return args.empty() ? 2 : 0;
   }
   const MainCommand* const command = find_main_command(args[0]);

@@ -56,10 +56,10 @@ int propose(const RegisterOptions& options) {
   if (!decision) {
     return print_error(kRegisterCommand, decision.error().text);
   }
-  print_line(decision->value);
+  print_data(decision->value);
   if (!decision->is_yours) {
     std::fflush(stdout);
-    std::fprintf(stderr, "quorate paxos: `%s` was already decided; its value, printed above, never changes\n",
+    print_format(stderr, "quorate paxos: `%s` was already decided; its value, printed above, never changes\n",
                  options.key.c_str());
   }
   return decision->is_yours ? 0 : 3;
@@ -74,7 +74,7 @@ int learn(const RegisterOptions& options) {
   if (!value->has_value()) {
     return print_error(kRegisterCommand, "`" + options.key + "` is not decided");
   }
-  print_line(**value);
+  print_data(**value);
   return 0;
 }
 
@@ -95,7 +95,7 @@ int paxos_command(std::span<const std::string> arguments) {
     });
     add_endpoints_flag(*verb, options.endpoints);
   }
-  proposing->add_option("VALUE", options.value, "the value, at most 1.5 MiB")->required();
+  proposing->add_option("VALUE", options.value, "the value, at most 1.5 MiB")->required()->check(may_be_empty());
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;
   }

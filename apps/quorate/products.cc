@@ -2,10 +2,12 @@
 
 #include <cstdio>
 
+#include "base/quoting.h"
 #include "base/text.h"
 #include "etcd/hosting/product.h"
 #include "ranges/hosting/product.h"
 #include "register/hosting/product.h"
+#include "server/command_line/output.h"
 #include "server/command_line/usage.h"
 #include "server/config/flag_parser.h"
 #include "server/serve.h"
@@ -74,7 +76,7 @@ std::string serve_command_for_file(const std::string& word) {
   if (word.starts_with('-') || !(is_yaml || word.ends_with(".cfg"))) {
     return {};
   }
-  return (is_yaml ? "quorate serve --config-file=" : "quorate serve --zookeeper-config=") + word;
+  return (is_yaml ? "quorate serve --config-file=" : "quorate serve --zookeeper-config=") + shell_word(word);
 }
 
 int serve_command(std::span<const std::string> arguments, std::string_view data_suffix) {
@@ -99,7 +101,7 @@ int serve_command(std::span<const std::string> arguments, std::string_view data_
     return handle_usage_request(usage_of_serve(program), arguments);
   }
   if (const std::string command = correct_bare_file(arguments); !command.empty()) {
-    std::fprintf(stderr, "quorate: pass the configuration file with its flag: %s\n", command.c_str());
+    print_format(stderr, "quorate: pass the configuration file with its flag: %s\n", command.c_str());
     return 2;
   }
   return server::serve_main(program, arguments);

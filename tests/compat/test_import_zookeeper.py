@@ -261,10 +261,10 @@ def test_zookeeper_starts_from_an_exported_tree(tmp_path):
         for node in cluster.nodes:
             node.stop()
         server = ZookeeperServer(tmp_path / "zookeeper")
-        done = subprocess.run([BINARY, "export", "zookeeper", *(node.data_dir for node in cluster.nodes), f"--to={server.data}"],
-                              capture_output=True, text=True, timeout=60)
-        assert done.returncode == 0, done.stderr
-        assert re.search(r"with a TTL: \d+. Start all ZooKeeper servers with extendedTypesEnabled=true", done.stderr)
+        export = [BINARY, "export", "zookeeper", *(node.data_dir for node in cluster.nodes), f"--to={server.data}"]
+        done = subprocess.run(export, capture_output=True, text=True, timeout=60)
+        assert done.returncode == 1 and re.search(r"with a TTL: \d+.*extendedTypesEnabled=true", done.stderr)
+        subprocess.run([*export, "--accept=ttl-nodes"], check=True, timeout=60)
     with running(server), connected(server.port) as client:
         assert everything(client) == before
         client.create("/kept/more", b"x")
@@ -302,19 +302,16 @@ def test_a_new_cluster_begins_with_an_exported_tree(tmp_path):
         tree = Tree(cluster)
         cluster.start()
 
-        def save_keys():
-            done = subprocess.run([BINARY, "snapshot", "save", keys, f"--endpoints={cluster.nodes[0].endpoint}"],
-                                  capture_output=True, text=True, timeout=60, check=True)
-            return done.stderr
-        assert save_keys() == ""
         with connected(*tree.ports) as client:
             fill(client, tree.ports[0])
             client.delete("/kept/alive")
             before = everything(client)
-        assert "not the 11 nodes of the ZooKeeper tree" in save_keys()
+        saved = subprocess.run([BINARY, "snapshot", "save", keys, f"--endpoints={cluster.nodes[0].endpoint}"],
+                               capture_output=True, text=True, timeout=60, check=True)
+        assert "NOT saved  zookeeper" in saved.stdout
         [node] = cluster.nodes
         node.stop()
-        exported = subprocess.run([BINARY, "export", "zookeeper", node.data_dir, f"--to={tmp_path / 'backup'}"],
+        exported = subprocess.run([BINARY, "export", "zookeeper", node.data_dir, f"--to={tmp_path / 'backup'}", "--accept=ttl-nodes"],
                                   capture_output=True, text=True, timeout=60, check=True).stdout
     with Cluster(tmp_path / "new", size=1) as cluster:
         tree = Tree(cluster)

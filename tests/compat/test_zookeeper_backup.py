@@ -87,7 +87,8 @@ def test_a_backup_is_the_tree_of_one_moment(tmp_path):
         for node in cluster.nodes[1:]:
             node.kill()
         wait_for(lambda: "not currently serving" in tree.ask(0, "srvr"), 60, "the majority is lost")
-        assert backups.ask("digest admin:secret").status == 200, "this may be all that can be saved"
+        assert backups.ask("digest admin:secret").status == 503, "as in ZooKeeper"
+        assert backups.ask("digest admin:secret", "?accept=lost-writes").status == 200, "this may be all that can be saved"
     with Cluster(tmp_path / "new") as cluster:
         tree = Tree(cluster)
         for node in cluster.nodes:

@@ -206,7 +206,7 @@ def test_own_commands_take_a_user(cluster, tmp_path):
         code, said = run(*command, "--user=root:wrong")
         assert code == 1 and "invalid user ID or password" in said, said
     code, said = run("snapshot", "save", tmp_path / "backup", f"--user=u:{PASSWORD}")
-    assert code == 1 and "user u needs the root role" in said, said
+    assert code == 1 and "needs the root role" in said, said
     assert "ETCDCTL_PASSWORD" in run("status", "--user=root")[1]
     auth(root, "AuthDisable")
     # etcdctl accepts a user then, too. Other members learn a moment later that authentication is off.

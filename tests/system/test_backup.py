@@ -1,12 +1,13 @@
 """Backs up a running cluster, verifies the file, and restores a new cluster with one command a member: O-04, F-A1."""
 
+import concurrent.futures
 import json
 import resource
 import signal
-import socket
 import subprocess
 import threading
 
+import grpc
 import pytest
 
 from backups import contents, fill, leases
@@ -145,7 +146,7 @@ def test_a_forced_new_cluster_has_no_old_members(cluster, tmp_path):
     path = tmp_path / "backup"
     for other in others:
         other.kill()
-    snapshot("save", path, f"--endpoints={left.endpoint}")
+    snapshot("save", path, f"--endpoints={left.endpoint}", "--accept=lost-writes")
     old_id = Client(left.endpoint).status().header.cluster_id
     left.kill()
     with Cluster(tmp_path / "new", size=1) as new:
@@ -253,12 +254,20 @@ def test_a_backup_that_fails_leaves_nothing(cluster, tmp_path):
 
 
 def test_an_interrupted_backup_leaves_nothing(tmp_path):
-    with socket.create_server(("127.0.0.1", 0)) as silent:
-        process = subprocess.Popen([BINARY, "snapshot", "save", str(tmp_path / "backup"),
-                                    f"--endpoints=127.0.0.1:{silent.getsockname()[1]}"])
+    ended = threading.Event()
+    stalling_etcd = grpc.server(concurrent.futures.ThreadPoolExecutor(2), [
+        grpc.method_handlers_generic_handler("etcdserverpb.KV", {"Range": grpc.unary_unary_rpc_method_handler(lambda *_: b"")}),
+        grpc.method_handlers_generic_handler("etcdserverpb.Maintenance", {"Snapshot": grpc.unary_stream_rpc_method_handler(lambda *_: iter(ended.wait, True))})])
+    port = stalling_etcd.add_insecure_port("127.0.0.1:0")
+    stalling_etcd.start()
+    try:
+        process = subprocess.Popen([BINARY, "snapshot", "save", str(tmp_path / "backup"), f"--endpoints=127.0.0.1:{port}"])
         wait_for(lambda: list(tmp_path.iterdir()), 20, "it has begun")
         process.send_signal(signal.SIGINT)
         assert process.wait(timeout=20) == -signal.SIGINT
+    finally:
+        ended.set()
+        stalling_etcd.stop(0)
     assert not list(tmp_path.iterdir())
 
 
@@ -268,7 +277,7 @@ def test_a_node_without_a_leader_can_be_backed_up(cluster, tmp_path):
     for other in cluster.nodes[1:]:
         other.kill()
     path = tmp_path / "backup"
-    snapshot("save", path, f"--endpoints={node.endpoint}")
+    snapshot("save", path, f"--endpoints={node.endpoint}", "--accept=lost-writes")
     with restored(path, tmp_path / "new") as new:
         new.start()
         assert Client(new.nodes[0].endpoint).range(b"last").kvs[0].value == b"one"

@@ -108,7 +108,7 @@ def test_a_survivor_is_found_and_saved_with_its_password(tmp_path):
         for flags, reason in (([], "user name is empty"), (["--user=root:wrong"], "authentication failed"), ([f"--user=guest:{PASSWORD}"], "permission denied")):
             assert reason in repository.run("create", "--without-quorum", at, *flags, code=1)
             assert reason in quorate("snapshot", "save", tmp_path / "file", at, *flags)
-        assert "complete" in quorate("snapshot", "save", tmp_path / "file", at, ROOT_USER)
+        assert "all records are readable" in quorate("snapshot", "save", tmp_path / "file", at, ROOT_USER, "--accept=lost-writes")
         repository.run("create", "--without-quorum", at, ROOT_USER)
 
         newest.kill()

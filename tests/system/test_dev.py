@@ -497,3 +497,19 @@ def test_a_larger_cluster_serves_ranges_and_grows(directory):
     assert "cannot shrink" in dev(directory, "up", "--nodes", "3").stderr
     assert dev(directory, "reset", "--yes").returncode == 0
     assert not directory.exists()
+
+
+def test_up_and_heal_leave_out_removed_nodes(directory):
+    nodes = rows(dev(directory, "up", "--nodes=5", "--etcd-only").stdout)
+    dev(directory, "stop", "n2")  # it learns of its removal only at its next start
+    for name in ("n2", "n1"):
+        remove = [BINARY, "member", "remove", name, f"--endpoints={nodes['n5'][2]}"]
+        wait_for(lambda words=remove: subprocess.run(words, capture_output=True).returncode == 0, 60, f"{name} is removed")
+    wait_for(lambda: status(directory)["n1"][1] == "removed", 20, "n1 has exited")
+    for words in (["stop", "n3"], ["heal"], ["down"], ["heal"], ["down"], ["up"], ["up", "--nodes=6"]):
+        result = dev(directory, *words)
+        assert result.returncode == 0, f"{words}: {result.stderr}"
+    assert [name for name, row in rows(result.stdout).items() if row[1] == "removed"] == ["n1", "n2"]
+    assert nodes["n1"][2] not in result.stdout.partition("Try:")[2]
+    assert "permanently removed" in dev(directory, "start", "n1").stderr
+    Client(nodes["n3"][2]).put(b"key", b"value")

@@ -20,7 +20,7 @@ WORDS = {
 KINDS = {word: kind for kind, words in WORDS.items() for word in words.split()}
 FORMS = {"noun verb", "noun verb target", "verb", "verb target", "verb target verb"}
 #: All flags without a value. Before you add one, make sure that it does not choose the action.
-SWITCHES = """accept-data-loss apply assume-stopped digits dry-run ephemeral etcd-only follow full hex insecure-skip-tls-verify insecure-transport
+SWITCHES = """accept-data-loss all-keys apply assume-stopped digits dry-run ephemeral etcd-only follow full hex insecure-skip-tls-verify insecure-transport
               keep-others keep-revisions mark-compacted no-wait overwrite peer-skip-client-san-verification remove skip-hash-check stages to-end trace ui-write
               unreduced without-quorum yes"""
 NOT_IN_HELP = {("group", "backup")}  # the first line of a file

@@ -45,7 +45,7 @@ MISTAKES = [
     ("dev status", 1, "there is no cluster in", "select another with --data-dir DIR"),
     ("dev env", 1, "there is no cluster in", "ETCDCTL_ENDPOINTS=no-node-of-quorate-dev-runs.invalid"),
     ("dev env --date-dir x", 2, "did you mean --data-dir?", "ETCDCTL_ENDPOINTS=no-node-of-quorate-dev-runs.invalid"),
-    ("dev up --data-dir mine", 1, "contains files that `quorate dev` did not create: notes.txt", "--data-dir '"),
+    ("dev up --data-dir mine", 1, "contains files that `quorate dev` did not create: notes.txt", "--data-dir /"),
     ("dev up --data-dir file", 1, "cannot create directory", "/file'"),
     ("dev up --data-dir /proc/x", 1, "cannot create directory '/proc/x'"),
     ("dev reset --yes --data-dir mine", 0, "there is no cluster in", "nothing to do"),

@@ -89,7 +89,7 @@ def test_the_command_proposes_and_reads(registers):
     assert "already decided" in second.stderr
     assert quorate("paxos", "learn", "colour", endpoints).stdout == "red\n"
     assert quorate("paxos", "propose", "colour").returncode == 2
-    assert "must have 1 to 4,096 bytes" in quorate("paxos", "propose", "", "red", endpoints).stderr
+    assert "must have 1 to 4,096 bytes" in quorate("paxos", "propose", "k" * 4097, "red", endpoints).stderr
 
 
 def test_status_and_the_list_of_protocols_name_basic_paxos(registers):

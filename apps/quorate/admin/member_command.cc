@@ -11,6 +11,7 @@
 
 #include "admin/member_set.h"
 #include "admin/members_file_commands.h"
+#include "base/quoting.h"
 #include "base/text.h"
 #include "cluster/client.h"
 #include "cluster/membership_view.h"
@@ -69,7 +70,7 @@ void print_json(const MembershipView& view, std::uint64_t changed = 0) {
       .add("leaving_voters", hex_list(view.outgoing_voters))
       .number("phase_1_quorum", view.quorum_sizes.phase_1_of(voters))
       .number("phase_2_quorum", view.quorum_sizes.phase_2_of(voters));
-  std::puts(response.done().c_str());
+  print_data(response.done());
 }
 
 int list(ClusterClient& cluster, const MemberOptions& options) {
@@ -81,11 +82,11 @@ int list(ClusterClient& cluster, const MemberOptions& options) {
     print_json(*view);
     return 0;
   }
-  std::printf("%s\nquorum: %s%s%s\n", describe_members(*view).c_str(), describe_quorum(*view, view->voters).c_str(),
-              view->outgoing_voters.empty() ? "" : " and ",
-              view->outgoing_voters.empty() ? "" : describe_quorum(*view, view->outgoing_voters).c_str());
+  print_format(stdout, "%s\nquorum: %s%s%s\n", describe_members(*view).c_str(),
+               describe_quorum(*view, view->voters).c_str(), view->outgoing_voters.empty() ? "" : " and ",
+               view->outgoing_voters.empty() ? "" : describe_quorum(*view, view->outgoing_voters).c_str());
   if (const std::string lost = describe_lost_leader(*view); !lost.empty()) {
-    std::puts(lost.c_str());
+    print_line(lost);
   }
   return 0;
 }
@@ -126,16 +127,18 @@ int add(ClusterClient& cluster, const MemberOptions& options) {
     print_json(*view, id);
     return 0;
   }
+  const std::string name = shell_word(options.name);
+  const std::string urls = shell_word(options.peer_urls);
   const bool has_etcd = !view->health || view->health->services.front().name == "etcd";
-  std::printf(
-      "added %s (%s) as a learner (non-voting member). Start it with:\n"
-      "  %s serve --name=%s --initial-cluster-state=existing \\\n"
-      "    --initial-cluster=%s \\\n"
-      "    --initial-advertise-peer-urls=%s --listen-peer-urls=%s \\\n"
-      "    --listen-client-urls=... --advertise-client-urls=...\n"
-      "Once it has caught up, promote it to a voter: quorate member promote %s\n",
-      options.name.c_str(), hex(id).c_str(), has_etcd ? "quorate" : "PROGRAM", options.name.c_str(), all.c_str(),
-      options.peer_urls.c_str(), options.peer_urls.c_str(), options.name.c_str());
+  print_format(stdout,
+               "added %s (%s) as a learner (non-voting member). Start it with:\n"
+               "  %s serve --name=%s --initial-cluster-state=existing \\\n"
+               "    --initial-cluster=%s \\\n"
+               "    --initial-advertise-peer-urls=%s --listen-peer-urls=%s \\\n"
+               "    --listen-client-urls=... --advertise-client-urls=...\n"
+               "Once it has caught up, promote it to a voter: quorate member promote %s\n",
+               terminal_text(options.name).c_str(), hex(id).c_str(), has_etcd ? "quorate" : "PROGRAM", name.c_str(),
+               shell_word(all).c_str(), urls.c_str(), urls.c_str(), name.c_str());
   return 0;
 }
 
@@ -166,11 +169,11 @@ int can_stop(ClusterClient& cluster, const MemberOptions& options) {
     }
     const std::string name = view->label((*member)->id());
     if (options.is_json()) {
-      std::puts(json::Object().text("member", name).flag("can_stop", is_safe).text("why", *blocker).done().c_str());
+      print_data(json::Object().text("member", name).flag("can_stop", is_safe).text("why", *blocker).done());
     } else if (is_safe) {
-      std::printf("%s is safe to stop\n", name.c_str());
+      print_format(stdout, "%s is safe to stop\n", name.c_str());
     } else {
-      std::printf("%s is not safe to stop: %s\n", name.c_str(), blocker->c_str());
+      print_format(stdout, "%s is not safe to stop: %s\n", name.c_str(), blocker->c_str());
     }
     return is_safe ? 0 : 1;
   }
@@ -196,7 +199,7 @@ int change_one(ClusterClient& cluster, const MemberOptions& options, const char*
     return print_error(kMemberCommand, response.error().text);
   }
   if (!options.is_json()) {
-    std::printf("%s %s (%s)\n", done, before->label(id).c_str(), hex(id).c_str());
+    print_format(stdout, "%s %s (%s)\n", done, before->label(id).c_str(), hex(id).c_str());
     return 0;
   }
   const Result<MembershipView> view = cluster.fetch_view();
@@ -224,10 +227,10 @@ int rejoin(const std::string& data_dir) {
   if (!aside) {
     return print_error(kMemberCommand, aside.error().text);
   }
-  std::printf(
-      "the member rejoins now, or at its next start; it serves once all voters run and none is quarantined\n"
-      "its quarantined data moves to '%s'; it may be the only copy of some writes\n",
-      aside->c_str());
+  print_format(stdout,
+               "the member rejoins now, or at its next start; it serves once all voters run and none is quarantined\n"
+               "its quarantined data moves to '%s'; it may be the only copy of some writes\n",
+               aside->c_str());
   return 0;
 }
 

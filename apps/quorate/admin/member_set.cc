@@ -15,6 +15,7 @@
 #include "cluster/progress.h"
 #include "etcd/rpc.pb.h"
 #include "range/drain.h"
+#include "server/command_line/output.h"
 #include "server/members/demote_call.h"
 
 namespace quorate {
@@ -201,14 +202,14 @@ Status MemberSetter::check_cluster() {
 
 void MemberSetter::print_plan(std::FILE* out) const {
   const MemberIds voters = wanted_voters();
-  std::fprintf(out, "current: %s\n", describe_deciders(view_, view_.voters).c_str());
+  print_format(out, "current: %s\n", describe_deciders(view_, view_.voters).c_str());
   if (is_joint_change()) {
-    std::fprintf(out, "joint:   both %s and %s\n", describe_quorum(view_, view_.voters).c_str(),
+    print_format(out, "joint:   both %s and %s\n", describe_quorum(view_, view_.voters).c_str(),
                  describe_quorum(view_, voters).c_str());
   }
-  std::fprintf(out, "final:   %s\n", describe_deciders(view_, voters).c_str());
+  print_format(out, "final:   %s\n", describe_deciders(view_, voters).c_str());
   for (const NodeId node : leaving()) {
-    std::fprintf(out, "to be %sremoved permanently: %s (%s)\n", must_drain_ ? "drained and " : "",
+    print_format(out, "to be %sremoved permanently: %s (%s)\n", must_drain_ ? "drained and " : "",
                  view_.label(node.value()).c_str(), hex(node.value()).c_str());
   }
   if (ranges_ && !leaving().empty() && !must_drain_) {
@@ -222,7 +223,7 @@ bool MemberSetter::is_confirmed() const {
   if (leaving().empty() || ::isatty(STDIN_FILENO) == 0) {
     return true;
   }
-  std::fprintf(stderr, "Permanently remove %s? Type yes to confirm: ", names_of(leaving()).c_str());
+  print_format(stderr, "Permanently remove %s? Type yes to confirm: ", names_of(leaving()).c_str());
   std::string response;
   std::getline(std::cin, response);
   return response == "yes";
@@ -346,7 +347,7 @@ Result<MembershipView> MemberSetter::run(std::FILE* out) {
     return fail(done.error().code, done.error().text + advice);
   }
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);
-  std::fprintf(out, "done in %s ms: %s\n", std::to_string(took.count()).c_str(),
+  print_format(out, "done in %s ms: %s\n", std::to_string(took.count()).c_str(),
                describe_deciders(view_, view_.voters).c_str());
   return view_;
 }

@@ -38,15 +38,15 @@ int status_command(std::span<const std::string> arguments) {
     if (format != "json") {
       return print_error(kStatusCommand, error.text);
     }
-    print_line(failed_status_as_json(error));
+    print_data(failed_status_as_json(error));
     return 1;
   }
   const ClusterDiagnosis diagnosis = diagnose_cluster(observed);
   const ServiceProtocols protocols = fetch_protocols(cluster, observed.responses);
   if (format == "json") {
-    print_line(status_as_json(observed, diagnosis, protocols));
+    print_data(status_as_json(observed, diagnosis, protocols));
   } else {
-    std::fputs(describe_status(observed, diagnosis, protocols).c_str(), stdout);
+    print_text(describe_status(observed, diagnosis, protocols));
   }
   return diagnosis.is_healthy() ? 0 : 1;
 }

@@ -266,7 +266,7 @@ int top_command(std::span<const std::string> arguments) {
   if (!top) {
     return print_error("quorate top", top.error().text);
   }
-  print_line(trim(format == "json" ? json_of(*top) : text_of(*top), "\n"));
+  format == "json" ? print_data(trim(json_of(*top), "\n")) : print_line(trim(text_of(*top), "\n"));
   for (const Error& error : top->errors) {
     print_error("quorate top", "a member is not included: " + error.text);
   }

@@ -2,13 +2,12 @@
 
 #include <algorithm>
 #include <chrono>
-#include <fstream>
-#include <map>
 #include <thread>
 #include <vector>
 
 #include <CLI/CLI.hpp>
 
+#include "admin/users_file.h"
 #include "base/text.h"
 #include "cluster/client.h"
 #include "cluster/zookeeper_login.h"
@@ -21,12 +20,6 @@ namespace {
 
 constexpr std::string_view kUsersCommand = "quorate user apply";
 
-struct ListedUser {
-  std::string password;
-  std::map<std::string, authpb::Permission::Type> permissions;  ///< by prefix
-};
-using ListedUsers = std::map<std::string, ListedUser>;
-
 /// The keys with this prefix, as `etcdctl role grant-permission --prefix` grants them.
 authpb::Permission permission_for(authpb::Permission::Type type, std::string prefix) {
   authpb::Permission permission;
@@ -37,39 +30,6 @@ authpb::Permission permission_for(authpb::Permission::Type type, std::string pre
   }
   permission.set_range_end(prefix.empty() ? std::string(1, '\0') : prefix);
   return permission;
-}
-
-Result<ListedUsers> read_users(const std::string& path, const std::string& passwords) {
-  const std::map<std::string_view, authpb::Permission::Type> types = {{"read", authpb::Permission::READ},
-                                                                      {"write", authpb::Permission::WRITE},
-                                                                      {"readwrite", authpb::Permission::READWRITE}};
-  std::ifstream file(path);
-  if (!file) {
-    return fail(ErrorCode::invalid, "cannot read '" + path + "'");
-  }
-  ListedUsers users{{"root", {}}};
-  for (std::string line; std::getline(file, line);) {
-    const std::vector<std::string_view> words = split_items(line, ' ');
-    if (words.empty() || words.front().starts_with('#')) {
-      continue;
-    }
-    const bool is_well_formed = (words.size() == 2 || words.size() == 3) && types.contains(words[1]);
-    if (!is_well_formed || words.front() == "root") {
-      return fail(ErrorCode::invalid, "'" + path + "': `" + line +
-                                          "` must have the form NAME read|write|readwrite [PREFIX], for a user other "
-                                          "than root");
-    }
-    const authpb::Permission::Type type = types.at(words[1]);
-    auto& permissions = users[std::string(words.front())].permissions;
-    const auto entry = permissions.emplace(words.size() == 3 ? words[2] : "", type).first;
-    entry->second = entry->second == type ? type : authpb::Permission::READWRITE;
-  }
-  for (auto& [name, user] : users) {
-    if (!std::getline(std::ifstream(passwords + "/" + name), user.password) || user.password.empty()) {
-      return fail(ErrorCode::invalid, "'" + passwords + "/" + name + "' must contain the password of user " + name);
-    }
-  }
-  return users;
 }
 
 /// Makes a call of etcd's Auth service. Adding a user or role that exists succeeds, with an empty response.

@@ -1,7 +1,6 @@
 #include "backup/aws_credentials.h"
 
 #include <algorithm>
-#include <fstream>
 #include <utility>
 
 #include <google/protobuf/struct.pb.h>
@@ -10,6 +9,7 @@
 
 #include "backup/aws.h"
 #include "base/text.h"
+#include "env/posix/input/text_file.h"
 #include "node/archive/bucket_policy.h"
 #include "node/archive/object_store.h"
 
@@ -22,12 +22,12 @@ bool fits_in_header(std::string_view value) { return value.find_first_of("\r\n")
 
 /// Kubernetes replaces such files, so each renewal reads them again.
 Result<std::string> read_token_file(const char* variable) {
-  std::ifstream file(variable_or(variable));
-  std::string token;
-  if (!std::getline(file, token)) {
+  const Result<std::string> text = posix::read_text_file(variable_or(variable));
+  const std::vector<posix::TextLine> lines = text ? posix::content_lines(*text) : std::vector<posix::TextLine>();
+  if (lines.empty()) {
     return fail(ErrorCode::io, std::string(variable) + ": cannot read a token from '" + variable_or(variable) + "'");
   }
-  return std::string(trim(token, kSpaceAroundToken));
+  return std::string(lines.front().text);
 }
 
 Result<AwsKeys> checked_keys(AwsKeys keys, const HttpCall& call) {

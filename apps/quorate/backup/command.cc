@@ -3,7 +3,6 @@
 #include <csignal>
 #include <map>
 
-#include <google/protobuf/util/time_util.h>
 #include <sys/stat.h>
 
 #include "backup/repository.h"
@@ -32,13 +31,13 @@ std::int64_t parse_time(const std::string& flag, const std::string& text) {
   if (const auto ago = server::parse_duration(text)) {
     return now_ms() - *ago / std::chrono::milliseconds(1);
   }
-  google::protobuf::Timestamp time;
-  if (!google::protobuf::util::TimeUtil::FromString(text, &time) || time.seconds() < 0) {
+  const std::optional<std::int64_t> time_ms = server::parse_unix_ms(text);
+  if (!time_ms) {
     throw CLI::ValidationError(
         flag + "=" + text +
         ": expected a time with a zone, such as 2027-01-04T12:00:00Z, or a duration ago, such as 10m");
   }
-  return google::protobuf::util::TimeUtil::TimestampToMilliseconds(time);
+  return *time_ms;
 }
 
 CLI::Option* add_point(CLI::App& command, const std::string& flag, auto& target, const std::string& description) {
@@ -53,7 +52,7 @@ void add_duration(CLI::App& command, const std::string& flag, std::chrono::milli
   const auto set = [flag, &duration](const std::string& text) {
     duration = std::chrono::duration_cast<std::chrono::milliseconds>(server::parse_duration(text).value_or(Duration()));
     if (duration.count() <= 0) {
-      throw CLI::ValidationError(flag + "=" + text + ": expected a duration of at least 1ms, such as 90s or 48h");
+      throw CLI::ValidationError(flag + "=" + text + ": expected a duration of at least 1ms, such as 90s, 48h or 7d");
     }
   };
   command.add_option_function<std::string>(flag, set, description)->type_name("DURATION");
@@ -62,6 +61,7 @@ void add_duration(CLI::App& command, const std::string& flag, std::chrono::milli
 CLI::App& add_repository(CLI::App& command, Options& options) {
   command.add_option("REPOSITORY", options.repository, "a directory, or s3://BUCKET/PREFIX")
       ->type_name("DIR")
+      ->check(may_be_url())
       ->required();
   command.add_option("--encryption-key-file", options.key_file, "the repository is encrypted with this secret")
       ->type_name("FILE")
@@ -103,18 +103,23 @@ void add_writers(CLI::App& app, Options& options) {
     add_retention(*command, options);
     add_duration(*command, "--max-age", options.max_age,
                  "the cluster warns when its last restorable point is older (default for run: 5m)");
-    command->add_option("--disk-reserve-bytes", options.disk_reserve_bytes,
-                        "free space to leave on the disk of a directory (default: 1.5 times the reserve of a member "
-                        "whose disk has the same size, otherwise 0)");
+    command
+        ->add_option("--disk-reserve-bytes", options.disk_reserve_bytes,
+                     "free space to leave on the disk of a directory (default: 1.5 times the reserve of a member "
+                     "whose disk has the same size, otherwise 0)")
+        ->transform(byte_size());
     command->add_flag("--full", options.is_full, "store all transactional keys, not only the changed ones");
     add_cluster(*command, options);
   }
   create.add_flag("--without-quorum", options.lacks_quorum,
                   "save etcd's keys and the tree from the best survivor; recent writes may be missing");
+  add_accept_lost_writes_flag(create, options.accepts_lost_writes);
   create
-      .add_option("--data-dir", options.data_dir,
-                  "save etcd's keys and the tree from this stopped member instead; needs no quorum and no login")
+      .add_option("--data-dir", options.data_dirs,
+                  "save etcd's keys and the tree from stopped members instead, without a login; repeat the flag for a "
+                  "quorum of the voters")
       ->type_name("DIR")
+      ->allow_extra_args(false)
       ->excludes("--keep")
       ->excludes("--keep-for");
   add_duration(run, "--interval", options.interval, "time between uploads of the log (default: 1s)");
@@ -142,9 +147,11 @@ void add_readers(CLI::App& app, Options& options) {
   prune.add_flag("--dry-run", options.is_dry_run, "only show what would be deleted");
   for (CLI::App* command : {&diff, &undo}) {
     command->add_option("--prefix", options.prefix, "etcd's keys with this prefix")->type_name("KEY");
+    command->add_flag("--all-keys")->description("all of etcd's keys")->excludes("--prefix");
     command->add_option("--path", options.path, "this znode and its descendants")
         ->type_name("ZNODE")
-        ->excludes("--prefix");
+        ->excludes("--prefix")
+        ->excludes("--all-keys");
   }
   add_point(diff, "--since", options.target, "the earlier state")->required();
   add_point(diff, "--until", options.until, "the later state (default: the latest)");
@@ -170,7 +177,8 @@ void add_readers(CLI::App& app, Options& options) {
 std::string_view usage_error(const CLI::App& command, const Options& options) {
   const std::string& name = command.get_name();
   if (name == "diff" || name == "undo") {  // count() throws for a command without the flag
-    const bool selects_keys = command.count("--prefix") > 0 || zookeeper::tree::is_valid_path(options.path);
+    const bool selects_keys =
+        command.count("--prefix") + command.count("--all-keys") > 0 || zookeeper::tree::is_valid_path(options.path);
     if (!selects_keys) {
       return "specify --prefix KEY for etcd's keys, or --path with a valid znode path such as /app";
     }
@@ -223,7 +231,7 @@ int backup_main(std::span<const std::string> arguments) {
   if (command.get_name() == "run" && options.max_age.count() == 0) {
     options.max_age = std::max<std::chrono::milliseconds>(kMaxAgeOfArchive, 2 * options.interval);
   }
-  const Run run = options.data_dir.empty() ? commands.at(command.get_name()) : back_up_stopped_member;
+  const Run run = options.data_dirs.empty() ? commands.at(command.get_name()) : back_up_stopped_members;
   return run_on_repository(app.get_name(), run, options);
 }
 

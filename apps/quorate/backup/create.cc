@@ -81,7 +81,7 @@ class ProcessEnvironment final : public archive::Environment {
                version_text(part.service, part.version));
   }
   void warn(const std::string& line) override {
-    std::fprintf(stderr, "%s %s\n", utc_text(now_ms()).c_str(), line.c_str());
+    print_format(stderr, "%s %s\n", utc_text(now_ms()).c_str(), line.c_str());
   }
 
  private:
@@ -111,9 +111,31 @@ archive::BackupSettings backup_settings_of(const Options& options) {
   return settings;
 }
 
+/// True if no member reaches a quorum for one of the wanted services.
+bool has_lost_quorum(archive::ObjectStore& store, const Options& options) {
+  Result<MemberClient> members = MemberClient::discover(options);
+  if (!members) {
+    return true;  // a restarted survivor describes nothing
+  }
+  return std::ranges::any_of(kServices, [&](const Service& service) {
+    const std::string name(service.name);
+    const bool is_wanted = options.services.empty() || std::ranges::count(options.services, name) != 0;
+    if (service.key_space || !is_wanted || !members->services().contains(name)) {
+      return false;
+    }
+    const Result<archive::Response> head = archive::Archiver(*members, store, {.service = name}).head();
+    return !head && head.error().code == ErrorCode::busy;
+  });
+}
+
 }  // namespace
 
-Status create_backup(archive::ObjectStore& store, const Options& options) {
+Status create_backup(archive::ObjectStore& store, const Options& given) {
+  Options options = given;
+  options.lacks_quorum = given.lacks_quorum || (given.accepts_lost_writes && has_lost_quorum(store, given));
+  if (options.lacks_quorum) {
+    print_line("saving from the best survivor, which may lack acknowledged writes");
+  }
   ProcessEnvironment process(store, options);
   return archive::take_single_backup(process, process.store(), backup_settings_of(options));
 }

@@ -177,7 +177,7 @@ Status list_backups(archive::ObjectStore& store, const Options& options) {
       options.format == "json"
           ? json::Object().add("windows", json::list(objects)).add("gaps", json::texts(gaps)).done() + "\n"
           : table_of(std::move(rows)) + join(gaps, "", [](const std::string& gap) { return "gap: " + gap + "\n"; });
-  std::fputs(text.c_str(), stdout);
+  print_text(text);
   return {};
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/archive/audit.h"
+#include "server/command_line/output.h"
 
 namespace quorate::backup_cli {
 namespace {
@@ -48,7 +49,7 @@ Result<archive::Catalog> select_timeline(archive::ObjectStore& store, const arch
   Result<archive::Catalog> catalog = filter_backups(all, options, *chosen, {});
   QUORATE_TRY(catalog);
   for (const auto& [backup, error] : catalog->damaged) {
-    std::fprintf(stderr, "warning: the services in backup %s are not considered: %s\n", backup.c_str(),
+    print_format(stderr, "warning: the services in backup %s are not considered: %s\n", backup.c_str(),
                  error.text.c_str());
   }
   archive::check_snapshots(store, *catalog);

@@ -17,6 +17,8 @@
 #include "codec/reader.h"
 #include "codec/sha256.h"
 #include "codec/writer.h"
+#include "env/posix/input/text_file.h"
+#include "node/archive/catalog.h"
 #include "range/client.h"
 
 namespace quorate::backup_cli {
@@ -182,8 +184,15 @@ class Repository final : public archive::ObjectStore {
   std::uint64_t transferred_ = 0;
 };
 
-Result<std::string> read_key(const std::string& path) {
-  std::string content(kMaxSecretBytes, '\0');
+/// The key of a file is the hash of its first bytes, without the white space around them. The second key is that of the
+/// same text as another editor would have saved it.
+struct FileKeys {
+  std::string exact;
+  std::string normalized;
+};
+
+Result<FileKeys> read_keys(const std::string& path) {
+  std::string content(kMaxSecretBytes, '\0');  // the file may be binary, and of any size
   std::ifstream file(path, std::ios::binary);
   content.resize(static_cast<std::size_t>(file.read(content.data(), std::ssize(content)).gcount()));
   const std::string_view secret = trim(content, " \r\n");
@@ -192,7 +201,14 @@ Result<std::string> read_key(const std::string& path) {
                 "--encryption-key-file: '" + path +
                     "' must be a readable file with at least 32 random characters, as from `openssl rand -hex 32`");
   }
-  return codec::sha256(secret);
+  const Result<std::string> text = posix::normalize_text(content);
+  return FileKeys{codec::sha256(secret), codec::sha256(text ? trim(*text, " \t\n") : secret)};
+}
+
+/// False if the repository's backups have another key. Other errors show when the command reads them itself.
+bool fits_backups(archive::ObjectStore& repository) {
+  const Result<archive::Catalog> catalog = archive::Catalog::read(repository);
+  return catalog || catalog.error().code != ErrorCode::invalid;
 }
 
 }  // namespace
@@ -227,12 +243,19 @@ Result<StorePointer> open_repository(const std::string& location, const std::str
   if (location.empty() || (!names_directory(location) && !location.starts_with(kS3))) {
     return fail(ErrorCode::invalid, "the repository '" + location + "' is neither a directory nor s3://BUCKET/PREFIX");
   }
-  const Result<std::string> key = key_file.empty() ? Result<std::string>() : read_key(key_file);
-  QUORATE_TRY(key);
-  Result<StorePointer> base =
-      location.starts_with(kS3) ? open_bucket(location.substr(kS3.size()), retry_timeout) : open_directory(location);
-  QUORATE_TRY(base);
-  return seal_objects(std::move(*base), *key);
+  const Result<FileKeys> keys = key_file.empty() ? FileKeys() : read_keys(key_file);
+  QUORATE_TRY(keys);
+  const auto open_with = [&](const std::string& key) -> Result<StorePointer> {
+    Result<StorePointer> base =
+        location.starts_with(kS3) ? open_bucket(location.substr(kS3.size()), retry_timeout) : open_directory(location);
+    QUORATE_TRY(base);
+    return seal_objects(std::move(*base), key);
+  };
+  Result<StorePointer> repository = open_with(keys->exact);
+  if (repository && keys->normalized != keys->exact && !fits_backups(**repository)) {
+    return open_with(keys->normalized);
+  }
+  return repository;
 }
 
 }  // namespace quorate::backup_cli

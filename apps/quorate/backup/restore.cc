@@ -11,6 +11,7 @@
 #include "backup/key_spaces.h"
 #include "backup/past_state.h"
 #include "backup/scratch_engine.h"
+#include "base/quoting.h"
 #include "base/utc_text.h"
 #include "data/member_flags.h"
 #include "group/restored_log.h"
@@ -156,7 +157,7 @@ Status check_replaceable(const std::string& data_dir) {
   }
   return fail(ErrorCode::invalid,
               "cannot replace '" + path + "', which may be a mount point, a link or in a read-only directory",
-              "restore and serve with --data-dir " + path + "/member");
+              "restore and serve with --data-dir " + shell_word(path + "/member"));
 }
 
 /// Tells the operator if the usual single bump is not enough.
@@ -165,10 +166,10 @@ int choose_bumps(const archive::Catalog& all, const std::string& timeline, std::
                               archive::bumps_needed(all, timeline, kTree, zookeeper::files::kZxidBump));
   const int bumps = given.value_or(std::min(needed, archive::kMaxBumps));
   if (needed > 1 && bumps < needed) {
-    std::fprintf(stderr, "warning: revisions or zxids go back: the repository has higher ones, which need --bump %d\n",
+    print_format(stderr, "warning: revisions or zxids go back: the repository has higher ones, which need --bump %d\n",
                  needed);
   } else if (needed > 1 && !given) {
-    std::fprintf(
+    print_format(
         stderr,
         "using --bump %d, because the repository has higher revisions or zxids. All members need the same value\n",
         bumps);

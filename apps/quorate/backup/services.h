@@ -3,12 +3,16 @@
 
 #include <algorithm>
 #include <array>
+#include <span>
 #include <string>
 
 #include "base/text.h"
 #include "etcd/files/backup/offline_store.h"
 #include "node/archive/archiver.h"
+#include "node/node.h"
 #include "ranges/hosting/flags.h"
+#include "ranges/service/policy/options.h"
+#include "zookeeper/config/consensus_protocol.h"
 #include "zookeeper/files/format/offline_tree.h"
 
 namespace quorate::backup_cli {
@@ -37,6 +41,28 @@ inline constexpr std::array kServices{
     return fail(ErrorCode::invalid, "this version cannot back up or restore the service " + name + "; see --services");
   }
   return *found;
+}
+
+/// The group among `stored` that has the service's log or, for a key space, its range table. None if there is none.
+[[nodiscard]] inline GroupId group_of(const Service& service, std::span<const GroupId> stored) {
+  const auto found = std::ranges::find_if(stored, [&service](GroupId group) {
+    if (service.key_space) {
+      return group == ranges::range_table_group(*service.key_space);
+    }
+    return service.name == kTree ? zookeeper::is_zookeeper_group(group) : group == node::kFirstGroup;
+  });
+  return found == stored.end() ? GroupId() : *found;
+}
+
+/// The names of the services that have data in these groups.
+[[nodiscard]] inline std::vector<std::string> services_in(std::span<const GroupId> stored) {
+  std::vector<std::string> names;
+  for (const Service& service : kServices) {
+    if (!group_of(service, stored).is_none()) {
+      names.emplace_back(service.name);
+    }
+  }
+  return names;
 }
 
 [[nodiscard]] inline std::string version_text(const std::string& service, std::int64_t version) {

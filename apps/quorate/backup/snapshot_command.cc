@@ -7,10 +7,9 @@
 
 #include <CLI/CLI.hpp>
 
+#include "backup/snapshot_source.h"
 #include "backup/stopped_state.h"
 #include "base/text.h"
-#include "cluster/http_client.h"
-#include "cluster/metrics_text.h"
 #include "cluster/snapshot_save.h"
 #include "data/member_flags.h"
 #include "etcd/files/backup/file_cursor.h"
@@ -26,7 +25,8 @@ namespace {
 
 struct SnapshotOptions {
   std::string file;
-  std::string data_dir;
+  std::vector<std::string> data_dirs;
+  bool accepts_lost_writes = false;
   std::vector<std::string> endpoints = {default_endpoint()};
   client::Security security;
   std::string format = "simple";
@@ -40,63 +40,67 @@ int failed(const Error& error, int exit_code) { return print_error("quorate snap
 void print_json(const etcd::SnapshotStatus& status) {
   const etcd::backup::ImportStats& stats = status.stats;
   // The first four fields are those that etcdctl prints.
-  std::printf(
+  print_format(
+      stdout,
       "{\"hash\":%u,\"revision\":%lld,\"totalKey\":%llu,\"totalSize\":%llu,\"compactRevision\":%lld,\"leases\":%llu}\n",
       stats.hash, static_cast<long long>(stats.revision), static_cast<unsigned long long>(stats.items),
       static_cast<unsigned long long>(status.database_bytes), static_cast<long long>(stats.compact_revision),
       static_cast<unsigned long long>(stats.leases));
 }
 
-void print_text(const std::string& file, const etcd::SnapshotStatus& status) {
+void print_summary(const std::string& file, const etcd::SnapshotStatus& status, const Status& has_all_writes = {}) {
   const etcd::backup::ImportStats& stats = status.stats;
-  std::printf("%s: complete; all records are readable%s\n", file.c_str(),
-              status.has_checksum ? ", and the SHA-256 is correct" : "; it has no SHA-256");
-  std::printf("hash       %08x\n", stats.hash);
-  std::printf("revision   %lld\n", static_cast<long long>(stats.revision));
+  print_format(stdout, "%s: %s; all records are readable%s\n", file.c_str(),
+               has_all_writes ? "complete" : "may lack acknowledged writes",
+               status.has_checksum ? ", and the SHA-256 is correct" : "; it has no SHA-256");
+  print_format(stdout, "hash       %08x\n", stats.hash);
+  print_format(stdout, "revision   %lld\n", static_cast<long long>(stats.revision));
   if (stats.compact_revision > 0) {
-    std::printf("compacted  %lld\n", static_cast<long long>(stats.compact_revision));
+    print_format(stdout, "compacted  %lld\n", static_cast<long long>(stats.compact_revision));
   }
-  std::printf("records    %llu, of which %llu are key revisions\n", static_cast<unsigned long long>(stats.items),
-              static_cast<unsigned long long>(stats.revisions));
-  std::printf("leases     %llu\n", static_cast<unsigned long long>(stats.leases));
-  std::printf("size       %llu bytes\n", static_cast<unsigned long long>(status.database_bytes));
+  print_format(stdout, "records    %llu, of which %llu are key revisions\n",
+               static_cast<unsigned long long>(stats.items), static_cast<unsigned long long>(stats.revisions));
+  print_format(stdout, "leases     %llu\n", static_cast<unsigned long long>(stats.leases));
+  print_format(stdout, "size       %llu bytes\n", static_cast<unsigned long long>(status.database_bytes));
   if (stats.auth_enabled) {
     std::puts("authentication is enabled in this snapshot, and remains enabled after a restore");
   }
-}
-
-/// Prints a warning if the cluster holds znodes that clients created, because the backup does not include them.
-void warn_of_tree(const std::string& file, const std::vector<client::Endpoint>& endpoints) {
-  constexpr int kMetricsTimeoutMs = 5000;
-  constexpr double kNodesOfNewTree = 4;
-  for (const client::Endpoint& endpoint : endpoints) {
-    if (const std::optional<HttpResult> response = http_get(endpoint, "/metrics", kMetricsTimeoutMs)) {
-      const double nodes = value_of_metric(response->body, "quorate_zookeeper_znodes").value_or(0);
-      if (nodes > kNodesOfNewTree) {
-        std::fprintf(stderr,
-                     "quorate snapshot: warning: '%s' contains only the etcd keys, not the %.0f nodes of the ZooKeeper "
-                     "tree. `quorate backup create` saves all services\n",
-                     file.c_str(), nodes);
-      }
-      return;
-    }
+  if (!has_all_writes) {
+    print_line("accepted   " + has_all_writes.error().text);
   }
 }
 
-Status save_from_directory(const SnapshotOptions& options) {
+void print_left_out(std::vector<std::string> services) {
+  std::erase(services, backup_cli::kEtcd);
+  if (!services.empty()) {
+    print_line("NOT saved  " + list_of_names(services) +
+               ": the file has only etcd's data; see `quorate backup create`");
+  }
+}
+
+Status save_from_directories(const SnapshotOptions& options) {
   range_cli::catch_interruptions();  // the scratch directory must be deleted
   const backup_cli::Service store = *backup_cli::find_service(backup_cli::kEtcd);
-  backup_cli::StoppedState state;
-  QUORATE_TRY(state.open(options.data_dir));
-  QUORATE_TRY(state.rebuild(store));
+  backup_cli::StoppedState state(options.accepts_lost_writes);
+  QUORATE_TRY(state.open(options.data_dirs));
+  const Result<backup_cli::StoppedState::Rebuilt> rebuilt = state.rebuild(store);
+  QUORATE_TRY(rebuilt);
   etcd::backup::FileCursor chunks(state.scan(store), state.scan(store));
   const Result<etcd::SnapshotStatus> status = save_snapshot(options.file, chunks, range_cli::is_interrupted);
   QUORATE_TRY(status);
-  print_text(options.file, *status);
-  if (state.has(*backup_cli::find_service(backup_cli::kTree))) {
-    print_error("quorate snapshot",
-                "warning: the file lacks the ZooKeeper tree. `quorate backup create --data-dir` saves both");
-  }
+  print_summary(options.file, *status, rebuilt->has_all_writes);
+  print_left_out(backup_cli::services_in(state.groups()));
+  return {};
+}
+
+Status save_from_cluster(const SnapshotOptions& options, const std::vector<client::Endpoint>& endpoints) {
+  const Result<backup_cli::SnapshotSource> source =
+      backup_cli::choose_snapshot_source(endpoints, options.accepts_lost_writes);
+  QUORATE_TRY(source);
+  const Result<etcd::SnapshotStatus> status = save_snapshot(options.file, *source->connection);
+  QUORATE_TRY(status);
+  print_summary(options.file, *status, source->has_all_writes);
+  print_left_out(source->services);
   return {};
 }
 
@@ -104,8 +108,8 @@ int save(const SnapshotOptions& options) {
   if (std::error_code error; std::filesystem::is_directory(options.file, error)) {
     return failed({ErrorCode::invalid, "'" + options.file + "' is a directory; specify the file to write"}, 2);
   }
-  if (!options.data_dir.empty()) {
-    const Status saved = save_from_directory(options);
+  if (!options.data_dirs.empty()) {
+    const Status saved = save_from_directories(options);
     return saved ? 0 : failed(saved.error(), 1);
   }
   std::vector<client::Endpoint> endpoints;
@@ -116,13 +120,8 @@ int save(const SnapshotOptions& options) {
     }
     endpoints.push_back(*endpoint);
   }
-  const Result<etcd::SnapshotStatus> status = save_snapshot(options.file, endpoints);
-  if (!status) {
-    return failed(status.error(), 1);
-  }
-  print_text(options.file, *status);
-  warn_of_tree(options.file, endpoints);
-  return 0;
+  const Status saved = save_from_cluster(options, endpoints);
+  return saved ? 0 : failed(saved.error(), 1);
 }
 
 int show_status(const SnapshotOptions& options) {
@@ -130,7 +129,7 @@ int show_status(const SnapshotOptions& options) {
   if (!status) {
     return failed(status.error(), 1);
   }
-  options.format == "json" ? print_json(*status) : print_text(options.file, *status);
+  options.format == "json" ? print_json(*status) : print_summary(options.file, *status);
   return 0;
 }
 
@@ -151,11 +150,12 @@ int restore(SnapshotOptions& options) {
   if (!member) {
     return failed(member.error(), 1);
   }
-  std::printf("%s: restored revision %lld into '%s', member %s (%s) of cluster %s\n", options.file.c_str(),
-              static_cast<long long>(member->revision), wanted.member.data_dir.c_str(), wanted.member.name.c_str(),
-              hex(member->member.value()).c_str(), hex(member->cluster.value()).c_str());
+  print_format(stdout, "%s: restored revision %lld into '%s', member %s (%s) of cluster %s\n", options.file.c_str(),
+               static_cast<long long>(member->revision), wanted.member.data_dir.c_str(), wanted.member.name.c_str(),
+               hex(member->member.value()).c_str(), hex(member->cluster.value()).c_str());
   if (const std::size_t members = wanted.member.initial_cluster.size(); members > 1) {
-    std::printf("Restore the same file on each of the %zu members, with the same --initial-cluster.\n", members);
+    print_format(stdout, "Restore the same file on each of the %zu members, with the same --initial-cluster.\n",
+                 members);
   }
   return 0;
 }
@@ -167,7 +167,7 @@ int snapshot_command(std::span<const std::string> args) {
   CLI::App app("save, verify and restore backups in etcd's snapshot format", "quorate snapshot");
   app.require_subcommand(1);
   CLI::App& save_app =
-      *app.add_subcommand("save", "save a backup from a running or stopped node to FILE and verify it");
+      *app.add_subcommand("save", "save etcd's current data from running or stopped members to FILE, and verify it");
   CLI::App& status_app = *app.add_subcommand("status", "verify FILE and print a summary of its contents");
   CLI::App& restore_app =
       *app.add_subcommand("restore", "restore FILE into the data directory of one member of a new cluster");
@@ -175,12 +175,17 @@ int snapshot_command(std::span<const std::string> args) {
     command->add_option("FILE", options.file, "an etcd snapshot file")->required();
   }
   save_app
-      .add_option("--endpoints", options.endpoints, "comma-separated client endpoints; the first reachable one is used")
+      .add_option("--endpoints", options.endpoints,
+                  "comma-separated client endpoints; the first current member is used")
       ->delimiter(',')
       ->envname("ETCDCTL_ENDPOINTS")
       ->capture_default_str();
-  save_app.add_option("--data-dir", options.data_dir, "read this stopped member instead; needs no quorum and no login")
-      ->type_name("DIR");
+  save_app
+      .add_option("--data-dir", options.data_dirs,
+                  "read stopped members instead, without a login; repeat the flag for a quorum of the voters")
+      ->type_name("DIR")
+      ->allow_extra_args(false);
+  add_accept_lost_writes_flag(save_app, options.accepts_lost_writes);
   add_security_flags(save_app, options.security);
   add_format_flag(status_app, options.format);
   for (CLI::App* command : {&status_app, &restore_app}) {
@@ -188,6 +193,7 @@ int snapshot_command(std::span<const std::string> args) {
                       "accept a FILE without a SHA-256 checksum, such as a copy of etcd's member/snap/db");
   }
   add_member_flags(restore_app, options.restore.member);
+  restore_app.get_option("--data-dir")->check(may_be_empty());  // as in etcdutl, which then uses NAME.etcd
   restore_app
       .add_option("--bump-revision", options.restore.bump_revision,
                   "increase the revision by this amount, in case clients have seen revisions newer than the backup")

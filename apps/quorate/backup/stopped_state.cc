@@ -1,17 +1,14 @@
 #include "backup/stopped_state.h"
 
 #include <algorithm>
-#include <cstdio>
 
 #include "cluster/status.h"
 #include "consensus/protocols/protocols.h"
 #include "env/posix/entropy.h"
-#include "group/range_groups.h"
 #include "node/archive/log_point.h"
 #include "node/archive/replay.h"
 #include "range/client.h"
 #include "server/command_line/output.h"
-#include "server/data/rejoin.h"
 #include "zookeeper/config/consensus_protocol.h"
 
 namespace quorate::backup_cli {
@@ -21,12 +18,16 @@ constexpr std::size_t kMaxUnwrittenBytes = 8U << 20;
 
 Result<archive::Part> save_stopped_service(archive::ObjectStore& store, StoppedState& state, const Service& service,
                                            const std::string& backup) {
-  Result<archive::Part> part = state.rebuild(service);
-  QUORATE_TRY(part);
-  part->backup = backup;
-  part->time_ms = now_ms();
-  part->lacks_quorum = true;
-  archive::PartWriter out(store, *part);
+  Result<StoppedState::Rebuilt> rebuilt = state.rebuild(service);
+  QUORATE_TRY(rebuilt);
+  archive::Part& part = rebuilt->part;
+  if (!rebuilt->has_all_writes) {
+    print_line(part.service + " may lack acknowledged writes: " + rebuilt->has_all_writes.error().text);
+  }
+  part.backup = backup;
+  part.time_ms = now_ms();
+  part.lacks_quorum = true;  // no running quorum confirms that the state is that of this time
+  archive::PartWriter out(store, part);
   const std::unique_ptr<env::RecordCursor> records = state.scan(service);
   for (; records->valid(); records->next()) {
     QUORATE_TRY(out.add(records->key().substr(group::kSpaceBytes), records->value()));
@@ -42,56 +43,56 @@ Status save_stopped_services(archive::ObjectStore& store, StoppedState& state, c
   for (const Service& service : kServices) {
     const bool is_wanted =
         options.services.empty() ? state.has(service) : std::ranges::count(options.services, service.name) != 0;
-    if (is_wanted) {
-      const Result<archive::Part> part = save_stopped_service(store, state, service, backup);
-      QUORATE_TRY(part);
-      print_line(part->service + ": " + size_text(part->bytes) + ", " + version_text(part->service, part->version));
-      parts.push_back(*part);
+    if (!is_wanted) {
+      continue;
     }
-  }
-  if (options.services.empty() && state.has_ranges()) {
-    print_line("ranges: NOT saved, because a member has only some of them");
+    if (service.key_space && options.services.empty()) {
+      print_line(std::string(service.name) + ": NOT saved, because a member has only some of them");
+      continue;
+    }
+    const Result<archive::Part> part = save_stopped_service(store, state, service, backup);
+    QUORATE_TRY(part);
+    print_line(part->service + ": " + size_text(part->bytes) + ", " + version_text(part->service, part->version));
+    parts.push_back(*part);
   }
   return archive::write_manifest(store, parts);
 }
 
 }  // namespace
 
-Status StoppedState::open(const std::string& data_dir) {
-  QUORATE_TRY(member_.open(data_dir));
-  const consensus::Protocol* const protocol = protocols::find(member_.identity().protocol);
+Status StoppedState::open(std::span<const std::string> data_dirs) {
+  QUORATE_TRY(cluster_.open(data_dirs));
+  groups_ = cluster_.groups();
+  const consensus::Protocol* const protocol = protocols::find(cluster_.identity().protocol);
   if (protocol == nullptr || !protocol->keeps_log() || !has(*find_service(kEtcd))) {
-    return fail(ErrorCode::invalid, "'" + data_dir + "' has no log of etcd's store");
-  }
-  if (server::is_quarantined(member_.path()).value_or(false)) {
-    std::fputs("warning: this member is quarantined, so its history differs from the cluster's\n", stderr);
+    return fail(ErrorCode::invalid, "'" + data_dirs.front() + "' has no log of etcd's store");
   }
   return engine_.open();
 }
 
-const wal::RecoveredGroup* StoppedState::log_of(const Service& service) const {
-  for (const wal::RecoveredGroup& log : member_.groups()) {
-    const bool is_store = service.name == kEtcd && log.group == node::kFirstGroup;
-    const bool is_tree = service.name == kTree && zookeeper::is_zookeeper_group(log.group);
-    if (is_store || is_tree) {
-      return &log;
-    }
+Result<server::StoppedCluster::NewestLog> StoppedState::newest_log_of(const Service& service) {
+  if (service.key_space || !has(service)) {
+    return fail(ErrorCode::invalid, std::string(service.name) + " cannot be saved from these directories",
+                "see --services");
   }
-  return nullptr;
+  const Result<const consensus::Protocol*> protocol = service.name == kTree
+                                                          ? zookeeper::choose_zookeeper_protocol("", groups_)
+                                                          : protocols::find(cluster_.identity().protocol);
+  QUORATE_TRY(protocol);
+  return cluster_.newest_log_of(group_of(service, groups_), **protocol);
 }
 
-bool StoppedState::has_ranges() const {
-  return std::ranges::any_of(member_.groups(), group::is_range, &wal::RecoveredGroup::group);
-}
-
-Result<archive::Part> StoppedState::rebuild(const Service& service) {
+Result<StoppedState::Rebuilt> StoppedState::rebuild(const Service& service) {
   const std::string name(service.name);
-  const wal::RecoveredGroup* const log = log_of(service);
-  if (log == nullptr) {
-    return fail(ErrorCode::invalid, name + " cannot be saved from '" + member_.path() + "'", "see --services");
+  const Result<server::StoppedCluster::NewestLog> newest = newest_log_of(service);
+  QUORATE_TRY(newest);
+  if (!newest->has_all_writes && !accepts_lost_writes_) {
+    return std::unexpected(server::explain_missing_writes(newest->has_all_writes.error()));
   }
-  QUORATE_TRY(member_.copy_records(*log, engine_));
-  const std::unique_ptr<group::OfflineState> state = service.make_state(log->group, engine_);
+  server::StoppedMember& member = newest->member;
+  const wal::RecoveredGroup& log = newest->log;
+  QUORATE_TRY(member.copy_records(log, engine_));
+  const std::unique_ptr<group::OfflineState> state = service.make_state(log.group, engine_);
   const Result<LogIndex> saved = state->machine().recover(group::kFirstGeneration);
   QUORATE_TRY(saved);
   std::size_t unwritten_bytes = 0;
@@ -111,30 +112,33 @@ Result<archive::Part> StoppedState::rebuild(const Service& service) {
     unwritten_bytes = 0;
     return archive::write_records(*state);
   };
-  QUORATE_TRY(member_.read_log(*log, *saved, apply));
+  QUORATE_TRY(member.read_log(log, *saved, apply));
   QUORATE_TRY(archive::write_records(*state));
-  QUORATE_TRY(member_.check_is_stopped());
+  QUORATE_TRY(member.check_is_stopped());
   const LogIndex applied = state->machine().applied();
   if (applied.is_none()) {
-    return fail(ErrorCode::not_found, "'" + member_.path() + "' has no data of " + name,
+    return fail(ErrorCode::not_found, "'" + member.path() + "' has no data of " + name,
                 "use another member, or --services");
   }
-  const group::Lineage founding = member_.lineage_of(*log_of(*find_service(kEtcd)));
-  return archive::Part{.service = name,
-                       .timeline = archive::timeline_name(member_.identity().effective_cluster(), founding),
-                       .position = archive::position_in(member_.lineage_of(*log), applied),
-                       .version = state->version()};
+  const Result<server::StoppedCluster::NewestLog> store = newest_log_of(*find_service(kEtcd));
+  QUORATE_TRY(store);
+  const group::Lineage founding = store->member.lineage_of(store->log);
+  return Rebuilt{{.service = name,
+                  .timeline = archive::timeline_name(member.identity().effective_cluster(), founding),
+                  .position = archive::position_in(member.lineage_of(log), applied),
+                  .version = state->version()},
+                 newest->has_all_writes};
 }
 
 std::unique_ptr<env::RecordCursor> StoppedState::scan(const Service& service) {
-  const group::RecordSpace space{log_of(service)->group, group::kFirstGeneration};
+  const group::RecordSpace space{group_of(service, groups_), group::kFirstGeneration};
   return engine_.scan(space.first().view(), space.end_key().view());
 }
 
-Status back_up_stopped_member(archive::ObjectStore& store, const Options& options) {
+Status back_up_stopped_members(archive::ObjectStore& store, const Options& options) {
   QUORATE_TRY(archive::Catalog::read(store));  // checks the encryption key
-  StoppedState state;
-  QUORATE_TRY(state.open(options.data_dir));
+  StoppedState state(options.accepts_lost_writes || options.lacks_quorum);
+  QUORATE_TRY(state.open(options.data_dirs));
   const std::string backup = archive::backup_id(now_ms(), static_cast<std::uint32_t>(posix::SystemEntropy().next()));
   if (const Status saved = save_stopped_services(store, state, options, backup); !saved) {
     static_cast<void>(archive::remove_backup(store, backup));

@@ -1,36 +1,44 @@
 #pragma once
-// The state of a stopped member's services, rebuilt in $TMPDIR from its records and its whole log. Blocking.
+// The state of a stopped cluster's services, each rebuilt in $TMPDIR from the member with its newest log. Blocking.
 
 #include <memory>
+#include <span>
 #include <string>
 
 #include "backup/scratch_engine.h"
 #include "backup/services.h"
 #include "backup/subcommands.h"
-#include "server/data/stopped_member.h"
+#include "server/data/stopped_cluster.h"
 
 namespace quorate::backup_cli {
 
 class StoppedState {
  public:
-  [[nodiscard]] Status open(const std::string& data_dir);
+  struct Rebuilt {
+    archive::Part part;     ///< the service's name, timeline, position and version
+    Status has_all_writes;  ///< an error only if lost writes are accepted
+  };
 
-  /// False for TiKV's key spaces, of which a member has only some ranges.
-  [[nodiscard]] bool has(const Service& service) const { return log_of(service) != nullptr; }
-  [[nodiscard]] bool has_ranges() const;
-  /// Returns the service's name, timeline, position and version.
-  [[nodiscard]] Result<archive::Part> rebuild(const Service& service);
+  explicit StoppedState(bool accepts_lost_writes) : accepts_lost_writes_(accepts_lost_writes) {}
+  [[nodiscard]] Status open(std::span<const std::string> data_dirs);
+
+  [[nodiscard]] const std::vector<GroupId>& groups() const { return groups_; }
+  [[nodiscard]] bool has(const Service& service) const { return !group_of(service, groups_).is_none(); }
+  /// Fails for TiKV's key spaces, of which a member has only some ranges.
+  [[nodiscard]] Result<Rebuilt> rebuild(const Service& service);
   /// The records of a rebuilt service.
   [[nodiscard]] std::unique_ptr<env::RecordCursor> scan(const Service& service);
 
  private:
-  [[nodiscard]] const wal::RecoveredGroup* log_of(const Service& service) const;
+  [[nodiscard]] Result<server::StoppedCluster::NewestLog> newest_log_of(const Service& service);
 
-  server::StoppedMember member_;
+  const bool accepts_lost_writes_;
+  server::StoppedCluster cluster_;
+  std::vector<GroupId> groups_;
   ScratchEngine engine_;
 };
 
 /// `quorate backup create --data-dir`.
-[[nodiscard]] Status back_up_stopped_member(archive::ObjectStore& store, const Options& options);
+[[nodiscard]] Status back_up_stopped_members(archive::ObjectStore& store, const Options& options);
 
 }  // namespace quorate::backup_cli

@@ -40,7 +40,8 @@ struct Options {
   std::optional<std::uint64_t> disk_reserve_bytes;
   bool is_full = false;
   bool lacks_quorum = false;
-  std::string data_dir;  ///< of a stopped member
+  bool accepts_lost_writes = false;
+  std::vector<std::string> data_dirs;  ///< of stopped members
   bool is_dry_run = false;
 
   // diff and undo

@@ -43,7 +43,7 @@ class Comparison {
     if (last->time_ms < first->time_ms) {
       return fail(ErrorCode::invalid, "--until is before --since");
     }
-    std::fprintf(stderr, "comparing %s at %s with %s\n", service.c_str(), precise_utc_text(first->time_ms).c_str(),
+    print_format(stderr, "comparing %s at %s with %s\n", service.c_str(), precise_utc_text(first->time_ms).c_str(),
                  until ? precise_utc_text(last->time_ms).c_str() : "the cluster");
     QUORATE_TRY(engine_.open());
     QUORATE_TRY(load(before_, *catalog, *first));
@@ -189,7 +189,7 @@ Status show_changes(archive::ObjectStore& store, const Options& options) {
     const std::string time = change.write.time_ms == 0 ? "" : precise_utc_text(change.write.time_ms);
     const std::string user = ranges::key_text(change.write.author);
     if (options.format == "json") {
-      print_line(json::Object().text("change", kind).text("key", key).text("time", time).text("user", user).done());
+      print_data(json::Object().text("change", kind).text("key", key).text("time", time).text("user", user).done());
     } else {
       const std::string at_time = time.empty() ? "" : " at " + time;
       const std::string by_user = user.empty() ? "" : " by " + user;

@@ -22,6 +22,7 @@
 #include "dev/cluster.h"
 #include "etcd/rpc.pb.h"
 #include "server/command_line/command_line.h"
+#include "server/command_line/output.h"
 
 namespace quorate {
 namespace {
@@ -195,7 +196,7 @@ Status measure(const BenchOptions& options, const std::vector<client::Endpoint>&
   if (deleted) {
     std::cerr << "deleted the keys; the next compaction frees their space\n";
   }
-  std::fputs(report.value_or("").c_str(), stdout);
+  print_text(report.value_or(""));
   if (!deleted) {
     return fail(ErrorCode::io,
                 (report ? "" : report.error().without_advice() + "; ") +
@@ -250,7 +251,9 @@ int bench_command(std::span<const std::string> args) {
   add_consensus_flag(put, options.consensus, "consensus protocol for the nodes started by this command")
       ->type_name(join(protocols::ordered(), "|", &consensus::Protocol::name));
   put.add_option("--total", options.total, "number of puts to measure")->check(CLI::Range(1, 100'000'000));
-  put.add_option("--value-bytes", options.value_bytes, "value size in bytes")->check(CLI::Range(0, 1'000'000));
+  put.add_option("--value-bytes", options.value_bytes, "value size in bytes")
+      ->transform(byte_size())
+      ->check(CLI::Range(0, 1'000'000));
   if (const std::optional<int> ended = parse_command_line(app, args)) {
     return *ended;
   }

@@ -2,6 +2,8 @@
 
 #include <ranges>
 
+#include "base/quoting.h"
+
 namespace quorate {
 namespace {
 
@@ -32,15 +34,16 @@ std::string describe_problems(const std::vector<Problem>& problems) {
   std::string text;
   std::size_t number = 0;
   for (const auto& [cause, consequences, is_warning] : problems) {
-    text += std::to_string(++number) + ". [" + text_of_urgency(cause.urgency) + "] " + cause.headline + "\n";
+    text +=
+        std::to_string(++number) + ". [" + text_of_urgency(cause.urgency) + "] " + terminal_text(cause.headline) + "\n";
     for (const Finding& consequence : std::views::take(consequences, kMaxConsequences)) {
-      text += "   consequence: " + consequence.headline + "\n";
+      text += "   consequence: " + terminal_text(consequence.headline) + "\n";
     }
     if (consequences.size() > kMaxConsequences) {
       text += "   consequences not shown: " + std::to_string(consequences.size() - kMaxConsequences) + "\n";
     }
-    text += cause.impact.empty() ? "" : "   impact: " + cause.impact + "\n";
-    text += cause.advice.empty() ? "" : "   action: " + cause.advice + "\n";
+    text += cause.impact.empty() ? "" : "   impact: " + terminal_text(cause.impact) + "\n";
+    text += cause.advice.empty() ? "" : "   action: " + terminal_text(cause.advice) + "\n";
   }
   return text;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "base/quoting.h"
 #include "base/text.h"
 #include "codec/json.h"
 #include "node/health/brief_report.h"
@@ -158,8 +159,9 @@ std::string describe_members(const MembershipView& view) {
 
 std::string table_of(std::vector<std::vector<std::string>> rows) {
   std::vector<std::size_t> widths(rows[0].size(), 0);
-  for (const auto& row : rows) {
+  for (auto& row : rows) {
     for (std::size_t i = 0; i < row.size(); ++i) {
+      row[i] = terminal_text(row[i]);
       widths[i] = std::max(widths[i], row[i].size());
     }
   }

@@ -5,6 +5,8 @@
 
 #include <unistd.h>
 
+#include "base/quoting.h"
+
 namespace quorate {
 namespace {
 
@@ -27,10 +29,11 @@ void Progress::report(const std::string& line) {
     return;
   }
   if (is_in_place()) {
-    std::fprintf(stderr, "\r\033[K\033[?7l%s\033[?7h", line.c_str());  // a line that wraps could not be erased
+    std::fprintf(stderr, "\r\033[K\033[?7l%s\033[?7h",
+                 terminal_text(line).c_str());  // a line that wraps could not be erased
     pause_ = kProgressPauseOnTerminal;
   } else {
-    std::fprintf(stderr, "%s\n", line.c_str());
+    std::fprintf(stderr, "%s\n", terminal_text(line).c_str());
     pause_ = style_ == Style::lines ? pause_ : std::min(2 * pause_, kMaxProgressPause);
   }
   next_ = now + pause_;

@@ -14,12 +14,13 @@
 
 #include "env/posix/files.h"
 #include "etcd/rpc.pb.h"
-#include "net/client/rpc_client.h"
 
 namespace quorate {
 namespace {
 
 constexpr int kConnectTimeoutMs = 5000;
+/// Longer than the 7 s for which etcd waits for a quorum.
+constexpr int kShortCallTimeoutMs = 10'000;
 /// How long to wait for data. It is long because a node computes the size of its state before sending the first byte.
 constexpr int kSilenceTimeoutMs = 600'000;
 constexpr off_t kWrittenBackAtOnce = 4 << 20;
@@ -28,20 +29,6 @@ constexpr int kNiceness = 10;
 std::unexpected<Error> refused(const std::string& what) {
   return fail(errno == ENOSPC || errno == EDQUOT ? ErrorCode::no_space : ErrorCode::io,
               "cannot " + what + ": " + std::strerror(errno));
-}
-
-Result<client::Socket> connect_to_any(const std::vector<client::Endpoint>& endpoints, client::Endpoint& connected) {
-  std::string reasons;
-  for (const client::Endpoint& endpoint : endpoints) {
-    Result<client::Socket> socket = client::connect_to(endpoint, kConnectTimeoutMs);
-    if (socket) {
-      connected = endpoint;
-      socket->set_timeout(kSilenceTimeoutMs);
-      return socket;
-    }
-    reasons += (reasons.empty() ? "" : "; ") + socket.error().text;
-  }
-  return fail(ErrorCode::io, reasons);
 }
 
 /// Appends the received chunks to a file.
@@ -94,17 +81,14 @@ class FileWriter {
 /// is harmless.
 void lower_priority() { (void)::setpriority(PRIO_PROCESS, 0, kNiceness); }
 
-Status fetch(const std::string& part, const std::vector<client::Endpoint>& endpoints) {
-  client::Endpoint endpoint;
-  Result<client::Socket> socket = connect_to_any(endpoints, endpoint);
-  QUORATE_TRY(socket);
+Status fetch(const std::string& part, client::RpcClient& member) {
   FileWriter writer(part);
   if (!writer.is_open()) {
     return refused("create '" + part + "'");
   }
   lower_priority();
-  client::RpcClient client(std::move(*socket), endpoint);
-  QUORATE_TRY(client.call("/etcdserverpb.Maintenance/Snapshot", "",
+  member.set_timeout(kSilenceTimeoutMs);
+  QUORATE_TRY(member.call("/etcdserverpb.Maintenance/Snapshot", "",
                           [&writer](std::string_view message) { return writer.take(message); }));
   return writer.sync();
 }
@@ -164,10 +148,17 @@ Result<etcd::SnapshotStatus> verify_and_rename(const std::string& part, const st
 
 }  // namespace
 
-Result<etcd::SnapshotStatus> save_snapshot(const std::string& path, const std::vector<client::Endpoint>& endpoints) {
+Result<std::unique_ptr<client::RpcClient>> connect_for_snapshot(const client::Endpoint& endpoint) {
+  Result<client::Socket> socket = client::connect_to(endpoint, kConnectTimeoutMs);
+  QUORATE_TRY(socket);
+  socket->set_timeout(kShortCallTimeoutMs);
+  return std::make_unique<client::RpcClient>(std::move(*socket), endpoint);
+}
+
+Result<etcd::SnapshotStatus> save_snapshot(const std::string& path, client::RpcClient& member) {
   const std::string part = path + ".part";
   remove_when_interrupted(part);
-  return verify_and_rename(part, path, fetch(part, endpoints));
+  return verify_and_rename(part, path, fetch(part, member));
 }
 
 Result<etcd::SnapshotStatus> save_snapshot(const std::string& path, env::RecordCursor& chunks,

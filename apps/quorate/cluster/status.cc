@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <set>
 
+#include "base/quoting.h"
 #include "base/release.h"
 #include "base/text.h"
 #include "cluster/cluster_json.h"
@@ -117,12 +118,13 @@ std::string describe_verdict(const ClusterDiagnosis& diagnosis) {
   std::vector<Problem> faults;
   for (const Problem& problem : diagnosis.problems) {
     if (problem.is_warning) {
-      text += (problem.cause.kind == health::kStandbyFinding ? "" : "warning: ") + problem.cause.headline + "\n";
+      text += (problem.cause.kind == health::kStandbyFinding ? "" : "warning: ") +
+              terminal_text(problem.cause.headline) + "\n";
     } else {
       faults.push_back(problem);
     }
   }
-  text += diagnosis.tolerance_text() + "\n";
+  text += terminal_text(diagnosis.tolerance_text()) + "\n";
   return text + (faults.empty() ? "cluster is healthy: " + diagnosis.summary.scope() + "\n"
                                 : "cluster is unhealthy:\n" + describe_problems(faults));
 }

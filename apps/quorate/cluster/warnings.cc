@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "base/quoting.h"
 #include "base/text.h"
 #include "cluster/metrics_text.h"
 #include "env/address.h"
@@ -106,7 +107,7 @@ void ClusterChecker::check_peer_urls() {
            .kind = "peer_url_unreachable",
            .headline = "cannot connect to the peer URL of member " + view_.label(member.id()) + ": " + error,
            .impact = "existing connections still work, but peers may be unable to reconnect after a restart",
-           .advice = "run `quorate member update " + view_.label(member.id()) +
+           .advice = "run `quorate member update " + shell_word(view_.label(member.id())) +
                      " PEER-URL` with an address from its --listen-peer-urls"});
     }
   }
@@ -170,7 +171,7 @@ void ClusterChecker::check_voters() {
          .headline = "the cluster has " + std::to_string(view_.voters.size()) + " voters; five are enough",
          .impact = "each write waits for " + std::to_string(view_.voters.size() / 2 + 1) + " disks instead of 3",
          .advice = "make the others learners: `quorate member set " +
-                   join(kept, ",", [this](std::uint64_t id) { return view_.label(id); }) +
+                   shell_word(join(kept, ",", [this](std::uint64_t id) { return view_.label(id); })) +
                    " --keep-others`. This does not apply to a members file or a zoo.cfg, which decide who votes"});
   }
   if (!view_.outgoing_voters.empty()) {

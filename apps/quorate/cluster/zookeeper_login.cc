@@ -1,17 +1,18 @@
 #include "cluster/zookeeper_login.h"
 
-#include <fstream>
-
-#include "base/text.h"
+#include "env/posix/input/text_file.h"
 
 namespace quorate {
 namespace {
 
 std::string first_login_in(const std::string& path) {
-  std::ifstream file(path);
-  for (std::string line; std::getline(file, line);) {
-    if (line.contains(':') && !line.starts_with('#')) {
-      return std::string(trim(line, "\r"));
+  const Result<std::string> text = posix::read_text_file(path);
+  if (!text) {
+    throw CLI::ValidationError("--zookeeper-login-file: " + text.error().text);
+  }
+  for (const posix::TextLine& line : posix::content_lines(*text)) {
+    if (line.text.contains(':')) {
+      return std::string(line.text);
     }
   }
   throw CLI::ValidationError("--zookeeper-login-file: cannot read a line NAME:PASSWORD from '" + path + "'");

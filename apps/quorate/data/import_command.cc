@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
-#include <iostream>
 #include <vector>
 
 #include <CLI/CLI.hpp>
@@ -14,6 +13,7 @@
 #include "etcd/files/restore.h"
 #include "follow/directory.h"
 #include "server/command_line/command_line.h"
+#include "server/command_line/output.h"
 #include "server/members/identity.h"
 #include "zookeeper/config/config.h"
 #include "zookeeper/config/consensus_protocol.h"
@@ -34,10 +34,7 @@ struct ImportOptions {
   [[nodiscard]] bool accepts(std::string_view loss) const { return std::ranges::count(accepted, loss) > 0; }
 };
 
-int refuse_import(const Error& error, int code) {
-  std::cerr << "quorate import: " << error.text << '\n';
-  return code;
-}
+int refuse_import(const Error& error, int code) { return print_error("quorate import", error.text, code); }
 
 int refuse_minority(const Error& reason) {
   return refuse_import(
@@ -52,11 +49,11 @@ int import_seed(const ImportOptions& options, etcd::RestoreOptions seed) {
   if (!member) {
     return refuse_import(member.error(), 1);
   }
-  std::printf(
-      "imported revision %lld into '%s', member %s (%s) of a standby of cluster %s\n"
-      "Start it with --listen-standby-urls.\n",
-      static_cast<long long>(member->revision), seed.member.data_dir.c_str(), seed.member.name.c_str(),
-      hex(member->member.value()).c_str(), hex(member->cluster.value()).c_str());
+  print_format(stdout,
+               "imported revision %lld into '%s', member %s (%s) of a standby of cluster %s\n"
+               "Start it with --listen-standby-urls.\n",
+               static_cast<long long>(member->revision), seed.member.data_dir.c_str(), seed.member.name.c_str(),
+               hex(member->member.value()).c_str(), hex(member->cluster.value()).c_str());
   return 0;
 }
 
@@ -67,9 +64,9 @@ Result<std::vector<etcd::EtcdDirectory>> read_etcd_directories(const ImportOptio
     const std::string wal_dir = options.etcd_wal_dirs.empty() ? "" : options.etcd_wal_dirs[i];
     Result<etcd::EtcdDirectory> directory = etcd::read_etcd_directory(options.directories[i], wal_dir);
     QUORATE_TRY(directory);
-    std::printf("%s: the last log entry has index %llu and term %llu\n", directory->path.c_str(),
-                static_cast<unsigned long long>(directory->last_index),
-                static_cast<unsigned long long>(directory->last_term));
+    print_format(stdout, "%s: the last log entry has index %llu and term %llu\n", directory->path.c_str(),
+                 static_cast<unsigned long long>(directory->last_index),
+                 static_cast<unsigned long long>(directory->last_term));
     directories.push_back(std::move(*directory));
   }
   QUORATE_TRY(etcd::check_same_cluster(directories));
@@ -108,15 +105,16 @@ int import_etcd(ImportOptions& options) {
   if (!member) {
     return refuse_import(member.error(), 1);
   }
-  std::printf("%s: imported revision %lld and %zu later requests into '%s', member %s (%s) of cluster %s\n",
-              source.path.c_str(), static_cast<long long>(member->revision), source.commands_to_replay.size(),
-              options.server.member.data_dir.c_str(), options.server.member.name.c_str(),
-              hex(member->member.value()).c_str(), hex(member->cluster.value()).c_str());
+  print_format(stdout, "%s: imported revision %lld and %zu later requests into '%s', member %s (%s) of cluster %s\n",
+               source.path.c_str(), static_cast<long long>(member->revision), source.commands_to_replay.size(),
+               options.server.member.data_dir.c_str(), options.server.member.name.c_str(),
+               hex(member->member.value()).c_str(), hex(member->cluster.value()).c_str());
   std::puts(
       "etcd's files are unchanged, and will lack Quorate's writes. To go back to etcd with those, see "
       "docs/etcd/moving-from-etcd.md#migrating-back-to-etcd");
   if (const std::size_t members = options.server.member.initial_cluster.size(); members > 1) {
-    std::printf("Import the same directories on each of the %zu members, with the same --initial-cluster.\n", members);
+    print_format(stdout, "Import the same directories on each of the %zu members, with the same --initial-cluster.\n",
+                 members);
   }
   return 0;
 }
@@ -125,21 +123,22 @@ int import_etcd(ImportOptions& options) {
 /// ZooKeeper.
 void print_tree(const zookeeper::ZookeeperDirectory& source) {
   const zookeeper::files::ServerState& state = *source.state;
-  std::printf("%s: %zu nodes, %llu of them ephemeral, and %zu sessions, up to zxid 0x%llx; digest 0x%llx\n",
-              source.path.c_str(), state.tree.nodes().size(), static_cast<unsigned long long>(state.tree.ephemerals()),
-              state.sessions.size(), static_cast<unsigned long long>(state.zxid),
-              static_cast<unsigned long long>(source.digest));
+  print_format(stdout, "%s: %zu nodes, %llu of them ephemeral, and %zu sessions, up to zxid 0x%llx; digest 0x%llx\n",
+               source.path.c_str(), state.tree.nodes().size(), static_cast<unsigned long long>(state.tree.ephemerals()),
+               state.sessions.size(), static_cast<unsigned long long>(state.zxid),
+               static_cast<unsigned long long>(source.digest));
   if (!source.has_log) {
-    std::printf("%s: using only the snapshot '%s': there is no log with later writes\n", source.path.c_str(),
-                source.snapshot.c_str());
+    print_format(stdout, "%s: using only the snapshot '%s': there is no log with later writes\n", source.path.c_str(),
+                 source.snapshot.c_str());
   }
   if (source.is_fenced) {
-    std::cerr << "quorate import: " << source.path
-              << ": Quorate has taken this directory over before: ZooKeeper's files lack all writes since then\n";
+    print_error(
+        "quorate import",
+        source.path + ": Quorate has taken this directory over before: ZooKeeper's files lack all writes since then");
   }
   if (source.logged_digest && *source.logged_digest != source.digest) {
-    std::cerr << "quorate import: " << source.path
-              << ": ZooKeeper logged a different digest for this tree: verify the data before you use it\n";
+    print_error("quorate import",
+                source.path + ": ZooKeeper logged a different digest for this tree: verify the data before you use it");
   }
 }
 
@@ -188,11 +187,13 @@ int import_zookeeper(ImportOptions& options) {
   if (!imported) {
     return refuse_import(imported.error(), 1);
   }
-  std::printf("%s: imported into '%s', member %s (%s) of cluster %s\n", source.path.c_str(), member.data_dir.c_str(),
-              member.name.c_str(), hex(imported->member.value()).c_str(), hex(imported->cluster.value()).c_str());
+  print_format(stdout, "%s: imported into '%s', member %s (%s) of cluster %s\n", source.path.c_str(),
+               member.data_dir.c_str(), member.name.c_str(), hex(imported->member.value()).c_str(),
+               hex(imported->cluster.value()).c_str());
   fence_zookeeper_and_report(options.zookeeper, member);
   if (const std::size_t members = member.initial_cluster.size(); members > 1) {
-    std::printf(
+    print_format(
+        stdout,
         "All %zu members must import the same zxid and digest. To ensure this, list the directories of all servers.\n",
         members);
   }

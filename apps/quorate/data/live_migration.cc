@@ -24,7 +24,7 @@ struct LiveMigration {
 };
 
 void say(const std::string& text) {
-  std::printf("%s\n", text.c_str());
+  print_format(stdout, "%s\n", text.c_str());
   std::fflush(stdout);  // show progress at once, even if stdout is a pipe or a file
 }
 
@@ -53,13 +53,13 @@ Status follow_ensemble(const LiveMigration& move) {
                 imported.error().text + ". Do not start this member. The old servers still have all data");
   }
   const auto paused = std::chrono::duration_cast<std::chrono::milliseconds>((*loop)->now() - taken->stopped);
-  std::printf(
-      "migrated %zu nodes and %zu sessions, up to zxid 0x%llx; digest 0x%llx\n"
-      "imported into '%s', %lld ms after clients were paused\n",
-      taken->state->tree.nodes().size(), taken->state->sessions.size(),
-      static_cast<unsigned long long>(taken->state->zxid),
-      static_cast<unsigned long long>(zookeeper::files::digest_of(taken->state->tree)), member.data_dir.c_str(),
-      static_cast<long long>(paused.count()));
+  print_format(stdout,
+               "migrated %zu nodes and %zu sessions, up to zxid 0x%llx; digest 0x%llx\n"
+               "imported into '%s', %lld ms after clients were paused\n",
+               taken->state->tree.nodes().size(), taken->state->sessions.size(),
+               static_cast<unsigned long long>(taken->state->zxid),
+               static_cast<unsigned long long>(zookeeper::files::digest_of(taken->state->tree)),
+               member.data_dir.c_str(), static_cast<long long>(paused.count()));
   fence_zookeeper_and_report(move.zookeeper, member);
   return {};
 }

@@ -4,6 +4,8 @@
 #include <cstdio>
 #include <string>
 
+#include "server/command_line/argument_rules.h"
+#include "server/command_line/output.h"
 #include "server/config/server_flags.h"
 #include "zookeeper/config/config.h"
 #include "zookeeper/config/shell_script.h"
@@ -33,7 +35,7 @@ void add_member_flags(CLI::App& command, server::MemberOptions& member) {
     if (matters_only_at_start(flag)) {
       continue;
     }
-    command.add_option_function<std::string>(
+    CLI::Option* const option = command.add_option_function<std::string>(
         "--" + flag.name + (flag.name == "consensus" ? ",--protocol" : ""),
         [flag](const std::string& value) {
           if (const Status set = flag.set(flag.name, value); !set) {
@@ -41,6 +43,9 @@ void add_member_flags(CLI::App& command, server::MemberOptions& member) {
           }
         },
         flag.description + (flag.default_text.empty() ? "" : " (default: " + flag.default_text + ")"));
+    if (flag.name == "wal-dir" || flag.name == "initial-cluster-token") {
+      option->check(may_be_empty());  // as in etcd
+    }
   }
 }
 
@@ -60,9 +65,9 @@ void add_zookeeper_flags(CLI::App& command, server::ServerOptions& server, zooke
 void fence_zookeeper_and_report(const zookeeper::ZookeeperSettings& settings, const server::MemberOptions& member) {
   const Result<std::string> notice = zookeeper::fence_zookeeper(settings, member.data_dir);
   if (!notice) {
-    std::fprintf(stderr, "warning: ZooKeeper could still start in its dataDir: %s\n", notice.error().text.c_str());
+    print_format(stderr, "warning: ZooKeeper could still start in its dataDir: %s\n", notice.error().text.c_str());
   } else if (!notice->empty()) {
-    std::puts(notice->c_str());
+    print_line(*notice);
   }
 }
 

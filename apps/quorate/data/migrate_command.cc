@@ -78,7 +78,7 @@ Status take_over(const Directory& directory, const SwitchOptions& options) {
     if (progress == Progress::failed) {
       return fail(ErrorCode::invalid, line.substr(1));
     }
-    std::puts(line.c_str() + 1);
+    print_line(line.substr(1));
     std::fflush(stdout);
     if (progress == Progress::done) {
       return {};
@@ -95,14 +95,15 @@ Status give_up(const FollowerOptions& options, Directory& directory) {
   const Result<FollowerState> state = load_state(directory.files());
   QUORATE_TRY(state);
   if (state->cluster == 0) {
-    std::printf("'%s' has no follower that has joined etcd; there is nothing to undo.\n", directory.path().c_str());
+    print_format(stdout, "'%s' has no follower that has joined etcd; there is nothing to undo.\n",
+                 directory.path().c_str());
     return {};
   }
   etcd.expect_cluster(state->cluster);
   const auto attempt = [&, last = std::string()]() mutable {
     Status done = etcd::follow::give_up(etcd, standby, directory.files());
     if (!done && is_temporary(done.error()) && std::exchange(last, done.error().text) != done.error().text) {
-      std::fprintf(stderr, "retrying: %s\n", last.c_str());
+      print_format(stderr, "retrying: %s\n", last.c_str());
     }
     return done;
   };
@@ -110,8 +111,8 @@ Status give_up(const FollowerOptions& options, Directory& directory) {
     return fail(done.error().code,
                 done.error().text + (is_temporary(done.error()) ? ". Start what is stopped, and repeat this" : ""));
   }
-  std::printf("etcd has neither the learner nor its alarm. Stop the standby, and delete its data and '%s'.\n",
-              directory.path().c_str());
+  print_format(stdout, "etcd has neither the learner nor its alarm. Stop the standby, and delete its data and '%s'.\n",
+               directory.path().c_str());
   if (!state->last_member.empty()) {
     print_line("Add the members that `etcdctl member list` lacks again, with empty data directories.");
   }
@@ -271,10 +272,11 @@ void add_common_flags(CLI::App& command, MigrateFlags& flags) {
                    "accept any certificate signed by the peer CA");
   add("--compare-interval", flags.compare_seconds, "SECONDS", "time between comparisons")
       ->capture_default_str()
+      ->transform(whole_seconds())
       ->check(CLI::Range(1, 1'000'000).description(""));
   add("--disk-reserve-bytes", flags.reserve_bytes, "BYTES", "stop receiving while less of the disk is free")
       ->capture_default_str()
-      ->check(whole_number());
+      ->transform(byte_size());
   add_security_flags(command, flags.security);
   add_zookeeper_login_flags(command, flags.standby_login);
 }
@@ -303,6 +305,7 @@ void add_verbs(CLI::App& command, SwitchOptions& options) {
       ->add_option("--restart-wait", options.restart_wait_seconds, "how long a stopped etcd is watched for a restart")
       ->type_name("SECONDS")
       ->capture_default_str()
+      ->transform(whole_seconds())
       ->check(CLI::Range(0, 3600).description(""));
   cutover->add_flag("--assume-stopped", options.assumes_stopped,
                     "count an etcd member as stopped if its host is unreachable");
@@ -326,7 +329,7 @@ int migrate_command(std::span<const std::string> args) {
   }
   const Status done = run_verb(etcd.get_subcommands().front()->get_name(), flags);
   if (!done) {
-    std::fprintf(stderr, "quorate migrate: %s\n", done.error().text.c_str());
+    print_format(stderr, "quorate migrate: %s\n", done.error().text.c_str());
   }
   return done ? 0 : 1;
 }

@@ -19,6 +19,7 @@ namespace quorate::dev {
 namespace {
 
 constexpr int kHttpTimeoutMs = 1000;  // long enough that a busy node is not reported as frozen
+constexpr std::string_view kLeadsMetric = "\netcd_server_is_leader 1";
 constexpr int kZookeeperPort = 2181;  // this and the next two are the first node's default ports
 constexpr int kTikvPort = 20'160;
 constexpr int kTxnPort = 21'160;
@@ -139,8 +140,8 @@ Status check_flags_match_data(const Cluster& cluster, const std::vector<std::str
 /// The flag that tells the node about the other members: --initial-cluster or --join.
 std::string members_argument(const Cluster& cluster, const NodePlan& node) {
   std::vector<std::string> members;
-  for (const NodePlan& member : cluster.nodes()) {
-    if (!member.joins) {
+  for (const NodePlan& member : node.joins ? cluster.members() : cluster.nodes()) {
+    if (node.joins ? member.name < node.name : !member.joins) {
       members.push_back(node.joins ? member.endpoint().text() : member.name + "=" + member.peer_url());
     }
   }
@@ -272,6 +273,35 @@ Result<NodePlan> Cluster::find(const std::string& name) const {
   return fail(ErrorCode::not_found, "no node is named `" + name + "`; available nodes: " + names);
 }
 
+std::vector<NodePlan> Cluster::members() const {
+  std::vector<NodePlan> remaining = nodes();
+  std::erase_if(remaining, [this](const NodePlan& node) { return was_removed(node); });
+  return remaining;
+}
+
+bool Cluster::was_removed(const NodePlan& node) const {
+  const auto stored = posix::DataDirectory::look(folder_.data_directory(node));
+  const std::optional<std::string> metrics =
+      running_pid(node) == 0 && stored && stored->has_value() ? metrics_of_leader() : std::nullopt;
+  if (!metrics) {
+    return false;
+  }
+  const std::string label = "Remote=\"" + hex((*stored)->who.member.value()) + "\"";
+  return std::ranges::none_of(split(*metrics, '\n'), [&label](std::string_view line) {
+    return line.starts_with("etcd_network_known_peers{") && line.contains(label);
+  });
+}
+
+std::optional<std::string> Cluster::metrics_of_leader() const {
+  for (const NodePlan& node : nodes()) {
+    const auto metrics = running_pid(node) == 0 ? std::nullopt : http_get(node.endpoint(), "/metrics", kHttpTimeoutMs);
+    if (metrics && metrics->body.contains(kLeadsMetric)) {
+      return metrics->body;
+    }
+  }
+  return std::nullopt;
+}
+
 pid_t Cluster::running_pid(const NodePlan& node) const {
   return process_of(folder_.pid_file(node), "--data-dir=" + folder_.data_directory(node));
 }
@@ -303,6 +333,7 @@ NodeState Cluster::state(const NodePlan& node) const {
   NodeState state;
   state.pid = running_pid(node);
   if (state.pid == 0) {
+    state.was_removed = was_removed(node);
     return state;
   }
   const auto metrics = http_get(node.endpoint(), "/metrics", kHttpTimeoutMs);
@@ -311,7 +342,7 @@ NodeState Cluster::state(const NodePlan& node) const {
     state.listens = client::connect_to(node.endpoint(), kHttpTimeoutMs).has_value();
     return state;
   }
-  state.is_leader = metrics->body.contains("\netcd_server_is_leader 1");
+  state.is_leader = metrics->body.contains(kLeadsMetric);
   state.is_learner = metrics->body.contains("\netcd_server_is_learner 1");
   const auto health = http_get(node.endpoint(), "/health", kHttpTimeoutMs);
   state.ready = health && health->status == 200;

@@ -25,6 +25,7 @@ struct NodeState {
   bool ready = false;         ///< the node serves linearizable reads
   bool is_leader = false;
   bool is_learner = false;  ///< false if the node does not respond
+  bool was_removed = false;
 };
 
 struct ClusterPlan {
@@ -51,6 +52,12 @@ class Cluster {
   [[nodiscard]] ClusterDirectory& folder() { return folder_; }
   [[nodiscard]] const ClusterDirectory& folder() const { return folder_; }
   [[nodiscard]] const std::vector<NodePlan>& nodes() const { return folder_.nodes(); }
+  /// The nodes that are not known to be removed.
+  [[nodiscard]] std::vector<NodePlan> members() const;
+  /// True if the node is down, has data, and is no member, so that it can never start again. Only a leader can tell.
+  [[nodiscard]] bool was_removed(const NodePlan& node) const;
+  /// The metrics of a node that leads; nullopt if none does. Unlike the list of members, they need no login.
+  [[nodiscard]] std::optional<std::string> metrics_of_leader() const;
   /// True if open() created the cluster. None of its nodes has run yet.
   [[nodiscard]] bool is_new() const { return is_new_; }
   /// The number of nodes that the cluster had before open() added any.

@@ -14,8 +14,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/quoting.h"
 #include "env/posix/address.h"
 #include "env/posix/system_error.h"
+#include "server/command_line/output.h"
 #include "server/data/etcd_fence.h"
 
 namespace quorate::dev {
@@ -85,7 +87,7 @@ Result<posix::Descriptor> lock_folder(const std::string& path) {
       return std::unexpected(posix::system_error("open '" + path + "'", errno));
     }
     if (::flock(folder.get(), LOCK_EX | LOCK_NB) != 0) {
-      std::fprintf(stderr, "quorate dev: waiting for another command that is using '%s'\n", path.c_str());
+      print_format(stderr, "quorate dev: waiting for another command that is using '%s'\n", path.c_str());
       if (::flock(folder.get(), LOCK_EX) != 0) {
         return std::unexpected(posix::system_error("lock '" + path + "'", errno));
       }
@@ -155,8 +157,8 @@ std::unexpected<Error> not_ours(const std::string& path, const std::vector<std::
   }
   return fail(ErrorCode::foreign, "'" + path + "' contains files that `quorate dev` did not create: " + shown +
                                       (names.size() > kNamesShown ? ", ..." : "") +
-                                      ". Nothing was changed. Specify a new or empty directory: --data-dir '" + path +
-                                      "/quorate-dev'");
+                                      ". Nothing was changed. Specify a new or empty directory: --data-dir " +
+                                      shell_word(path + "/quorate-dev"));
 }
 
 }  // namespace

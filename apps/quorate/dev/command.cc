@@ -18,11 +18,13 @@
 #include "dev/options.h"
 #include "dev/playground.h"
 #include "dev/status_output.h"
+#include "server/command_line/output.h"
 
 namespace quorate::dev {
 namespace {
 
 constexpr auto kReadyTimeout = std::chrono::seconds(30);
+constexpr auto kElectionWait = std::chrono::seconds(10);
 constexpr int kReadyTimeoutMs = 100;
 constexpr auto kReadyInterval = std::chrono::milliseconds(10);
 constexpr auto kFollowInterval = std::chrono::milliseconds(250);
@@ -30,11 +32,7 @@ constexpr int kExitInterrupted = 130;  // the exit code that a shell reports aft
 
 std::atomic<bool> g_interrupted{false};
 
-int fail_with(const std::string& text) {
-  std::fflush(stdout);  // print the error after any buffered output
-  std::fprintf(stderr, "quorate dev: %s\n", text.c_str());
-  return 1;
-}
+int fail_with(const std::string& text) { return print_error("quorate dev", text); }
 
 int no_cluster(const DevOptions& options) {
   return fail_with("there is no cluster in " + absolute_path(options.directory) +
@@ -76,6 +74,17 @@ std::string describe_silence(const Cluster& cluster, const NodePlan& node, const
          " s. It was left running; last output: " + cluster.last_output(node);
 }
 
+/// True if the node has exited because it was removed from the cluster. Waits until the others have a leader.
+bool proves_removed(const Cluster& cluster, const NodePlan& node) {
+  const auto deadline = std::chrono::steady_clock::now() + kElectionWait;
+  const auto is_running = [&cluster](const NodePlan& other) { return cluster.running_pid(other) != 0; };
+  const auto may_elect = [&] { return !cluster.is_new() && std::ranges::any_of(cluster.nodes(), is_running); };
+  while (may_elect() && !cluster.metrics_of_leader() && !g_interrupted && std::chrono::steady_clock::now() < deadline) {
+    std::this_thread::sleep_for(kReadyInterval);
+  }
+  return cluster.was_removed(node);
+}
+
 /// Stops the nodes that this command started. If the cluster is new and was never ready, deletes everything but the
 /// logs.
 void undo_start(Cluster& cluster, const std::vector<NodePlan>& started) {
@@ -98,7 +107,7 @@ void undo_start(Cluster& cluster, const std::vector<NodePlan>& started) {
 int start_all(Cluster& cluster, bool dies_with_parent) {
   const auto began = std::chrono::steady_clock::now();
   std::vector<NodePlan> started;
-  for (const NodePlan& node : std::vector<NodePlan>(cluster.nodes())) {
+  for (const NodePlan& node : cluster.members()) {
     const bool ran = cluster.running_pid(node) != 0;
     if (const Result<pid_t> pid = cluster.start(node, dies_with_parent); !pid) {
       undo_start(cluster, started);
@@ -108,11 +117,14 @@ int start_all(Cluster& cluster, bool dies_with_parent) {
       started.push_back(node);
     }
   }
-  for (const NodePlan& node : std::vector<NodePlan>(cluster.nodes())) {
+  for (const NodePlan& node : cluster.members()) {
     // A read issued before the election may block for a long time, so retry with a short timeout.
     const Started outcome = wait_for_node(cluster, node, [&] { return cluster.is_ready(node, kReadyTimeoutMs); });
     if (outcome == Started::silent) {
       return fail_with(describe_silence(cluster, node, "is not ready"));
+    }
+    if (outcome == Started::ended && proves_removed(cluster, node)) {
+      continue;
     }
     if (outcome != Started::ready) {
       const std::string message = outcome == Started::interrupted
@@ -123,14 +135,15 @@ int start_all(Cluster& cluster, bool dies_with_parent) {
     }
   }
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);
-  std::printf("ready after %d ms\n\n", static_cast<int>(took.count()));
+  print_format(stdout, "ready after %d ms\n\n", static_cast<int>(took.count()));
   return 0;
 }
 
-int start_nodes(Cluster& cluster, const std::vector<NodePlan>& nodes) {
+/// With `leaves_exits`, a node that exits is no failure yet, because only a leader knows whether it was removed.
+int start_nodes(Cluster& cluster, const std::vector<NodePlan>& nodes, bool leaves_exits = false) {
   for (const NodePlan& node : nodes) {
     if (const pid_t pid = cluster.running_pid(node); pid != 0) {
-      std::printf("%s is already running, pid %d\n", node.name.c_str(), static_cast<int>(pid));
+      print_format(stdout, "%s is already running, pid %d\n", node.name.c_str(), static_cast<int>(pid));
       continue;
     }
     const Result<pid_t> pid = cluster.start(node, false);
@@ -138,8 +151,14 @@ int start_nodes(Cluster& cluster, const std::vector<NodePlan>& nodes) {
       return fail_with(pid.error().text);
     }
     switch (wait_for_node(cluster, node, [&] { return cluster.is_reachable(node); })) {
-      case Started::ready: std::printf("%s started, pid %d\n", node.name.c_str(), static_cast<int>(*pid)); break;
-      case Started::ended: return fail_with(node.name + " exited during startup: " + cluster.last_output(node));
+      case Started::ready:
+        print_format(stdout, "%s started, pid %d\n", node.name.c_str(), static_cast<int>(*pid));
+        break;
+      case Started::ended:
+        if (leaves_exits) {
+          break;
+        }
+        return fail_with(node.name + " exited during startup: " + cluster.last_output(node));
       case Started::silent: return fail_with(describe_silence(cluster, node, "is not responding"));
       case Started::interrupted: return kExitInterrupted;
     }
@@ -152,13 +171,13 @@ int heal(Cluster& cluster) {
   if (!had_faults) {
     return fail_with(had_faults.error().text);
   }
-  std::vector<NodePlan> down = cluster.nodes();
+  std::vector<NodePlan> down = cluster.members();
   std::erase_if(down, [&](const NodePlan& node) { return cluster.running_pid(node) != 0; });
   if (!*had_faults && down.empty()) {
     std::puts("all nodes are running, and no faults are active");
     return 0;
   }
-  if (start_nodes(cluster, down) != 0 || start_all(cluster, false) != 0) {
+  if (start_nodes(cluster, down, /*leaves_exits=*/true) != 0 || start_all(cluster, false) != 0) {
     return 1;
   }
   print_table(cluster);
@@ -185,8 +204,8 @@ int bring_down(Cluster& cluster) {
   if (!stopped) {
     return fail_with(stopped.error().text);
   }
-  std::printf("stopped %d of %d nodes; their data is kept in %s\n", *stopped, static_cast<int>(cluster.nodes().size()),
-              cluster.folder().path().c_str());
+  print_format(stdout, "stopped %d of %d nodes; their data is kept in %s\n", *stopped,
+               static_cast<int>(cluster.nodes().size()), cluster.folder().path().c_str());
   return 0;
 }
 
@@ -196,7 +215,7 @@ int stop_nodes(Cluster& cluster, const std::vector<NodePlan>& nodes) {
     if (!ran) {
       return fail_with(ran.error().text);
     }
-    std::printf(*ran ? "%s stopped\n" : "%s was not running\n", node.name.c_str());
+    print_format(stdout, *ran ? "%s stopped\n" : "%s was not running\n", node.name.c_str());
   }
   return 0;
 }
@@ -204,12 +223,12 @@ int stop_nodes(Cluster& cluster, const std::vector<NodePlan>& nodes) {
 int reset(Cluster& cluster, bool yes) {
   const std::string path = cluster.folder().path();
   if (!yes) {
-    std::printf("Stop the nodes in %s and delete their data? Type yes to confirm: ", path.c_str());
+    print_format(stdout, "Stop the nodes in %s and delete their data? Type yes to confirm: ", path.c_str());
     std::fflush(stdout);
     std::string input;
     std::getline(std::cin, input);
     if (input != "yes") {
-      std::printf("%snothing was deleted\n", std::cin ? "" : "\n");
+      print_format(stdout, "%snothing was deleted\n", std::cin ? "" : "\n");
       return 1;
     }
   }
@@ -220,11 +239,11 @@ int reset(Cluster& cluster, bool yes) {
   if (!left) {
     return fail_with(left.error().text);
   }
-  std::printf("deleted the cluster in %s\n", path.c_str());
+  print_format(stdout, "deleted the cluster in %s\n", path.c_str());
   if (!left->empty()) {
-    std::printf("kept these files, which `quorate dev` did not create:\n");
+    print_format(stdout, "kept these files, which `quorate dev` did not create:\n");
     for (const std::string& one : *left) {
-      std::printf("  %s\n", one.c_str());
+      print_format(stdout, "  %s\n", one.c_str());
     }
   }
   return 0;
@@ -240,12 +259,12 @@ void announce_changes(const Cluster& cluster, std::map<std::string, std::string>
     std::string& known = last[node.name];
     if (!known.empty() && known != role) {
       if (role == "leader") {
-        std::printf("%s is now the leader (pid %d)\n", node.name.c_str(), static_cast<int>(state.pid));
+        print_format(stdout, "%s is now the leader (pid %d)\n", node.name.c_str(), static_cast<int>(state.pid));
       } else if (role == "down") {
-        std::printf("%s is down and will not restart automatically; start it with: %s start %s\n", node.name.c_str(),
-                    program.c_str(), node.name.c_str());
+        print_format(stdout, "%s is down and will not restart automatically; start it with: %s start %s\n",
+                     node.name.c_str(), program.c_str(), node.name.c_str());
       } else {
-        std::printf("%s: %s -> %s\n", node.name.c_str(), known.c_str(), role.c_str());
+        print_format(stdout, "%s: %s -> %s\n", node.name.c_str(), known.c_str(), role.c_str());
       }
       std::fflush(stdout);
     }
@@ -256,12 +275,12 @@ void announce_changes(const Cluster& cluster, std::map<std::string, std::string>
 int run_foreground(Cluster& cluster, const std::string& program) {
   std::map<std::string, std::string> last;
   announce_changes(cluster, last, program);  // record the initial state, so that no later change is missed
-  std::printf("\nPress Ctrl-C to stop all %s.\n", cluster.nodes().size() == 3 ? "three nodes" : "nodes");
+  print_format(stdout, "\nPress Ctrl-C to stop all %s.\n", cluster.nodes().size() == 3 ? "three nodes" : "nodes");
   std::fflush(stdout);
   cluster.folder().unlock();
   while (!g_interrupted) {
     if (!ClusterDirectory::find(cluster.folder().path())) {
-      std::printf("the cluster was deleted by another command\n");
+      print_format(stdout, "the cluster was deleted by another command\n");
       return 0;
     }
     announce_changes(cluster, last, program);
@@ -269,7 +288,7 @@ int run_foreground(Cluster& cluster, const std::string& program) {
     }
     std::this_thread::sleep_for(kFollowInterval);
   }
-  std::printf("\n");
+  print_format(stdout, "\n");
   return bring_down(cluster);
 }
 
@@ -297,7 +316,7 @@ int bring_up(const DevOptions& options) {
     return fail_with(cluster.error().text);
   }
   for (const std::string& note : notes) {
-    std::printf("%s\n", note.c_str());
+    print_format(stdout, "%s\n", note.c_str());
   }
   const bool in_foreground = options.command.empty();
   catch_interrupts();
@@ -308,7 +327,7 @@ int bring_up(const DevOptions& options) {
   print_table(*cluster);
   print_what_next(*cluster, program);
   const Result<std::string> play = start_play(cluster->folder(), in_foreground);
-  std::printf("Lessons and playground: %s\n", (play ? *play : play.error().text).c_str());
+  print_format(stdout, "Lessons and playground: %s\n", (play ? *play : play.error().text).c_str());
   return in_foreground ? run_foreground(*cluster, program) : 0;
 }
 
@@ -343,7 +362,7 @@ int change(const DevOptions& options) {
     if (!is_about_all) {
       return no_cluster(options);
     }
-    std::printf("there is no cluster in %s: nothing to do\n", absolute_path(options.directory).c_str());
+    print_format(stdout, "there is no cluster in %s: nothing to do\n", absolute_path(options.directory).c_str());
     return 0;
   }
   Cluster cluster(std::move(*folder));

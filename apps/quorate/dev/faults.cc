@@ -90,7 +90,7 @@ std::vector<NodePlan> healthy_nodes(const Cluster& cluster) {
 
 /// A learner that is down counts as a voter, because it cannot be asked.
 bool has_linked_majority(const Cluster& cluster) {
-  std::vector<NodePlan> voters = cluster.nodes();
+  std::vector<NodePlan> voters = cluster.members();
   std::erase_if(voters, [&](const NodePlan& node) { return cluster.state(node).is_learner; });
   const auto is_linked = [&](const NodePlan& node) {
     return cluster.running_pid(node) != 0 && !cluster.faults(node).link;
@@ -140,7 +140,7 @@ void print_what_to_watch(const Cluster& cluster, const std::string& fault, const
   print_line("\nWhat to expect:");
   if (!has_linked_majority(cluster)) {
     print_step("No majority is left, so writes fail. No acknowledged write is lost:", at(other) + write);
-  } else if (2 * healthy.size() <= cluster.nodes().size()) {
+  } else if (2 * healthy.size() <= cluster.members().size()) {
     print_step("Every majority now includes a slow disk, so every write is slow:", "time " + at(other) + write);
   } else if (fault == "disk") {
     print_step("Writes stay fast because a majority has fast disks. Break more disks to slow them down:",

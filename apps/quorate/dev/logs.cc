@@ -7,6 +7,8 @@
 #include <string>
 #include <thread>
 
+#include "server/command_line/output.h"
+
 namespace quorate::dev {
 
 void print_logs(const ClusterDirectory& folder, const std::vector<NodePlan>& nodes, bool follow) {
@@ -28,7 +30,7 @@ void print_logs(const ClusterDirectory& folder, const std::vector<NodePlan>& nod
       }
     }
     for (const auto& entry : by_time) {
-      std::puts(entry.second.c_str());
+      print_line(entry.second);
     }
     if (std::fflush(stdout) != 0 || !follow) {
       return;

@@ -4,6 +4,7 @@
 
 #include "consensus/protocols/protocols.h"
 #include "server/command_line/command_line.h"
+#include "server/command_line/output.h"
 
 namespace quorate::dev {
 namespace {
@@ -121,11 +122,8 @@ std::optional<DevOptions> parse_dev_options(std::span<const std::string> args, i
   if (options.etcd_only && !options.command.empty() && options.command != "up") {
     problem = "--etcd-only applies only to a new cluster: quorate dev up --etcd-only";
   }
-  if (problem.empty() && options.directory.empty()) {
-    problem = "--data-dir must not be empty";
-  }
   if (!problem.empty()) {
-    std::fprintf(stderr, "quorate dev: %s\n", problem.c_str());
+    print_format(stderr, "quorate dev: %s\n", problem.c_str());
     exit_code = 2;
     return std::nullopt;
   }

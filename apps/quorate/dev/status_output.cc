@@ -8,19 +8,22 @@
 #include "dev/process.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/executable_path.h"
+#include "server/command_line/output.h"
 
 namespace quorate::dev {
 namespace {
 
 std::string endpoint_of(const NodePlan& node) { return node.endpoint().text(); }
 
-void print_exports(const std::string& endpoints) { std::printf("export ETCDCTL_ENDPOINTS=%s\n", endpoints.c_str()); }
+void print_exports(const std::string& endpoints) {
+  print_format(stdout, "export ETCDCTL_ENDPOINTS=%s\n", endpoints.c_str());
+}
 
 }  // namespace
 
 std::string role_of(const Cluster& cluster, const NodeState& state) {
   if (state.pid == 0) {
-    return "down";
+    return state.was_removed ? "removed" : "down";
   }
   if (!state.is_reachable) {
     return state.listens ? "frozen" : "starting";
@@ -38,16 +41,16 @@ std::string role_of(const Cluster& cluster, const NodeState& state) {
 }
 
 void print_table(const Cluster& cluster) {
-  std::printf("%-5s %-8s %-9s %-24s %-24s %s\n", "NAME", "PID", "ROLE", "CLIENT URL", "PEER URL", "DATA");
+  print_format(stdout, "%-5s %-8s %-9s %-24s %-24s %s\n", "NAME", "PID", "ROLE", "CLIENT URL", "PEER URL", "DATA");
   for (const NodePlan& node : cluster.nodes()) {
     const NodeState state = cluster.state(node);
-    std::printf("%-5s %-8s %-9s %-24s %-24s %s\n", node.name.c_str(),
-                state.pid == 0 ? "-" : std::to_string(state.pid).c_str(), role_of(cluster, state).c_str(),
-                node.client_url().c_str(), node.peer_url().c_str(), cluster.folder().data_directory(node).c_str());
+    print_format(stdout, "%-5s %-8s %-9s %-24s %-24s %s\n", node.name.c_str(),
+                 state.pid == 0 ? "-" : std::to_string(state.pid).c_str(), role_of(cluster, state).c_str(),
+                 node.client_url().c_str(), node.peer_url().c_str(), cluster.folder().data_directory(node).c_str());
   }
   for (const NodePlan& node : cluster.nodes()) {
     if (const server::DevFaults faults = cluster.faults(node); faults != server::DevFaults()) {
-      std::printf("active fault: %s on %s\n", faults.text().c_str(), node.name.c_str());
+      print_format(stdout, "active fault: %s on %s\n", faults.text().c_str(), node.name.c_str());
     }
   }
 }
@@ -70,14 +73,15 @@ void print_as_json(const Cluster& cluster) {
         .flag("disk_is_slow", faults.disk)
         .done();
   };
-  std::puts(json::list(cluster.nodes(), describe).c_str());
+  print_data(json::list(cluster.nodes(), describe));
 }
 
 void print_what_next(const Cluster& cluster, const std::string& program) {
   std::string endpoints;
   std::string trees;  // the addresses for ZooKeeper clients
   std::string page;   // web UI URL; a follower's, so that it still works after the user kills the leader
-  for (const NodePlan& node : cluster.nodes()) {
+  const std::vector<NodePlan> members = cluster.members();
+  for (const NodePlan& node : members) {
     endpoints += (endpoints.empty() ? "" : ",") + endpoint_of(node);
     if (node.zookeeper_port != 0) {
       trees += (trees.empty() ? "" : ",") + node.zookeeper_address();
@@ -88,39 +92,39 @@ void print_what_next(const Cluster& cluster, const std::string& program) {
     }
   }
   const std::string quorate = program.substr(0, program.rfind(" dev"));
-  std::printf("\nTry:\n");
+  print_format(stdout, "\nTry:\n");
   if (!keeps_log(cluster)) {
     for (const char* args : {"propose colour red", "propose colour blue", "learn colour"}) {
-      std::printf("  %s paxos %s --endpoints %s\n", quorate.c_str(), args, endpoints.c_str());
+      print_format(stdout, "  %s paxos %s --endpoints %s\n", quorate.c_str(), args, endpoints.c_str());
     }
-    std::printf("  %s stop n1\n", program.c_str());
+    print_format(stdout, "  %s stop n1\n", program.c_str());
     std::fflush(stdout);
     return;
   }
-  std::printf("  export ETCDCTL_ENDPOINTS=%s\n", endpoints.c_str());
-  std::printf("  etcdctl put greeting hello\n");
-  std::printf("  etcdctl get greeting\n");
+  print_format(stdout, "  export ETCDCTL_ENDPOINTS=%s\n", endpoints.c_str());
+  print_format(stdout, "  etcdctl put greeting hello\n");
+  print_format(stdout, "  etcdctl get greeting\n");
   if (!trees.empty()) {
-    std::printf("  zkCli.sh -server %s create /greeting hello\n", trees.c_str());
+    print_format(stdout, "  zkCli.sh -server %s create /greeting hello\n", trees.c_str());
   }
-  if (const NodePlan& first = cluster.nodes().front(); first.tikv_port != 0) {
-    std::printf(
-        "  python3 -c \"import tikv_client; c = tikv_client.RawClient.connect(['%s']); c.put(b'k', b'v'); "
-        "print(c.get(b'k'))\"\n",
-        first.tikv_address().c_str());
+  if (const NodePlan& first = members.front(); first.tikv_port != 0) {
+    print_format(stdout,
+                 "  python3 -c \"import tikv_client; c = tikv_client.RawClient.connect(['%s']); c.put(b'k', b'v'); "
+                 "print(c.get(b'k'))\"\n",
+                 first.tikv_address().c_str());
     if (first.txn_port != 0) {
-      std::printf(
-          "  python3 -c \"import tikv_client; t = tikv_client.TransactionClient.connect(['%s']).begin(); "
-          "t.put(b'a', b'1'); t.put(b'z', b'2'); t.commit(); print('committed')\"\n",
-          first.txn_address().c_str());
+      print_format(stdout,
+                   "  python3 -c \"import tikv_client; t = tikv_client.TransactionClient.connect(['%s']).begin(); "
+                   "t.put(b'a', b'1'); t.put(b'z', b'2'); t.commit(); print('committed')\"\n",
+                   first.txn_address().c_str());
     }
-    std::printf("  %s range split --key-space raw --count 100\n", quorate.c_str());
-    std::printf("  %s range list-nodes    # repeat until the leaders are spread\n", quorate.c_str());
+    print_format(stdout, "  %s range split --key-space raw --count 100\n", quorate.c_str());
+    print_format(stdout, "  %s range list-nodes    # repeat until the leaders are spread\n", quorate.c_str());
   }
-  std::printf("  %s break leader    # or link, or disk\n", program.c_str());
-  std::printf("  %s heal\n", program.c_str());
-  std::printf("\nWeb UI:                 %s/ui\n",
-              (page.empty() ? cluster.nodes().front().client_url() : page).c_str());
+  print_format(stdout, "  %s break leader    # or link, or disk\n", program.c_str());
+  print_format(stdout, "  %s heal\n", program.c_str());
+  print_format(stdout, "\nWeb UI:                 %s/ui\n",
+               (page.empty() ? members.front().client_url() : page).c_str());
   std::fflush(stdout);
 }
 
@@ -133,7 +137,7 @@ std::string command_for(const std::string& directory) {
     return relative.empty() || relative.starts_with("..") ? path.string() : relative;
   };
   const std::string shown = shorter(directory);
-  return shorter(binary) + " dev" + (shown == kDefaultDirectory ? "" : " --data-dir " + shown);
+  return shell_word(shorter(binary)) + " dev" + (shown == kDefaultDirectory ? "" : " --data-dir " + shell_word(shown));
 }
 
 std::string running_endpoints(const Cluster& cluster) {

@@ -178,14 +178,14 @@ void print_doctor_report(const DoctorReport& report) {
   for (const std::string& reason : report.failures) {
     print_error(kDoctor, reason);
   }
-  std::fputs((report.heading + describe_problems(report.diagnosis.problems)).c_str(), stdout);
+  print_text(report.heading + describe_problems(report.diagnosis.problems));
   if (report.diagnosis.problems.empty() && report.failures.empty()) {
     print_line("no problems found in " + report.checked);
   }
   if (report.is_of_running_cluster) {
-    print_line(report.diagnosis.tolerance_text());
+    print_line(terminal_text(report.diagnosis.tolerance_text()));
   }
-  std::fputs(report.details.c_str(), stdout);
+  print_text(report.details);
   if (!report.election_timeouts_ms.empty()) {
     print_line("effective election timeout: " + describe_election_timeouts(report.election_timeouts_ms));
   }
@@ -214,7 +214,7 @@ int doctor_command(std::span<const std::string> arguments) {
   expand_dev_folder(options);
   const DoctorReport report = options.directories.empty() ? examine_running(options) : examine_stopped(options);
   if (options.format == "json") {
-    print_line(doctor_report_as_json(report));
+    print_data(doctor_report_as_json(report));
   } else {
     print_doctor_report(report);
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/quoting.h"
 #include "base/text.h"
 #include "cluster/membership_view.h"
 #include "node/health/evaluation.h"
@@ -98,7 +99,7 @@ void check_files(const StoppedDirectory& directory, std::vector<Finding>& findin
                         .kind = std::string(health::kQuarantineFinding),
                         .headline = "the member in " + quoted(directory) + " is quarantined",
                         .impact = "it neither serves nor votes. It may have acknowledged writes that the others lack",
-                        .advice = "run `quorate member rejoin --data-dir " + directory.path +
+                        .advice = "run `quorate member rejoin --data-dir " + shell_word(directory.path) +
                                   "`, which keeps the data: docs/operating/one-history.md#after-a-fork"});
   }
   if (!directory.old_records.empty()) {
@@ -110,14 +111,13 @@ void check_files(const StoppedDirectory& directory, std::vector<Finding>& findin
                         .advice = "check the disk, and delete the old store once the member is repaired"});
   }
   if (!directory.foreign_files.empty()) {
-    findings.push_back(
-        {.urgency = Urgency::now,
-         .kind = "wrong_owner",
-         .headline = "files in " + quoted(directory) +
-                     " are not owned by the directory's owner: " + list_of_names(directory.foreign_files),
-         .impact = "a node running as the directory's owner cannot open them",
-         .advice = "was the node ever started as another user? Run `chown -R --reference=" + directory.path + " " +
-                   directory.path + "`"});
+    findings.push_back({.urgency = Urgency::now,
+                        .kind = "wrong_owner",
+                        .headline = "files in " + quoted(directory) + " are not owned by the directory's owner: " +
+                                    list_of_names(directory.foreign_files),
+                        .impact = "a node running as the directory's owner cannot open them",
+                        .advice = "was the node ever started as another user? Run `chown -R --reference=" +
+                                  shell_word(directory.path) + " " + shell_word(directory.path) + "`"});
   }
   if (health::is_nearly_full(directory.space.free_bytes, directory.space.total_bytes)) {
     findings.push_back(health::full_disk_finding(quoted(directory), directory.space));

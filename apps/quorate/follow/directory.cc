@@ -106,9 +106,11 @@ Result<FollowerState> Directory::make_seed(EtcdClient& etcd, FollowerState state
   state.seed_index = earlier->learner == state.learner ? earlier->seed_index : 0;
   if (state.seed_index == 0) {
     QUORATE_TRY(etcd.status());  // the member that responds has now applied `base_index`
+    const Result<std::unique_ptr<client::RpcClient>> member = connect_for_snapshot(etcd.endpoint());
+    QUORATE_TRY(member);
     Result<etcd::SnapshotStatus> snapshot;
     // The download lowers the priority of its thread.
-    std::thread([&] { snapshot = save_snapshot(seed->path() + "/db", {etcd.endpoint()}); }).join();
+    std::thread([&] { snapshot = save_snapshot(seed->path() + "/db", **member); }).join();
     QUORATE_TRY(snapshot);
     // etcd 3.4 updates the index in its database only for entries that change something.
     state.seed_index = std::max(snapshot->stats.applied, base_index);

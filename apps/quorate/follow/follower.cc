@@ -10,6 +10,7 @@
 
 #include <poll.h>
 
+#include "base/quoting.h"
 #include "base/text.h"
 #include "codec/field_list.h"
 #include "etcd/files/bcrypt.h"
@@ -18,6 +19,7 @@
 #include "etcd/follow/membership.h"
 #include "etcd/follow/take_over.h"
 #include "follow/peer_port.h"
+#include "server/command_line/output.h"
 
 namespace quorate::follow {
 namespace {
@@ -38,12 +40,12 @@ bool is_member_list_due(std::uint64_t tick) {
 }
 
 void say(const std::string& text) {
-  std::printf("%s\n", text.c_str());
+  print_format(stdout, "%s\n", text.c_str());
   std::fflush(stdout);
 }
 
 [[noreturn]] void exit_with(const std::string& error) {
-  std::fprintf(stderr, "quorate migrate: %s\n", error.c_str());
+  print_format(stderr, "quorate migrate: %s\n", error.c_str());
   std::_Exit(1);
 }
 
@@ -198,8 +200,9 @@ class Follower {
         !saved) {
       exit_with("cannot save the seed: " + saved.error().text + ". Start the follower again, or run `abort`");
     }
-    say("the seed is complete. For each member of the standby, run `quorate import etcd " + directory_.path() +
-        "/seed --name NAME --data-dir DIR --initial-cluster ...`, and start it with --listen-standby-urls");
+    say("the seed is complete. For each member of the standby, run `quorate import etcd " +
+        shell_word(directory_.path() + "/seed") +
+        " --name NAME --data-dir DIR --initial-cluster ...`, and start it with --listen-standby-urls");
   }
 
   /// The switch proceeds only while the operator's command is connected.

@@ -5,7 +5,6 @@
 #include <bit>
 #include <ctime>
 #include <functional>
-#include <iostream>
 #include <thread>
 #include <utility>
 
@@ -13,6 +12,7 @@
 #include "codec/reader.h"
 #include "follow/poster.h"
 #include "net/rpc/connection/sniffing_connection.h"
+#include "server/command_line/output.h"
 
 namespace quorate::follow {
 namespace {
@@ -97,7 +97,7 @@ Status PeerPort::listen(const server::Url& url, tls::Settings settings) {
 
 void PeerPort::report_refusal(std::string_view reason) {
   if (std::exchange(last_refusal_, reason) != reason) {
-    std::cerr << "TLS on the peer port: " + last_refusal_ + "\n";
+    print_error("TLS on the peer port", last_refusal_);
   }
 }
 

@@ -12,6 +12,7 @@
 #include "env/posix/entropy.h"
 #include "range/backup_sink.h"
 #include "range/paged_reader.h"
+#include "server/command_line/output.h"
 
 namespace quorate::range_cli {
 namespace {
@@ -28,7 +29,7 @@ class ServiceSafePointGuard {
     const ranges::ServiceSafePointCommand release{.name = name_, .at = at_};
     // Try twice: after a failure, the second call goes to another member.
     if (at_ != 0 && !set_service_safe_point(client_, release) && !set_service_safe_point(client_, release)) {
-      std::fprintf(stderr, "the service safe point %s was not released; it will expire automatically\n", name_.c_str());
+      print_format(stderr, "the service safe point %s was not released; it will expire automatically\n", name_.c_str());
     }
   }
   ServiceSafePointGuard(const ServiceSafePointGuard&) = delete;

@@ -26,12 +26,15 @@ CLI::Option* add_range_id(CLI::App& command, Options& options) {
 void add_views(CLI::App& app, Options& options) {
   CLI::App* list =
       app.add_subcommand("list", "list ranges in key order with their state, leader, voters, size and load");
-  list->add_option("--from", options.key, "start at the range that contains this key")->type_name("KEY");
-  list->add_option("--limit", options.limit, "maximum number of ranges to list")->check(whole_number());
+  list->add_option("--from", options.key, "start at the range that contains this key")
+      ->type_name("KEY")
+      ->check(may_be_empty());
+  list->add_option("--limit", options.limit, "maximum number of ranges to list");
   CLI::App* show = app.add_subcommand("show", "show details of a range and explain its placement decisions");
   CLI::Option* id = add_range_id(*show, options);
   show->add_option("--at", options.key, "select the range that contains this key instead of specifying an ID")
       ->type_name("KEY")
+      ->check(may_be_empty())
       ->excludes(id);
   app.add_subcommand("list-nodes", "list nodes with their state, labels, replicas, leaders, size and load");
   app.add_subcommand("show-transactions", "show the current timestamp, the GC safe point, its blockers and old locks");
@@ -75,8 +78,7 @@ void add_repairs(CLI::App& app, Options& options) {
   drain->add_flag("--no-wait", options.returns_at_once, "start draining and return immediately")->excludes(remove);
   CLI::App* recover =
       app.add_subcommand("recover", "continue with all survivors after a permanent loss of quorum; writes may be lost");
-  recover->add_option("ID", options.ranges, "ranges to recover (default: all that have lost quorum)")
-      ->check(whole_number());
+  recover->add_option("ID", options.ranges, "ranges to recover (default: all that have lost quorum)");
   recover
       ->add_option("--lost", options.lost,
                    "permanently lost nodes; they are removed, unless ID or --key-space is given")
@@ -85,7 +87,7 @@ void add_repairs(CLI::App& app, Options& options) {
                     "perform the recovery; without this flag, the command only reports what may be lost");
   app.add_subcommand("gc", "advance the GC safe point now, and wait until the old versions are removed")
       ->add_option("--keep", options.keep_s, "seconds of history to keep; transactions that are older fail")
-      ->check(whole_number())
+      ->transform(whole_seconds())
       ->required();
   app.add_subcommand("release-safe-point", "release a service safe point; this may cause its owner's reads to fail")
       ->add_option("NAME", options.released_service_id, "as shown by `quorate range show-transactions`")

@@ -238,7 +238,7 @@ void print_recoveries(const RangeClient& client, const std::vector<Recovery>& re
                       std::string(one.loss_of(copy))});
     }
   }
-  std::fputs(table_of(std::move(rows)).c_str(), out);
+  print_text(table_of(std::move(rows)), out);
   if (ranges::kind_of(recoveries.back().named.id) == ranges::KeySpaceKind::transactional) {
     std::fputs(
         "A transaction that loses a write here keeps its other writes. Restoring a backup avoids such partial "
@@ -271,12 +271,12 @@ std::string recoveries_json(const RangeClient& client, const std::vector<Recover
 
 void print_removal(const std::string& names, std::FILE* out) {
   if (!names.empty()) {
-    std::fprintf(out, "The recovery permanently removes %s from the cluster.\n", names.c_str());
+    print_format(out, "The recovery permanently removes %s from the cluster.\n", names.c_str());
   }
 }
 
 void print_groups(const Survivors& survivors, const cluster::RecoveryStep& step, std::FILE* out) {
-  std::fprintf(out, "The cluster has lost its quorum. It continues with %s, under a new cluster ID.\n",
+  print_format(out, "The cluster has lost its quorum. It continues with %s, under a new cluster ID.\n",
                survivors.names_of(survivors_of(step)).c_str());
   print_removal(survivors.names_of(step.recovery.lost), out);
   std::vector<std::vector<std::string>> rows = {{"GROUP", "CONTINUES ON", "NEWEST COPY", "MAY BE LOST"}};
@@ -285,7 +285,7 @@ void print_groups(const Survivors& survivors, const cluster::RecoveryStep& step,
                     "index " + std::to_string(group.source.end.index.value()),
                     group.has_quorum ? "nothing" : "the last writes, if only the lost nodes had them"});
   }
-  std::fprintf(out, "%s\n", table_of(std::move(rows)).c_str());
+  print_format(out, "%s\n", table_of(std::move(rows)).c_str());
   std::fflush(out);
 }
 
@@ -309,7 +309,7 @@ Result<std::vector<NodeId>> find_lost(const RangeClient& client, const Survivors
       return fail(ErrorCode::invalid, "several nodes are named " + std::string(name), "specify the node by its ID");
     }
     if (found.empty()) {
-      std::fprintf(stderr, "%s is not a member; it may have been removed already\n", std::string(name).c_str());
+      print_format(stderr, "%s is not a member; it may have been removed already\n", std::string(name).c_str());
     }
     lost.insert(lost.end(), found.begin(), found.end());
   }
@@ -345,12 +345,12 @@ Status recover_groups(RangeClient& client, Survivors& survivors, const Options& 
     QUORATE_TRY(preview_recoveries(client, survivors, **step, preview));
   }
   if (options.is_json()) {
-    print_line(recoveries_json(client, preview.recoveries));
+    print_data(recoveries_json(client, preview.recoveries));
   }
   if (!preview.recoveries.empty()) {
     print_recoveries(client, preview.recoveries, out);
   }
-  std::fprintf(out, "Ranges that have kept their majority, according to the survivors: %zu.\n", preview.intact);
+  print_format(out, "Ranges that have kept their majority, according to the survivors: %zu.\n", preview.intact);
   if (!preview.is_complete) {
     std::fputs(
         "THIS LIST MAY BE OUTDATED: the range table has changes that only a leader can apply. A range that they have "
@@ -382,7 +382,7 @@ Status remove_lost(const RangeClient& client, const std::vector<NodeId>& lost, s
         return busy_unless_denied(
             removed.error().with_context("all ranges serve, but " + name + " is not removed yet"));
       }
-      std::fprintf(out, "removed %s from the cluster\n", name.c_str());
+      print_format(out, "removed %s from the cluster\n", name.c_str());
       return {};
     };
     QUORATE_TRY(client.repeat(remove));
@@ -406,7 +406,7 @@ Status recover_ranges(RangeClient& client, const Options& options) {
                     (may_lack_quorum ? ". Members of release 0.6 need a quorum of the cluster's voters for this" : ""));
   }
   if (options.is_json()) {
-    print_line(recoveries_json(client, *recoveries));
+    print_data(recoveries_json(client, *recoveries));
   }
   // Without surveys, nothing has checked that the lost nodes are down.
   const std::string removed = is_whole(options) ? survivors.names_of(*lost) : "";
@@ -425,7 +425,7 @@ Status recover_ranges(RangeClient& client, const Options& options) {
       return own.run_admin_command(ranges::RecoverCommand{one.named.id, *lost});
     };
     QUORATE_TRY(for_all_together(client, *recoveries, "recovered", replace));
-    std::fprintf(out, "recovered %zu %s, with new ids; the other replicas are being added\n", recoveries->size(),
+    print_format(out, "recovered %zu %s, with new ids; the other replicas are being added\n", recoveries->size(),
                  recoveries->size() == 1 ? "range" : "ranges");
   }
   return removed.empty() ? Status() : remove_lost(client, *lost, out);

@@ -42,7 +42,7 @@ std::map<NodeId, ranges::SetAsideList> collect_set_aside(RangeClient& client) {
   }
   for (const ranges::NodeTotals& one : client.nodes().nodes) {
     if (!lists.contains(one.node.id)) {
-      std::fprintf(stderr, "%s has not responded\n", one.node.name.c_str());
+      print_format(stderr, "%s has not responded\n", one.node.name.c_str());
     }
   }
   return lists;

@@ -90,7 +90,7 @@ std::string replicas_text(const RangeClient& client, const std::vector<NodeId>& 
     if (found) {
       const ranges::NodeView& node = (*found)->node;
       text += (node.is_draining ? ", draining" : "") + (node.zone.empty() ? "" : ", zone " + node.zone) +
-              (node.host.empty() ? "" : ", host " + node.host);
+              (node.host.empty() ? "" : ", host " + terminal_text(node.host));
     }
     texts.push_back(text + ")");
   }
@@ -130,7 +130,7 @@ Status print_key_spaces(RangeClient& client, const Options& options, const std::
     const std::string title = "key space " + std::string(ranges::label_of(kind)) + ":\n";
     tables.push_back((client.key_spaces().size() > 1 ? title : "") + table_of(std::move(rows)));
   }
-  std::fputs((options.is_json() ? json::list(objects) + "\n" : join(tables, "\n")).c_str(), stdout);
+  options.is_json() ? print_data(json::list(objects)) : print_text(join(tables, "\n"));
   return {};
 }
 
@@ -204,7 +204,7 @@ Status show_range(RangeClient& client, const Options& options) {
   const RangeReport& range = list->ranges.front();
   const ranges::Descriptor& descriptor = range.descriptor;
   if (options.is_json()) {
-    print_line(range_json(client, range));
+    print_data(range_json(client, range));
     return {};
   }
   const std::string table = table_of(
@@ -217,7 +217,7 @@ Status show_range(RangeClient& client, const Options& options) {
        {"voters", replicas_text(client, descriptor.voters) + (descriptor.is_joint ? "; old and new ones" : "")},
        {"learners", replicas_text(client, descriptor.learners)},
        {"placement", placement_text(client, range)}});
-  std::fputs(table.c_str(), stdout);
+  print_text(table);
   return {};
 }
 

@@ -1,11 +1,10 @@
 // `quorate range split`, `merge` and `move`.
 
 #include <algorithm>
-#include <cerrno>
-#include <fstream>
 
+#include "base/quoting.h"
 #include "codec/json.h"
-#include "env/posix/system_error.h"
+#include "env/posix/input/text_file.h"
 #include "range/subcommands.h"
 #include "ranges/admin/key_text.h"
 #include "server/command_line/output.h"
@@ -19,6 +18,24 @@ using ranges::Step;
 constexpr std::size_t kKeysPerCommand = 250;
 constexpr const char* kByOperator = "requested by an operator";
 
+/// The lines that are not blank. A key may begin with `#`, so the file has no comments.
+Result<std::vector<std::string>> read_key_lines(const std::string& path) {
+  const Result<std::string> text = posix::read_text_file(path);
+  QUORATE_TRY(text);
+  std::vector<std::string> lines;
+  for (const std::string_view line : split(*text, '\n')) {
+    if (trim(line).empty()) {
+      continue;
+    }
+    if (trim(line) != line) {
+      return fail(ErrorCode::invalid, "'" + path + "': `" + std::string(line) + "` begins or ends with white space",
+                  "remove it, or write a space of the key as \\x20");
+    }
+    lines.emplace_back(line);
+  }
+  return lines;
+}
+
 Result<std::vector<std::string>> collect_split_keys(const Options& options) {
   const Result<std::string> prefix = parse_key(options.key, options);
   QUORATE_TRY(prefix);
@@ -26,13 +43,9 @@ Result<std::vector<std::string>> collect_split_keys(const Options& options) {
       *prefix, options.count, options.uses_digits ? ranges::Alphabet::digits : ranges::Alphabet::bytes);
   std::vector<std::string> texts = options.keys;
   if (!options.file.empty()) {
-    std::ifstream file(options.file == "-" ? "/dev/stdin" : options.file);
-    for (std::string line; std::getline(file, line);) {
-      texts.push_back(line);
-    }
-    if (!file.eof()) {
-      return std::unexpected(posix::system_error("read '" + options.file + "'", errno));
-    }
+    const Result<std::vector<std::string>> lines = read_key_lines(options.file == "-" ? "/dev/stdin" : options.file);
+    QUORATE_TRY(lines);
+    texts.insert(texts.end(), lines->begin(), lines->end());
   }
   for (const std::string& text : texts) {
     const Result<std::string> key = parse_key(text, options);
@@ -56,7 +69,7 @@ Result<NodeId> find_voter(const RangeClient& client, const std::string& name, co
   QUORATE_TRY(node);
   if (std::ranges::find(voters, (*node)->node.id) == voters.end()) {
     return fail(ErrorCode::invalid, name + " is not among the range's voters, " + client.names_of(voters) +
-                                        "; to give it a replica: --from NODE --to " + name);
+                                        "; to give it a replica: --from NODE --to " + shell_word(name));
   }
   return (*node)->node.id;
 }

@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "net/client/login.h"
+#include "server/command_line/output.h"
 #include "server/members/recovery_calls.h"
 
 namespace quorate::range_cli {
@@ -58,7 +59,7 @@ void Survivors::survey(const std::vector<std::string>& endpoints) {
   for (std::size_t i = 0; i < calls.size(); ++i) {
     const Result<std::string> response = calls[i].get();
     if (!response && response.error().lacks_rights()) {
-      std::fprintf(stderr, "%s refuses this user: %s\n", endpoints[i].c_str(), response.error().text.c_str());
+      print_format(stderr, "%s refuses this user: %s\n", endpoints[i].c_str(), response.error().text.c_str());
     }
     std::optional<cluster::Survey> one = cluster::decode_survey(response.value_or(""));
     if (one && std::ranges::count(surveys_, one->node, &cluster::Survey::node) == 0) {

@@ -145,7 +145,7 @@ Status show_transactions(RangeClient& client, const Options& options) {
   QUORATE_TRY(cluster);
   const std::string text = options.is_json() ? report_json(client, *cluster) + "\n"
                                              : summary_text(client, *cluster) + old_locks_text(cluster->all);
-  std::fputs(text.c_str(), stdout);
+  print_text(text);
   return {};
 }
 

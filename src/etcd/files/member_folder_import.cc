@@ -7,6 +7,7 @@
 #include <system_error>
 #include <vector>
 
+#include "base/quoting.h"
 #include "base/text.h"
 #include "codec/quoted.h"
 #include "env/posix/data_directory.h"
@@ -124,9 +125,10 @@ class RestoredFolder {
     if (!path_exists(imported / "identity")) {
       return {};
     }
-    return fail(ErrorCode::invalid,
-                "etcd's data in '" + data_.string() + "' was already imported, and the import may have newer writes",
-                "start with --data-dir='" + imported.string() + "', or move that directory away to drop them");
+    return fail(
+        ErrorCode::invalid,
+        "etcd's data in '" + data_.string() + "' was already imported, and the import may have newer writes",
+        "start with --data-dir=" + shell_word(imported.string()) + ", or move that directory away to drop them");
   }
 
   /// Deletes the staging folder `folder` and its log. It holds imported data on which no member has run yet.
@@ -187,9 +189,9 @@ class RestoredFolder {
     const Result<EtcdMembership> membership = read_etcd_membership(member, wal);
     QUORATE_TRY(membership);
     const auto refuse = [&](const std::string& reason) {
-      return fail(ErrorCode::invalid, "data directory '" + data_.string() + "' is etcd's, and etcd has run on it" +
-                                          reason +
-                                          import_command(wal == wal_ ? " --etcd-wal-dir='" + wal_.string() + "'" : ""));
+      return fail(ErrorCode::invalid,
+                  "data directory '" + data_.string() + "' is etcd's, and etcd has run on it" + reason +
+                      import_command(wal == wal_ ? " --etcd-wal-dir=" + shell_word(wal_.string()) : ""));
     };
     if (!membership->is_alone && !options_.force_new_cluster) {
       return refuse(
@@ -230,7 +232,7 @@ class RestoredFolder {
   /// missing folder would make the node start without data (member_folder_removal.h).
   [[nodiscard]] std::string keep_command() const {
     const std::string member = (data_ / "member").string();
-    return "mv '" + member + "' '" + member + ".etcd' && mkdir -m 700 '" + member + "'";
+    return "mv " + shell_word(member) + " " + shell_word(member + ".etcd") + " && mkdir -m 700 " + shell_word(member);
   }
 
   /// Returns the instructions for running `quorate import etcd`, for an error message. `flags` are appended to the
@@ -239,15 +241,16 @@ class RestoredFolder {
     const std::string members = join(options_.initial_cluster, ",", [](const server::InitialMember& one) {
       return join(one.peer_urls, ",", [&one](const server::Url& url) { return one.name + "=" + url.text(); });
     });
-    return "`quorate import etcd '" + restored_member_of(data_).parent_path().string() + "' --data-dir='" +
-           (data_ / kImportedFolder).string() + "' --name='" + options_.name + "' --initial-cluster='" + members +
-           "' --initial-cluster-token='" + options_.initial_cluster_token + "'" + flags +
+    return "`quorate import etcd " + shell_word(restored_member_of(data_).parent_path().string()) +
+           " --data-dir=" + shell_word((data_ / kImportedFolder).string()) + " --name=" + shell_word(options_.name) +
+           " --initial-cluster=" + shell_word(members) +
+           " --initial-cluster-token=" + shell_word(options_.initial_cluster_token) + flags +
            "`, and start with that --data-dir" + (wal_.empty() ? "" : " and an empty --wal-dir");
   }
 
   [[nodiscard]] std::string restore_command() const {
-    return "quorate snapshot restore '" + (restored_member_of(data_) / "snap" / "db").string() +
-           "' --skip-hash-check --data-dir=DIRECTORY, with this node's --name and --initial-cluster";
+    return "quorate snapshot restore " + shell_word((restored_member_of(data_) / "snap" / "db").string()) +
+           " --skip-hash-check --data-dir=DIRECTORY, with this node's --name and --initial-cluster";
   }
 
   // ---- the three steps: build the new member, set the old data aside, move the new member into place
@@ -359,9 +362,11 @@ class RestoredFolder {
     fields.emplace_back("old data", path_exists(data_ / aside_) ? (data_ / aside_).string() : "none");
     fields.emplace_back("etcd's files", (data_ / "member" / aside_).string());
     fields.emplace_back("means", "etcd's files get no more writes, so etcd now refuses to start in this directory");
-    fields.emplace_back("way back", "stop this member, run `quorate snapshot save FILE --data-dir='" + data_.string() +
-                                        "'` and `etcdutl snapshot restore FILE`, and start etcd on the new directory: "
-                                        "docs/etcd/moving-from-etcd.md#migrating-back-to-etcd");
+    fields.emplace_back("way back",
+                        "stop all members, run `quorate snapshot save FILE --data-dir=" + shell_word(data_.string()) +
+                            "` with a --data-dir for a copy of each other member, run `etcdutl snapshot restore FILE`, "
+                            "and start etcd on the new directory: "
+                            "docs/etcd/moving-from-etcd.md#migrating-back-to-etcd");
     const char* const message =
         is_unused_restore_ ? "took over a restored snapshot" : "took over etcd's data directory";
     log_.write_line(server::Level::warn, message, fields);

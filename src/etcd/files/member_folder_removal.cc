@@ -6,6 +6,7 @@
 #include <system_error>
 #include <vector>
 
+#include "base/quoting.h"
 #include "base/text.h"
 #include "env/posix/data_directory.h"
 #include "server/data/wal_directory.h"
@@ -35,10 +36,10 @@ Status check_only_etcd(const fs::path& data, const std::vector<std::string>& nam
   const std::string marker = (data / posix::kMarkerFolder).string();
   return fail(ErrorCode::foreign,
               "'" + marker + "' was removed, which for etcd means a start without data. But there is also " + other +
-                  ". To continue with all data, run `mkdir -m 700 '" + marker + "'`. To start without any, run `cd '" +
-                  data.string() + "' && mv " + join(names, " ") + " \"$(mktemp -d " +
-                  std::string(server::kRemovedPrefix) + "XXXXXX)\"`" +
-                  (fs::is_symlink(data / "log", error) ? ", and specify an empty --wal-dir" : ""));
+                  ". To continue with all data, run `mkdir -m 700 " + shell_word(marker) +
+                  "`. To start without any, run `cd " + shell_word(data.string()) + " && mv " +
+                  join(names, " ", shell_word) + " \"$(mktemp -d " + std::string(server::kRemovedPrefix) +
+                  "XXXXXX)\"`" + (fs::is_symlink(data / "log", error) ? ", and specify an empty --wal-dir" : ""));
 }
 
 /// Moves the log in --wal-dir into a subfolder, so that it stays on the same disk. The `owner` file moves last, because

@@ -5,6 +5,7 @@
 
 #include <unistd.h>
 
+#include "base/quoting.h"
 #include "base/text.h"
 #include "codec/proto_fields.h"
 #include "etcd/hosting/srv_discovery.h"
@@ -55,7 +56,7 @@ Result<std::size_t> read_size(const DiscoveryOptions& discovery, const std::stri
   const bool is_malformed = error != std::errc() || end != text.data() + text.size();
   if (is_malformed || size == 0 || size > kMaxMembers) {
     return fail(ErrorCode::invalid, "the discovery service has no cluster size under " + key,
-                "set it before the members start, for example: etcdctl put " + key + " 3");
+                "set it before the members start, for example: etcdctl put " + shell_word(key) + " 3");
   }
   return size;
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/name_list.h"
+#include "base/quoting.h"
 #include "base/text.h"
 
 namespace quorate::health {
@@ -42,7 +43,7 @@ Finding explain_lost_majority(const ClusterSummary& summary, const ServiceSummar
   constexpr std::string_view kPlace = "ENDPOINT";
   const std::vector<const NodeReport*> survivors = summary.survivors_of(service);
   if (const std::size_t at = finding.advice.find(kPlace); at != std::string::npos && !survivors.empty()) {
-    finding.advice.replace(at, kPlace.size(), survivors.front()->endpoint);
+    finding.advice.replace(at, kPlace.size(), shell_word(survivors.front()->endpoint));
   }
   return finding;
 }

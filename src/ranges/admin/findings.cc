@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/name_list.h"
+#include "base/quoting.h"
 #include "base/text.h"
 #include "ranges/admin/blocker_text.h"
 #include "ranges/admin/key_spaces.h"
@@ -51,9 +52,10 @@ void diagnose_availability(const RangeStatistics& statistics, std::vector<Findin
          .headline = ranges_have(statistics.no_majority) + " no majority",
          .impact = "these keys can be neither read nor written; all other ranges work. A range that has a leader waits "
                    "for a snapshot, and recovers automatically",
-         .advice = silent.empty() ? "nodes were removed or rolled back: `quorate range recover` shows what may be lost"
-                                  : "start " + silent + ", or repair the network. Only if they are permanently lost: " +
-                                        "`quorate range recover --lost " + silent + "` shows what may be lost",
+         .advice = silent.empty()
+                       ? "nodes were removed or rolled back: `quorate range recover` shows what may be lost"
+                       : "start " + silent + ", or repair the network. Only if they are permanently lost: " +
+                             "`quorate range recover --lost " + shell_word(silent) + "` shows what may be lost",
          .resolved_message = "all ranges have a majority again"});
   }
   if (!statistics.no_leader.empty()) {
@@ -173,7 +175,7 @@ std::set<std::string> diagnose_zones(const RangeStatistics& statistics, bool has
 
 void diagnose_node(const NodeTotals& totals, bool has_room, std::vector<Finding>& findings) {
   const std::string& name = totals.node.name;
-  const std::string remove = "`quorate range drain " + name + " --remove`";
+  const std::string remove = "`quorate range drain " + shell_word(name) + " --remove`";
   const bool is_stuck = totals.replicas > 0 && !has_room;
   std::string replicas;
   if (totals.replicas == 0) {
@@ -191,14 +193,15 @@ void diagnose_node(const NodeTotals& totals, bool has_room, std::vector<Finding>
                         .resolved_message = "node " + name + " is no longer considered dead"});
   } else if (totals.node.is_draining) {
     const std::string next_step = is_stuck ? "add a node with `quorate serve --join`" : "finish with " + remove;
-    findings.push_back({.urgency = Urgency::later,
-                        .kind = "node_draining",
-                        .headline = "node " + name + (totals.replicas == 0 ? " is drained" : " is being drained"),
-                        .impact = replicas,
-                        .advice = totals.node.is_unlisted
-                                      ? "keep it running; it is not in the members file, and is removed automatically"
-                                      : next_step + ", or use it again: `quorate range undrain " + name + "`",
-                        .resolved_message = "node " + name + " is no longer being drained"});
+    findings.push_back(
+        {.urgency = Urgency::later,
+         .kind = "node_draining",
+         .headline = "node " + name + (totals.replicas == 0 ? " is drained" : " is being drained"),
+         .impact = replicas,
+         .advice = totals.node.is_unlisted
+                       ? "keep it running; it is not in the members file, and is removed automatically"
+                       : next_step + ", or use it again: `quorate range undrain " + shell_word(name) + "`",
+         .resolved_message = "node " + name + " is no longer being drained"});
   }
 }
 
@@ -248,7 +251,7 @@ std::vector<Finding> diagnose_histories(const RangeTable& range_table, const std
   std::vector<Finding> findings;
   if (!set_aside.empty()) {
     const RangeId first = set_aside.front().descriptor.id;
-    const std::string arguments = " " + std::to_string(first.value()) + " --node " + node + "`";
+    const std::string arguments = " " + std::to_string(first.value()) + " --node " + shell_word(node) + "`";
     findings.push_back(
         {.kind = "replica_set_aside",
          .headline = "node " + node + " has set aside its replica of range " + std::to_string(first.value()) +

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/quoting.h"
 #include "ranges/placement/placement.h"
 #include "ranges/placement/projected_cluster.h"
 
@@ -45,7 +46,7 @@ std::optional<std::string> doubt_about(const Range& range, const Node& node) {
     const bool awaits_copy = other != &node && other->is_up() && other->view->has_uninitialized_replicas;
     if (awaits_copy && range.has_voter(node) && !node.is_dead()) {
       return other->name() + " waits for the copy of a range, which only " + node.name() +
-             " may have; try again, or move its replicas first: quorate range drain " + node.name();
+             " may have; try again, or move its replicas first: quorate range drain " + shell_word(node.name());
     }
   }
   return std::nullopt;
@@ -94,7 +95,7 @@ std::optional<std::string> needs(std::span<const NodeView> nodes, std::span<cons
   return "range " + std::to_string(first->descriptor().id.value()) +
          (others == 0 ? " needs " : " and " + std::to_string(others) + " more need ") + leaving->name() +
          " for a majority; start the nodes that are down, or " +
-         (leaving->is_up() ? "move its replicas first: quorate range drain " + leaving->name()
+         (leaving->is_up() ? "move its replicas first: quorate range drain " + shell_word(leaving->name())
                            : "if they are permanently lost: quorate range recover");
 }
 

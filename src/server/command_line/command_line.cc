@@ -11,6 +11,7 @@
 
 #include "base/text.h"
 #include "env/posix/address.h"
+#include "env/posix/input/text_file.h"
 #include "server/command_line/help.h"
 #include "server/command_line/output.h"
 #include "server/config/flag.h"
@@ -44,6 +45,9 @@ std::string known_commands(const std::vector<std::string>& names) {
 }
 
 std::string unexpected_word(const CLI::App& command, const std::string& word) {
+  if (word.empty()) {
+    return "unexpected empty argument; is a shell variable unset?";
+  }
   const std::string shown = "`" + word + "`";
   if (word.starts_with('-')) {
     const std::string near = nearest_name(word.substr(0, word.find('=')), names_of_flags(&command));
@@ -82,9 +86,10 @@ std::string wrong_value(const std::string& text) {
 }
 
 /// Replaces CLI11's error message with a clearer one where possible.
-std::string describe_mistake(const CLI::App& command, const CLI::ParseError& error, const std::string& unexpected) {
+std::string describe_mistake(const CLI::App& command, const CLI::ParseError& error,
+                             const std::vector<std::string>& unexpected) {
   if (!unexpected.empty()) {
-    return unexpected_word(command, unexpected);
+    return unexpected_word(command, unexpected.front());
   }
   const std::string text = error.what();
   if (error.get_name() == "RequiredError") {
@@ -110,8 +115,8 @@ std::string describe_mistake(const CLI::App& command, const CLI::ParseError& err
 std::string prompt_for_password(const std::string& user) {
   const char* const typed = ::isatty(STDIN_FILENO) == 0 ? nullptr : ::getpass(("Password for " + user + ": ").c_str());
   if (typed == nullptr) {
-    throw CLI::ValidationError("--user " + user,
-                               "missing password; use --user " + user + ":PASSWORD, --password, or ETCDCTL_PASSWORD");
+    throw CLI::ValidationError("--user " + user, "missing password; use --user " + shell_word(user + ":PASSWORD") +
+                                                     ", --password, or ETCDCTL_PASSWORD");
   }
   return typed;
 }
@@ -125,9 +130,10 @@ std::shared_ptr<client::Login> make_login(const std::string& user, const std::st
     return nullptr;
   }
   if (!password.empty()) {
-    // A Kubernetes Secret often ends with a newline. `quorate user apply` also takes only the first line as the
-    // password.
-    return std::make_shared<client::Login>(user, password.substr(0, password.find('\n')));
+    // It often comes from the same Kubernetes Secret that `quorate user apply` reads as a file.
+    const std::string text = posix::normalize_text(password).value_or(password);
+    const std::string_view lines = trim(text, "\n");
+    return std::make_shared<client::Login>(user, std::string(lines.substr(0, lines.find('\n'))));
   }
   const std::size_t colon = user.find(':');
   const std::string name = user.substr(0, colon);
@@ -204,21 +210,16 @@ void ignore_variables_of_others(CLI::App& app, const CLI::App* typed) {
   }
 }
 
-}  // namespace
-
-CLI::Validator whole_number() {
-  const auto check = [](std::string& value) {
-    std::uint64_t number = 0;
-    const char* const end = value.data() + value.size();
-    const auto [parsed, error] = std::from_chars(value.data(), end, number);
-    if (error == std::errc::result_out_of_range) {
-      return "`" + value + "` is too large";
-    }
-    return error == std::errc() && parsed == end ? std::string()
-                                                 : "`" + value + "` must be a whole number, 0 or greater";
-  };
-  return CLI::Validator(check, "");
+void add_rules_to_options(CLI::App& app) {
+  for (CLI::Option* option : app.get_options([](CLI::Option* one) { return one->get_items_expected_max() > 0; })) {
+    add_argument_rules(*option, value_of_option(*option, option->get_name(option->get_positional())));
+  }
+  for (CLI::App* command : app.get_subcommands([](CLI::App*) { return true; })) {
+    add_rules_to_options(*command);
+  }
 }
+
+}  // namespace
 
 CLI::Validator above_zero() {
   const auto check = [](std::string& value) {
@@ -236,6 +237,14 @@ void add_format_flag(CLI::App& command, std::string& format) {
       ->default_str("simple")
       ->check(CLI::IsMember({"simple", "table", "json"}));
   command.add_flag_callback("--json", [&format] { format = "json"; })->group("");
+}
+
+void add_accept_lost_writes_flag(CLI::App& command, bool& is_accepted) {
+  command
+      .add_option_function<std::string>(
+          "--accept", [&is_accepted](const std::string&) { is_accepted = true; },
+          "save even without a quorum, although acknowledged writes may then be missing")
+      ->check(CLI::IsMember({"lost-writes"}));
 }
 
 CLI::Option* add_consensus_flag(CLI::App& command, std::string& protocol, const std::string& description) {
@@ -269,11 +278,13 @@ void add_security_flags(CLI::App& command, client::Security& security) {
   const auto password = std::make_shared<std::string>();
   command.add_option("--user", *user, "user for authentication: NAME or NAME:PASSWORD")
       ->type_name("NAME")
+      ->check(may_be_empty())  // as in etcdctl
       ->envname("ETCDCTL_USER");
   command
       .add_option("--password", *password,
                   "password for --user; prefer ETCDCTL_PASSWORD, since flags are visible to other local users")
       ->type_name("PASSWORD")
+      ->check(may_be_empty())
       ->envname("ETCDCTL_PASSWORD");
   command.option_defaults()->group("Options");
   command.final_callback([user, password, &security] { security.login = make_login(*user, *password); });
@@ -292,7 +303,10 @@ void add_cluster_flags(CLI::App& command, std::string& endpoints, client::Securi
 
 void add_seconds_flag(CLI::App& command, const std::string& name, int& seconds, const std::string& description,
                       int min) {
-  command.add_option(name, seconds, description)->capture_default_str()->check(CLI::Range(min, 86'400));
+  command.add_option(name, seconds, description)
+      ->capture_default_str()
+      ->transform(whole_seconds())
+      ->check(CLI::Range(min, 86'400));
 }
 
 std::string nearest_name(std::string_view word, const std::vector<std::string>& names) {
@@ -316,9 +330,12 @@ std::optional<int> parse_command_line(CLI::App& app, std::span<const std::string
   for (CLI::App* command : app.get_subcommands([](CLI::App* one) { return !one->get_name().empty(); })) {
     command->preparse_callback([&app, command](std::size_t) { ignore_variables_of_others(app, command); });
   }
-  std::vector<std::string> reversed(args.rbegin(), args.rend());
+  add_rules_to_options(app);
+  std::vector<std::string> reversed = separate_empty_values(args);
+  std::ranges::reverse(reversed);
   try {
     app.parse(reversed);
+    check_no_variable_is_empty(app);
     return std::nullopt;
   } catch (const CLI::Success&) {
     std::fputs(help_text(usage_of_typed(app)).c_str(), stdout);
@@ -330,10 +347,8 @@ std::optional<int> parse_command_line(CLI::App& app, std::span<const std::string
       command = command->get_subcommands().front();
       name += " " + command->get_name();
     }
-    const std::vector<std::string> unexpected = app.remaining(true);
-    const std::string mistake = describe_mistake(*command, error, unexpected.empty() ? "" : unexpected.front());
-    std::fprintf(stderr, "%s: %s (see `%s --help`)\n", name.c_str(), mistake.c_str(), name.c_str());
-    return 2;
+    return print_error(name, describe_mistake(*command, error, app.remaining(true)) + " (see `" + name + " --help`)",
+                       2);
   }
 }
 

@@ -11,6 +11,7 @@
 #include <CLI/CLI.hpp>
 
 #include "net/client/security.h"
+#include "server/command_line/argument_rules.h"
 
 namespace quorate {
 
@@ -23,16 +24,17 @@ using CommandAction = std::function<int()>;
 /// Parses `args`. Returns nullopt if the command should run, otherwise the exit code: 0 after --help, 2 after a usage
 /// error. A usage error is one line on stderr with the bad argument, the closest valid one, and a pointer to --help.
 /// The name of `app` must be the full command, such as "quorate member". The help omits the aliases of a flag.
+/// All options follow the rules of argument_rules.h.
 [[nodiscard]] std::optional<int> parse_command_line(CLI::App& app, std::span<const std::string> args);
-
-/// Validates unsigned options, because CLI11 parses -1 as a very large number.
-[[nodiscard]] CLI::Validator whole_number();
 
 /// Validates that a floating-point option is positive.
 [[nodiscard]] CLI::Validator above_zero();
 
 /// Adds the flag -w simple|table|json, as in etcdctl. --json is accepted too.
 void add_format_flag(CLI::App& command, std::string& format);
+
+/// Adds --accept lost-writes, for a command that otherwise copies only data that is known to be current.
+void add_accept_lost_writes_flag(CLI::App& command, bool& is_accepted);
 
 /// Adds the flag --consensus, with the alias --protocol.
 CLI::Option* add_consensus_flag(CLI::App& command, std::string& protocol, const std::string& description);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "base/quoting.h"
 #include "node/memory_plan.h"
 
 namespace quorate::server {
@@ -44,12 +45,12 @@ node::NodeOptions node_options_of(const ServerOptions& server) {
       "and save that data, run `quorate serve --force-new-cluster` on it, with other ports: "
       "docs/operating/one-history.md#after-a-fork";
   const std::string rejoin =
-      "quorate member rejoin --data-dir " + std::filesystem::absolute(server.member.data_dir).string();
+      "quorate member rejoin --data-dir " + shell_word(std::filesystem::absolute(server.member.data_dir).string());
   node.advice_to_rejoin =
       "if the others have a leader, run `" + rejoin + "` on its machine" +
       (server.member.members_file.empty()
            ? ""
-           : " (with the Helm chart: kubectl exec " + server.member.name + " -- " + rejoin + ")") +
+           : " (with the Helm chart: kubectl exec " + shell_word(server.member.name) + " -- " + rejoin + ")") +
       ". That moves its data into a subdirectory, where you can read it: docs/operating/one-history.md#after-a-fork";
   node.advice_for_lost_voter =
       "If a member is lost, run `quorate member remove`; without a majority, `quorate doctor` names the newest disk "

@@ -28,7 +28,7 @@ To go back to etcd with all writes, stop Quorate, and run this with its --data-d
 
 Then start etcd with --data-dir DIR/back, and without the old --wal-dir.
 If there is a folder `restore.built` or `restore.moving`, start Quorate once before, to finish the takeover.
-For several members, see "Migrating back to etcd" in Quorate's docs/etcd/moving-from-etcd.md.
+Several members need a --data-dir for a copy of each: see "Migrating back to etcd" in Quorate's docs/etcd/moving-from-etcd.md.
 )";
 
 Status write_if_missing(const std::filesystem::path& file, std::string_view text) {

@@ -49,7 +49,7 @@ Status StoppedMember::read_identity() {
                                         "/log' is a link that does not lead to this member's log. Copy the directory "
                                         "with the files behind its links, as `cp -aL` and `rsync -aL` do");
   }
-  identity_ = (*stored)->who;
+  stored_ = **stored;
   return {};
 }
 

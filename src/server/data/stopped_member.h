@@ -31,7 +31,10 @@ class StoppedMember {
   [[nodiscard]] Status check_is_stopped() const;
 
   [[nodiscard]] const std::string& path() const { return path_; }
-  [[nodiscard]] const posix::DataIdentity& identity() const { return identity_; }
+  [[nodiscard]] const posix::DataIdentity& identity() const { return stored_.who; }
+  [[nodiscard]] const posix::DataOrigin& origin() const { return stored_.origin; }
+  /// The member may have confirmed that write.
+  [[nodiscard]] bool has_damaged_last_write() const { return recovery_.uncertain_tail; }
   [[nodiscard]] const std::vector<wal::RecoveredGroup>& groups() const { return recovery_.groups; }
 
   /// Fails if the log is damaged.
@@ -54,7 +57,7 @@ class StoppedMember {
   void on_fetched(std::uint64_t, Status fetched);
 
   std::string path_;
-  posix::DataIdentity identity_;
+  posix::StoredIdentity stored_;
   std::unique_ptr<posix::EventLoop> loop_;
   std::unique_ptr<posix::PosixFiles> files_;
   std::optional<DryRunFileSystem> unchanged_;

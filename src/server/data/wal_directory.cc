@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/quoting.h"
 #include "base/text.h"
 #include "env/posix/data_directory.h"
 #include "env/posix/system_error.h"
@@ -109,10 +110,10 @@ class WalDirectory {
     }
     QUORATE_TRY(write_owner(link_, data_dir_id_));  // marks the WAL as this data directory's, wherever it is moved
     const fs::path free = fs::exists(wanted, error) ? wanted / "log" : wanted;
-    return fail(ErrorCode::invalid, "data directory '" + data_.string() +
-                                        "' has its log in its log/ subdirectory, not in --wal-dir=" + wanted.string() +
-                                        "; to move it, run: mv '" + link_.string() + "' '" + free.string() +
-                                        "', and start the node with --wal-dir='" + free.string() + "'");
+    return fail(ErrorCode::invalid,
+                "data directory '" + data_.string() + "' has its log in its log/ subdirectory, not in --wal-dir=" +
+                    wanted.string() + "; to move it, run: mv " + shell_word(link_.string()) + " " +
+                    shell_word(free.string()) + ", and start the node with --wal-dir=" + shell_word(free.string()));
   }
 
   /// Creates the data directory's missing `log` symlink, pointing to `wanted`. Creates an empty WAL directory if
@@ -165,7 +166,7 @@ class WalDirectory {
       return fail(ErrorCode::invalid,
                   "data directory '" + data_.string() + "' has its log in '" + present.string() +
                       "', not in --wal-dir=" + wanted.string(),
-                  "start the node with --wal-dir='" + present.string() + "', or move that directory first");
+                  "start the node with --wal-dir=" + shell_word(present.string()) + ", or move that directory first");
     }
     return link_to(wanted);
   }

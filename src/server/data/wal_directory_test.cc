@@ -74,10 +74,9 @@ TEST_F(WalDirectoryTest, AnotherDirectoryThanBeforeIsRefused) {
 
 TEST_F(WalDirectoryTest, ALogInTheDataDirectoryIsMovedByHand) {
   EXPECT_EQ(start(""), "");
-  expect_refusal(fast_,
-                 "run: mv '" + data_ + "/log' '" + fast_ + "', and start the node with --wal-dir='" + fast_ + "'");
+  expect_refusal(fast_, "run: mv " + data_ + "/log " + fast_ + ", and start the node with --wal-dir=" + fast_);
   fs::create_directory(fast_);
-  expect_refusal(fast_, "run: mv '" + data_ + "/log' '" + fast_ + "/log', and");
+  expect_refusal(fast_, "run: mv " + data_ + "/log " + fast_ + "/log, and");
   fs::rename(data_ + "/log", fast_ + "/log");
   expect_refusal("", "is missing; if it was moved, specify its location with --wal-dir");
   expect_refusal(root_ + "/new", "is missing");

@@ -9,6 +9,7 @@
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
+#include "base/quoting.h"
 #include "codec/json.h"
 
 namespace quorate::server {
@@ -139,7 +140,7 @@ void EventLog::write_line(Level level, std::string_view message, std::span<const
     std::tm local{};
     ::localtime_r(&seconds, &local);
     lines_->logger->log(spdlog_level(level), "{:%H:%M:%S}.{:03} {:5} {}{}", local, micros / 1000, level_name(level),
-                        message, text);
+                        terminal_text(message), terminal_text(text));
     return;
   }
   const std::string time = log_timestamp(now);
@@ -147,8 +148,8 @@ void EventLog::write_line(Level level, std::string_view message, std::span<const
     lines_->logger->log(spdlog_level(level), R"({{"level":"{}","ts":"{}","caller":"{}","msg":{}{}}})",
                         level_name(level), time, caller_of(where), json::text(message), text);
   } else {
-    lines_->logger->log(spdlog_level(level), "{}\t{}\t{}\t{}{}", time, level_name(level), caller_of(where), message,
-                        text.empty() ? "" : "\t{" + text.substr(1) + "}");
+    lines_->logger->log(spdlog_level(level), "{}\t{}\t{}\t{}{}", time, level_name(level), caller_of(where),
+                        terminal_text(message), text.empty() ? "" : "\t{" + text.substr(1) + "}");
   }
 }
 

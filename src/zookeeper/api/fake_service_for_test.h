@@ -96,7 +96,12 @@ struct FakeService final : ZnodeService {
   [[nodiscard]] group::GroupEvents& events() override { std::abort(); }
   void attach(group::Replica&) override {}
   Ticket propose(Buffer, Instant, service::ResponseCallback) override { return 0; }
-  Ticket read(Buffer, Instant, service::ResponseCallback) override { return 0; }
+  Ticket read(Buffer, Instant, service::ResponseCallback to) override {
+    service::Response response;
+    response.outcome = tree.has_leader ? service::Outcome::ok : service::Outcome::no_leader;
+    to(response);
+    return 0;
+  }
   void abandon(Ticket) override {}
   [[nodiscard]] std::size_t pending() const override { return 0; }
   void shut_down() override {}

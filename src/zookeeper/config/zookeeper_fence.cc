@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <system_error>
 
+#include "base/quoting.h"
 #include "server/data/wal_directory.h"
 
 namespace quorate::zookeeper {
@@ -18,9 +19,9 @@ Result<std::string> fence_zookeeper(const ZookeeperSettings& zookeeper, const st
   }
   const std::string notice = "Quorate has the data of this dataDir. Do not delete '" + fence.string() +
                              "': it keeps ZooKeeper from serving an empty or outdated tree. To go back to ZooKeeper "
-                             "with all writes, stop all members, and run `quorate export zookeeper '" +
-                             data_dir +
-                             "' --to=NEW_DATADIR`, also listing copies of the other members' directories "
+                             "with all writes, stop all members, and run `quorate export zookeeper " +
+                             shell_word(data_dir) +
+                             " --to=NEW_DATADIR`, also listing copies of the other members' directories "
                              "(docs/zookeeper/migration.md)";
   fs::create_directory(fence.parent_path(), error);  // if this fails, so does the write
   QUORATE_TRY(server::write_file_durably(fence, notice + "\n"));

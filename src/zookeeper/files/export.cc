@@ -16,7 +16,6 @@
 #include "env/posix/loop.h"
 #include "env/posix/system_error.h"
 #include "env/rocksdb/store.h"
-#include "server/data/stopped_member.h"
 #include "server/data/wal_directory.h"
 #include "wal/log.h"
 #include "zookeeper/config/consensus_protocol.h"
@@ -41,22 +40,16 @@ class NoClients final : public tree::StoreObserver {
   void on_replaced() override {}
 };
 
-struct TreeLog {
-  std::unique_ptr<server::StoppedMember> member;
-  const wal::RecoveredGroup& group;
-  [[nodiscard]] EntryId last() const { return member->lineage_of(group).last(); }
-  [[nodiscard]] ClusterId cluster() const { return member->identity().effective_cluster(); }
-};
+using TreeLog = server::StoppedCluster::NewestLog;
 
-Result<TreeLog> read_tree_log(const std::string& path) {
-  auto member = std::make_unique<server::StoppedMember>();
-  QUORATE_TRY(member->open(path));
-  const auto tree = std::ranges::find_if(member->groups(), is_zookeeper_group, &wal::RecoveredGroup::group);
-  if (tree == member->groups().end()) {
-    return fail(ErrorCode::not_found, "'" + member->path() + "' has no ZooKeeper tree");
+Result<TreeLog> find_tree_log(server::StoppedCluster& cluster) {
+  const std::vector<GroupId> groups = cluster.groups();
+  if (std::ranges::none_of(groups, is_zookeeper_group)) {
+    return fail(ErrorCode::not_found, "the cluster in these directories has no ZooKeeper tree");
   }
-  QUORATE_TRY(member->check_log(*tree));
-  return TreeLog{std::move(member), *tree};
+  const Result<const consensus::Protocol*> protocol = choose_zookeeper_protocol("", groups);
+  QUORATE_TRY(protocol);
+  return cluster.newest_log_of(zookeeper_group_of(**protocol), **protocol);
 }
 
 /// A stopped member's tree with its whole log applied. Keeps the storage engine open.
@@ -74,13 +67,13 @@ class StoppedTree {
     };
     hooks.failed = [](const Error&) {};  // no write can fail, because the export writes nothing
     Result<std::unique_ptr<env::RecordStore>> records =
-        env::open_rocksdb_store(log_.member->path() + "/engine", {}, std::move(hooks));
+        env::open_rocksdb_store(log_.member.path() + "/engine", {}, std::move(hooks));
     QUORATE_TRY(records);
     records_ = std::move(*records);
-    store_ = std::make_unique<tree::Store>(log_.group.group, *records_, clients_);
-    const auto generation = log_.group.generation.is_none() ? group::kFirstGeneration : log_.group.generation;
+    store_ = std::make_unique<tree::Store>(log_.log.group, *records_, clients_);
+    const auto generation = log_.log.generation.is_none() ? group::kFirstGeneration : log_.log.generation;
     QUORATE_TRY(store_->recover(generation));
-    return log_.member->read_log(log_.group, store_->applied(), [this](const wal::LogEntry& entry) {
+    return log_.member.read_log(log_.log, store_->applied(), [this](const wal::LogEntry& entry) {
       if (entry.kind != std::to_underlying(consensus::EntryKind::command)) {
         store_->skip(entry.id.index);
         return Status();
@@ -139,28 +132,28 @@ Status write_file(const std::string& path, const files::SnapshotContent& content
 
 }  // namespace
 
-Result<ExportedTree> export_zookeeper(std::span<const std::string> directories, const std::string& target) {
-  const std::string folder = target + "/version-2";
+Result<ExportedTree> export_zookeeper(server::StoppedCluster& cluster, const ExportOptions& options) {
+  const std::string folder = options.target + "/version-2";
   std::error_code error;
   if (has_zookeeper_files(folder)) {
     return fail(ErrorCode::already_exists, "'" + folder + "' is not empty: specify an empty dataDir");
   }
-  std::vector<TreeLog> logs;
-  for (const std::string& path : directories) {
-    Result<TreeLog> log = read_tree_log(path);
-    QUORATE_TRY(log);
-    if (!logs.empty() && log->cluster() != logs.front().cluster()) {
-      return fail(ErrorCode::invalid, "'" + logs.front().member->path() + "' and '" + log->member->path() +
-                                          "' belong to different clusters");
-    }
-    logs.push_back(std::move(*log));
+  const Result<TreeLog> newest = find_tree_log(cluster);
+  QUORATE_TRY(newest);
+  if (!newest->has_all_writes && !options.accepts_lost_writes) {
+    return std::unexpected(server::explain_missing_writes(newest->has_all_writes.error()));
   }
-  TreeLog& newest_log = *std::ranges::max_element(
-      logs, {}, [](const TreeLog& log) { return std::pair(log.last().term, log.last().index); });
-  ExportedTree result{.source = newest_log.member->path()};
-  StoppedTree stopped(std::move(newest_log));
+  ExportedTree result{.source = newest->member.path(), .file = {}, .has_all_writes = newest->has_all_writes};
+  StoppedTree stopped(*newest);
   QUORATE_TRY(stopped.open());
   const tree::Store& store = stopped.store();
+  result.with_time_to_live = store.tree().owned_by(tree::Tree::kTimeToLive).size();
+  if (result.with_time_to_live > 0 && !options.accepts_ttl_nodes) {
+    return fail(ErrorCode::invalid,
+                "znodes with a TTL: " + std::to_string(result.with_time_to_live) +
+                    ". By default, ZooKeeper treats them as ephemeral and deletes them",
+                "set extendedTypesEnabled=true in the zoo.cfg of every server, and add --accept ttl-nodes");
+  }
   files::SnapshotContent content{store.tree(), {}, store.zxid()};
   for (const auto& [id, session] : store.sessions()) {
     content.sessions[id] = session.timeout_ms;
@@ -174,7 +167,6 @@ Result<ExportedTree> export_zookeeper(std::span<const std::string> directories, 
   }
   result.nodes = store.tree().nodes().size();
   result.ephemerals = store.tree().ephemerals();
-  result.with_time_to_live = store.tree().owned_by(tree::Tree::kTimeToLive).size();
   result.sessions = content.sessions.size();
   result.zxid = store.zxid();
   result.digest = files::digest_of(store.tree());

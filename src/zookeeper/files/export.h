@@ -5,10 +5,10 @@
 // zookeeper`; blocking.
 
 #include <cstdint>
-#include <span>
 #include <string>
 
 #include "base/result.h"
+#include "server/data/stopped_cluster.h"
 
 namespace quorate::zookeeper {
 
@@ -21,12 +21,17 @@ struct ExportedTree {
   std::uint64_t sessions = 0;
   std::int64_t zxid = 0;
   std::int64_t digest = 0;  ///< see files::digest_of()
+  Status has_all_writes{};  ///< an error only if lost writes are accepted
 };
 
-/// Exports the tree from the most up-to-date of `directories`, which must belong to members of one cluster. Only the
-/// most up-to-date log is guaranteed to have every acknowledged write. `target`: ZooKeeper's new dataDir. Fails with
-/// `already_exists` if `target` contains data.
-[[nodiscard]] Result<ExportedTree> export_zookeeper(std::span<const std::string> directories,
-                                                    const std::string& target);
+struct ExportOptions {
+  std::string target;  ///< ZooKeeper's new dataDir
+  bool accepts_lost_writes = false;
+  bool accepts_ttl_nodes = false;  ///< ZooKeeper deletes them, unless it has extendedTypesEnabled=true
+};
+
+/// Exports the tree from the member with the most up-to-date log. Fails with `already_exists` if the target contains
+/// data, and with `invalid` if data could be lost that `options` do not accept.
+[[nodiscard]] Result<ExportedTree> export_zookeeper(server::StoppedCluster& cluster, const ExportOptions& options);
 
 }  // namespace quorate::zookeeper

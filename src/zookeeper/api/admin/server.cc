@@ -68,7 +68,10 @@ void AdminServer::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::Http
     responder->respond(std::move(*refusal));
   } else if (is_snapshot) {
     audit("snapshot", request, /*is_served=*/true);
-    snapshot_.begin(std::move(responder));
+    constexpr auto kQuorumTimeout = std::chrono::seconds(5);
+    const bool accepts_lost_writes = request.target.contains("accept=lost-writes");
+    snapshot_.begin(std::move(responder),
+                    accepts_lost_writes ? std::nullopt : std::optional<Instant>(clock_.now() + kQuorumTimeout));
   } else {
     digest_.begin(std::move(responder));
   }
@@ -131,7 +134,7 @@ std::optional<rpc::HttpResponse> AdminServer::refuse_snapshot(const rpc::HttpReq
     return json_response(refuse_admin_command("snapshot", reason), status);
   };
   const ZnodeStats tree = service_.stats();
-  if (tree.has_leader && !tree.is_serving) {  // without a leader, allow the snapshot as a last resort
+  if (tree.has_leader && !tree.is_serving) {  // without a leader, the client may accept lost writes
     return refuse(503, "This ZooKeeper instance is not currently serving requests");
   }
   if (std::optional<rpc::HttpResponse> refusal = refuse_unauthorized("snapshot", request)) {

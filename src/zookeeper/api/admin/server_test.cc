@@ -139,6 +139,14 @@ TEST_F(AdminServerTest, ASnapshotNeedsTheRightToABackup) {
   EXPECT_EQ(request_snapshot("digest super:secret"), 503) << "this server catches up";
 }
 
+TEST_F(AdminServerTest, ASnapshotNeedsAQuorumUnlessLostWritesAreAccepted) {
+  service_.tree.has_leader = service_.tree.is_serving = false;
+  EXPECT_EQ(request_snapshot("digest super:secret"), 503);
+  EXPECT_TRUE(service_.pins.empty());
+  request_snapshot("digest super:secret", "?streaming=true&accept=lost-writes");
+  EXPECT_EQ(service_.pins.size(), 1U);
+}
+
 TEST_F(AdminServerTest, AnOldOrEmptyTreeGivesNoRights) {
   service_.is_root_open = true;
   service_.tree.has_leader = service_.tree.is_serving = false;

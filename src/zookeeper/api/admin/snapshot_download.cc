@@ -9,11 +9,33 @@
 
 namespace quorate::zookeeper {
 
-void SnapshotDownload::begin(std::shared_ptr<rpc::HttpResponder> client) {
+void SnapshotDownload::begin(std::shared_ptr<rpc::HttpResponder> client, std::optional<Instant> quorum_deadline) {
   client_ = std::move(client);
   client_->set_producer(this);
   client_->set_long_lived();
-  service_.pin_records(Callback<group::PinnedRecords>::to<&SnapshotDownload::on_pinned>(this, ++number_));
+  ++number_;
+  if (quorum_deadline) {
+    service_.read({}, *quorum_deadline,
+                  service::ResponseCallback::to<&SnapshotDownload::on_quorum_read>(this, number_));
+  } else {
+    pin();
+  }
+}
+
+void SnapshotDownload::on_quorum_read(std::uint64_t number, const service::Response& response) {
+  if (number != number_ || !is_running()) {
+    return;
+  }
+  if (response.outcome != service::Outcome::ok) {
+    fail("this server reaches no quorum, so it may lack acknowledged writes; to save anyway, add accept=lost-writes",
+         503);
+    return;
+  }
+  pin();
+}
+
+void SnapshotDownload::pin() {
+  service_.pin_records(Callback<group::PinnedRecords>::to<&SnapshotDownload::on_pinned>(this, number_));
 }
 
 void SnapshotDownload::on_pinned(std::uint64_t number, group::PinnedRecords records) {

@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "env/record_store.h"
 #include "net/rpc/server.h"
@@ -29,14 +30,17 @@ class SnapshotDownload final : public rpc::HttpProducer {
   SnapshotDownload& operator=(const SnapshotDownload&) = delete;
 
   [[nodiscard]] bool is_running() const { return client_ != nullptr; }
-  /// Starts a download. Call it only if none is running.
-  void begin(std::shared_ptr<rpc::HttpResponder> client);
+  /// Starts a download. Call it only if none is running. With a `quorum_deadline`, the file has every acknowledged
+  /// write, or the download fails at that time.
+  void begin(std::shared_ptr<rpc::HttpResponder> client, std::optional<Instant> quorum_deadline = {});
 
   // ---- rpc::HttpProducer
   void on_client_gone() override { forget(); }
   void on_writable() override { resume(); }
 
  private:
+  void on_quorum_read(std::uint64_t number, const service::Response& response);
+  void pin();
   void on_pinned(std::uint64_t number, group::PinnedRecords records);
   void on_page(std::uint64_t number, Result<env::RecordPage> page);
   void resume();
