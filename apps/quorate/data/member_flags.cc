@@ -23,8 +23,9 @@ void take_peer_urls_of_cluster(server::MemberOptions& member) {
 }
 
 bool matters_only_at_start(const server::Flag& flag) {
-  constexpr std::string_view kNames[] = {"initial-cluster-state", "force-new-cluster", "join", "skip-entry",
-                                         "members-file"};
+  constexpr std::string_view kNames[] = {
+      "initial-cluster-state", "force-new-cluster", "join", "skip-entry", "members-file",
+      "force-new-peer-urls",   "replaced-data-dir"};
   return std::ranges::count(kNames, flag.name) > 0;
 }
 
