@@ -6,6 +6,7 @@
 
 #include "env/posix/system_error.h"
 #include "net/tls/credentials.h"
+#include "server/listen/tls_setup.h"
 #include "server/logging/log_outputs.h"
 
 namespace quorate::server {
@@ -26,8 +27,12 @@ Status check_writable(const std::string& path) {
 
 }  // namespace
 
-Status check_files(const ServerOptions& options) {
-  QUORATE_TRY(tls::Credentials::load(options.clients.tls.settings));
+Status check_files(const ServerOptions& options, EventLog& log) {
+  ClientOptions clients = options.clients;
+  clients.tls.is_automatic = false;  // or a certificate would be generated
+  const Result<tls::Settings> of_clients = client_tls_settings(clients, options.member.data_dir, log);
+  QUORATE_TRY(of_clients);
+  QUORATE_TRY(tls::Credentials::load(*of_clients));
   const Result<std::unique_ptr<tls::Credentials>> of_peers = tls::Credentials::load(options.peers.tls.settings);
   QUORATE_TRY(of_peers);
   if (options.peers.tls.can_listen()) {

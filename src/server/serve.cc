@@ -154,8 +154,8 @@ std::vector<Setting> settings_of_products(const Program& program) {
 }
 
 /// Reads what a start would read, and returns what it would do.
-Result<std::string> try_start(const Program& program, const ServerOptions& options) {
-  QUORATE_TRY(check_files(options));
+Result<std::string> try_start(const Program& program, const ServerOptions& options, EventLog& log) {
+  QUORATE_TRY(check_files(options, log));
   for (const Product* product : program.products) {
     QUORATE_TRY(product->check_files(options));
   }
@@ -174,7 +174,7 @@ int check(const Program& program, const Flags& flags, const ParsedFlags& parsed,
               settings_table(flags, parsed, settings_of_products(program)).c_str());
   std::fflush(stdout);
   log_flag_warnings(parsed, program, options.clients, log);
-  const Result<std::string> plan = try_start(program, options);
+  const Result<std::string> plan = try_start(program, options, log);
   if (!plan) {
     return print_error(plan.error(), 1);
   }

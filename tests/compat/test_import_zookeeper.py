@@ -183,7 +183,7 @@ def test_a_member_tries_its_directories_before_it_follows(tmp_path):
     (tmp_path / "full" / "file").write_text("not ours")
     nobody = f"--from=127.0.0.1:{free_ports(1)[0]}"
     assert "a tree runs on" in start_migration(nobody, "--zookeeper-consensus=zabb", f"--data-dir={tmp_path / 'new'}", code=2)
-    assert "missing/new" in start_migration(nobody, f"--data-dir={tmp_path / 'missing' / 'new'}", code=1)
+    assert "file/new" in start_migration(nobody, f"--data-dir={tmp_path / 'full' / 'file' / 'new'}", code=1)
     assert "is not empty" in start_migration(nobody, f"--data-dir={tmp_path / 'new'}", f"--wal-dir={tmp_path / 'full'}", code=1)
     assert sorted(path.name for path in tmp_path.rglob("*")) == ["file", "full"]
 

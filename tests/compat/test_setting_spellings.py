@@ -11,7 +11,6 @@ import subprocess
 import threading
 
 import pytest
-
 from certificates import Authority
 from processes import BINARY, free_ports
 
@@ -24,7 +23,7 @@ CASES = int(os.environ.get("QUORATE_SPELLINGS", "40"))
 def check(folder, arguments, variables):
     """Quorate's settings by name, or its error message."""
     done = subprocess.run([BINARY, "serve", "--check", *arguments], capture_output=True, text=True, timeout=60, cwd=folder,
-                          env={**os.environ, **variables})
+                          env={**os.environ, **variables}, check=False)
     assert done.returncode in (0, 1, 2), done.stderr
     return dict(re.findall(r"^([^=\s]+)=(.*?)  # ", done.stdout, re.MULTILINE)) if done.returncode == 0 else done.stderr
 

@@ -6,10 +6,9 @@ import re
 import subprocess
 
 import pytest
+from certificates import Authority
 from kazoo.exceptions import NoAuthError
 from kazoo.security import make_digest_acl
-
-from certificates import Authority
 from processes import BINARY, Cluster, consensus, free_ports, wait_for
 from zookeeper_servers import SUPER_USER, Server, ask, client
 
@@ -17,7 +16,7 @@ FOR_EVERY_PROTOCOL = False
 
 
 def run(command, folder, **variables):
-    return subprocess.run(command, capture_output=True, text=True, timeout=60, cwd=folder, env={**os.environ, **variables})
+    return subprocess.run(command, capture_output=True, text=True, timeout=60, cwd=folder, env={**os.environ, **variables}, check=False)
 
 
 def check(folder, *flags, **variables):
@@ -25,7 +24,7 @@ def check(folder, *flags, **variables):
 
 
 def test_a_check_names_sources_and_creates_nothing(tmp_path):
-    (tmp_path / "etcd.yaml").write_text("name: n1\ndata-dir: a/data\nwal-dir: b/wal\nlog-outputs: [c/log]\npeer-auto-tls: yes\n"
+    (tmp_path / "etcd.yaml").write_text("name: n1\ndata-dir: a/data\nwal-dir: b/wal\nlog-outputs: [c/log]\nauto-tls: yes\n"
                                         "initial-cluster-token: private\n")
     done = check(tmp_path, "--config-file=etcd.yaml", "--audit-log-output=d/audit", ETCD_MAX_CLUSTER_VERSION="0.7")
     assert done.returncode == 0, done.stderr
@@ -35,6 +34,10 @@ def test_a_check_names_sources_and_creates_nothing(tmp_path):
     assert done.stdout.splitlines()[-1].startswith("a start would ")
     assert "private" not in done.stdout + done.stderr
     assert os.listdir(tmp_path) == ["etcd.yaml"]
+
+
+def test_a_check_warns_of_a_url_without_tls(tmp_path):
+    assert "ignoring client cert auth for this URL" in check(tmp_path, "--client-cert-auth").stderr
 
 
 def test_a_check_does_not_register_for_discovery(tmp_path):

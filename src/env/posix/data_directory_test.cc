@@ -263,11 +263,12 @@ TEST_F(DataDirectoryTest, DamageForeignFilesAndNewerVersionsHaveDifferentErrors)
   expect_refusal(ErrorCode::corrupt, "holds files but no identity", me_);
 }
 
-TEST_F(DataDirectoryTest, AMissingParentAndAFileAreRefused) {
-  path_ = root_ + "/missing/n1";
-  expect_refusal(ErrorCode::not_found, "cannot create data directory", me_);
+TEST_F(DataDirectoryTest, MissingParentsAreCreatedAndAFileIsRefused) {
+  EXPECT_TRUE(DataDirectory::open(root_ + "/missing/too/n1/", me_, origin_));
   path_ = root_ + "/file";
   std::ofstream(path_) << "x";
+  expect_refusal(ErrorCode::io, "Not a directory", me_);
+  path_ = root_ + "/file/missing/n1";
   expect_refusal(ErrorCode::io, "Not a directory", me_);
 }
 

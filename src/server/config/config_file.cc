@@ -170,6 +170,9 @@ Result<std::vector<Setting>> read_config_file(const std::string& path, std::span
       throw YAML::Exception(second->Mark(),
                             "the settings of a second YAML document would be ignored; remove its `---`");
     }
+  } catch (const YAML::ParserException& error) {
+    return fail(ErrorCode::invalid, path + ", line " + std::to_string(error.mark.line + 1) + ": not YAML: " + error.msg,
+                "look for tabs, non-breaking spaces and stray text in this line and the one before");
   } catch (const YAML::Exception& error) {
     const std::string line = error.mark.is_null() ? "" : ", line " + std::to_string(error.mark.line + 1);
     return fail(ErrorCode::invalid, path + line + ": " + error.msg);

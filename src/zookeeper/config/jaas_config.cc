@@ -102,6 +102,9 @@ class Tokens {
 };
 
 std::unexpected<Error> bad_section(std::string_view section) {
+  if (section.starts_with('#')) {
+    return fail(ErrorCode::invalid, "`#` begins no comment in a JAAS file", "use `//`");
+  }
   return fail(ErrorCode::invalid, "section '" + std::string(section) + "' must have the form: " + std::string(section) +
                                       " { org.apache.zookeeper.server.auth.DigestLoginModule required "
                                       "user_NAME=\"PASSWORD\"; };");

@@ -53,6 +53,7 @@ TEST(JaasSection, ValuesAreReadAsJavaDoes) {
   EXPECT_TRUE(password(R"("${e}")").ends_with("is empty"));
   EXPECT_TRUE(password("'secret'").starts_with("line 3: user_a has single quotes"));
   EXPECT_TRUE(password("\"open").starts_with("line 3: section 'Server' must have the form"));
+  EXPECT_TRUE(parse_jaas_config("# our users", "Server").error().text.ends_with("use `//`"));
   EXPECT_FALSE(parse_jaas_config("Server { M required; }; Server { M required user_a=b; };", "Server"));
 }
 
