@@ -618,19 +618,15 @@ TEST_P(SnapshotTest, TheSenderGivesUpOnASilentReceiver) {
   expect_all_there();
 }
 
-TEST_P(SnapshotTest, IsCompressedOnlyIfTheClusterVersionAndTheReceiverAllowIt) {
+TEST_P(SnapshotTest, IsCompressedOnlyIfTheReceiverAllowsIt) {
   start_all();
   const struct {
-    Version cluster_version;
     bool receiver_has_compressor;
     bool is_compressed;
-  } rows[] = {{4, true, false}, {5, false, false}, {5, true, true}};
+  } rows[] = {{false, false}, {true, true}};
   for (const auto& row : rows) {
     cluster_.kill(3);
     ASSERT_TRUE(cluster_.run_until([this] { return cluster_.all_led(); }));
-    for (const std::uint64_t node : {1U, 2U}) {
-      cluster_.process(node).host->replica(GroupId(1)).set_cluster_version(row.cluster_version);
-    }
     propose(400, std::string(50, 'x'));
     cluster_.run(2s);
     cluster_.options.has_compressor = row.receiver_has_compressor;
@@ -641,7 +637,6 @@ TEST_P(SnapshotTest, IsCompressedOnlyIfTheClusterVersionAndTheReceiverAllowIt) {
     ASSERT_FALSE(events.empty());
     EXPECT_EQ(events.back().what, SnapshotEvent::What::received);
     EXPECT_EQ(events.back().wire_bytes < events.back().bytes, row.is_compressed);
-    EXPECT_EQ(cluster_.process(3).host->known_cluster_version() == 5, row.is_compressed);
   }
   EXPECT_EQ(count("group.snapshot_refused"), 0);
 }

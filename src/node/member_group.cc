@@ -112,8 +112,7 @@ void MemberGroup::report_version() {
   if (context_.replica == nullptr) {
     return;  // the log is being replayed
   }
-  // The configured initial cluster version is a lower bound. A program sets it if no member can run an older version.
-  const Version version = std::max(state_machine_.table().version(), node_.options().host.mesh.cluster_version);
+  const Version version = state_machine_.table().version();
   if (version > context_.replica->version()) {
     node_.stop_with({ErrorCode::newer_format, "all members had version " + std::to_string(version) +
                                                   ", so the cluster has it now; start this node with that program"});

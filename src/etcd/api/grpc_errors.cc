@@ -33,8 +33,7 @@ RpcStatus status_of(auth::AuthError auth_error) {
     case AuthError::invalid_management: return {Code::invalid_argument, "etcdserver: invalid auth management"};
     case AuthError::malformed: return kMalformed;
     case AuthError::members_too_old:
-      return {Code::failed_precondition,
-              "quorate: a member has not started yet, or runs a version without authentication"};
+      return {Code::failed_precondition, "quorate: the cluster version does not allow this request yet"};
     case AuthError::password_too_long: return {Code::unknown, "bcrypt: password length exceeds 72 bytes"};
     case AuthError::permission_denied: return {Code::permission_denied, "etcdserver: permission denied"};
     case AuthError::old_revision: return {Code::invalid_argument, "etcdserver: revision of auth store is old"};

@@ -26,7 +26,7 @@ enum class AuthError : std::uint8_t {
   not_enabled,
   invalid_management,  ///< the change would lock out all users, or the key range is invalid
   malformed,
-  members_too_old,  ///< a member has not started yet, or runs a version without authentication
+  members_too_old,  ///< the cluster version does not allow the command yet
   password_too_long,
   // Failures of requests to the store
   permission_denied,

@@ -16,21 +16,41 @@ void VersionMonitor::check() {
   if (context_.is_stopped || context_.store == nullptr) {
     return;
   }
-  const Version present = context_.store->cluster_version();
-  if (context_.group == kGroupWithVersion && present != context_.replica->cluster_version()) {
-    context_.trace(service::TracePoint::cluster_version_changed, present);
-    context_.replica->set_cluster_version(present);
+  if (context_.group == kGroupWithVersion) {
+    report_stored_version();
+    raise_if_allowed();
   }
-  if (!context_.leadership.is_leader()) {
+  if (context_.leadership.is_leader()) {
+    mark_.maybe_propose();
+  }
+}
+
+void VersionMonitor::report_stored_version() {
+  const Version stored = context_.store->cluster_version();
+  if (stored > context_.replica->cluster_version()) {
+    context_.trace(service::TracePoint::cluster_version_changed, stored);
+  }
+  context_.replica->set_cluster_version(stored);
+}
+
+void VersionMonitor::raise_if_allowed() {
+  if (is_raising_ || context_.leadership.leader().is_none()) {
     return;
   }
-  if (context_.group == kGroupWithVersion && !is_raising_) {
+  const Version stored = context_.store->cluster_version();
+  const Version used = context_.replica->cluster_version();
+  if (context_.leadership.is_leader()) {
     std::vector<NodeId> members = context_.replica->status().membership.all_nodes();
-    if (const Version lowest = lowest_of(members); lowest > present) {
+    if (const Version lowest = lowest_of(members); lowest > std::max(stored, used)) {
       raise(lowest, std::move(members));
+      return;
     }
   }
-  mark_.maybe_propose();
+  // This node uses the oldest version that a peer may run, and needs nobody's consent for it. A follower proposes that
+  // too: releases 0.6 and 0.7 go by the stored version alone, and do not raise it while a founder has never started.
+  if (used > stored && lowest_of({context_.self}) >= used) {
+    raise(used, {context_.self});
+  }
 }
 
 Version VersionMonitor::lowest_of(const std::vector<NodeId>& members) const {

@@ -3,6 +3,7 @@
 // The version is stored in the replicated state of the key-value store (group 1). The leader checks whether it can be
 // raised after its election, and whenever a member joins, leaves or publishes its attributes. Every replica reports a
 // new version to its node, which from then on refuses to start with an older program.
+// The version in use is never below the oldest one that a peer may run. The stored version is raised to that at once.
 // Owned by the group's service, on the loop.
 
 #include "base/version.h"
@@ -23,6 +24,8 @@ class VersionMonitor {
   void shut_down() { retry_timer_.cancel(); }
 
  private:
+  void report_stored_version();
+  void raise_if_allowed();
   /// The minimum version of all members; 0 if one of them has published none.
   [[nodiscard]] Version lowest_of(const std::vector<NodeId>& members) const;
   void raise(Version version, std::vector<NodeId> members);

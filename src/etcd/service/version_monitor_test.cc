@@ -49,6 +49,17 @@ TEST_F(VersionKeeperTest, RisesWhenTheLastMemberHasTheNewProgram) {
   expect_version(1);
 }
 
+TEST_F(VersionKeeperTest, EvenAFollowerStoresTheOldestVersionOfPeersWithoutWaitingForAnyMember) {
+  cluster_.elect(1);
+  start_as(1, kNewestVersion);
+  expect_version(0);
+  cluster_[2].oldest_version = kOldestVersion;
+  start_as(2, kNewestVersion);
+  expect_version(kOldestVersion);
+  start_as(3, kNewestVersion);
+  expect_version(kNewestVersion);
+}
+
 TEST_F(VersionKeeperTest, ANewLeaderFinishesIt) {
   cluster_.elect(1);
   start_as(1, 1);

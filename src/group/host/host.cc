@@ -239,6 +239,7 @@ HostImpl::HostImpl(HostConfig config, Environment environment, HostEvents& event
             .owner = *this,
             .compressor = environment.compressor,
             .version = config_.mesh.version,
+            .cluster_version = config_.mesh.oldest_peer_version,
             .engine = &engine_,
             .slices = &slices_,
             .sending_slots = &sending_slots_,

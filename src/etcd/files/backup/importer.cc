@@ -197,7 +197,7 @@ Result<ImportStats> Importer::finish() {
   }
   if (auth_.is_enabled || auth_.revision > 1) {
     QUORATE_TRY(put(keys_.auth(auth::ChangedRecord::Kind::status, {}), auth::encode_status(auth_)));
-    // Start at cluster version 1, which auth commands need. Otherwise they would fail until every member has started.
+    // Cluster version 1 introduced these records.
     QUORATE_TRY(put(keys_.version(), store::encode_version_record({.version = 1})));
   }
   QUORATE_TRY(put(keys_.meta(), store::encode_meta({applied_, stats_.revision, stats_.compact_revision})));

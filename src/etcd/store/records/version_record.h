@@ -24,7 +24,7 @@ namespace quorate::etcd::store {
 /// The request of CommandKind::raise_version.
 struct VersionRaise {
   quorate::Version version = 0;
-  std::vector<NodeId> members;  ///< all members known to the leader
+  std::vector<NodeId> members;  ///< each must have published `version`; never empty
 };
 [[nodiscard]] Buffer encode_version_raise(const VersionRaise& raise);
 /// Returns nullopt if the request is malformed.
