@@ -15,8 +15,8 @@ using Version = std::uint32_t;
 /// built with QUORATE_NEXT_VERSION. Such a program can run as the current version or as this one.
 inline constexpr Version kNextVersion = 7;
 
-/// The oldest version that a peer may run as, and the release that has it. The cluster version can be lower: it starts
-/// at 0 or 1, and rises once every member has started.
+/// The oldest version that a peer may run as, and the release that has it. Every cluster uses at least this version,
+/// from its first entry on. Stored data may be of any earlier version (src/migration).
 inline constexpr Version kOldestVersion = 5;
 inline constexpr const char* kOldestRelease = "0.6";
 

@@ -1,7 +1,7 @@
 #pragma once
 // A product plugs into the server. It provides flags, the options that they set, and a service.
 //
-// The server calls flags(), complete(), check_data(), prepare() and make_service() in this order. A product outlives
+// The server calls flags(), complete(), prepare(), migrate() and make_service() in this order. A product outlives
 // its services. Owned by the program.
 
 #include <memory>
@@ -16,7 +16,13 @@
 #include "server/config/setting.h"
 #include "server/hosted_service.h"
 
+namespace quorate::migration {
+class Peers;
+}
+
 namespace quorate::server {
+
+class StoppedMember;
 
 class Product {
  public:
@@ -33,8 +39,15 @@ class Product {
   [[nodiscard]] virtual std::vector<Setting> own_settings() const { return {}; }
   /// For --check: reads the keys and other files that the product's service would read. Changes nothing, and may block.
   [[nodiscard]] virtual Status check_files(const ServerOptions& /*server*/) const { return {}; }
-  /// Fails if the product does not support the data in the directory. Changes nothing, and may block.
-  [[nodiscard]] virtual Status check_data(const ServerOptions& /*server*/) const { return {}; }
+  /// The peer URLs of `member` in the product's records; empty if there are none. The log has only recent changes.
+  [[nodiscard]] virtual std::string stored_peer_urls(const StoppedMember& /*stopped*/, NodeId /*member*/) const {
+    return {};
+  }
+  /// The product's part of a migration (old_data.h). Nothing has changed yet. It may replace the whole directory.
+  [[nodiscard]] virtual Status migrate(const ServerOptions& /*server*/, migration::Peers& /*peers*/,
+                                       EventLog& /*log*/) {
+    return {};
+  }
   /// Data that the original would serve with these settings, outside the data directory. Changes nothing, and may
   /// block.
   [[nodiscard]] virtual std::vector<cluster::OtherData> other_data(const ServerOptions& /*server*/) const { return {}; }

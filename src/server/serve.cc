@@ -119,23 +119,12 @@ Result<bool> run_node(Starter& starter) {
   return Daemon::finish(std::move(*daemon));
 }
 
-Status check_data(const Program& program, const ServerOptions& options) {
-  QUORATE_TRY(posix::DataDirectory::check_release(options.member.data_dir));
-  for (const Product* product : program.products) {
-    QUORATE_TRY(product->check_data(options));
-  }
-  return {};
-}
-
 int serve(const Program& program, const ServerOptions& options, EventLog& log) {
   report_crashes();
   posix::raise_descriptor_limit();
   // PID 1 ignores signals that have no handler. Install one now, so that SIGTERM can end a slow startup.
   if (::getpid() == 1) {
     std::signal(SIGTERM, [](int) { std::_Exit(0); });
-  }
-  if (const Status supported = check_data(program, options); !supported) {
-    return end_with(supported.error(), log);  // before a product changes the directory
   }
   Starter starter(options, program.products, log);
   Result<bool> goes_on = true;
@@ -159,7 +148,6 @@ Result<std::string> try_start(const Program& program, const ServerOptions& optio
   for (const Product* product : program.products) {
     QUORATE_TRY(product->check_files(options));
   }
-  QUORATE_TRY(check_data(program, options));
   return describe_start(options, program.products);
 }
 

@@ -8,12 +8,14 @@
 
 #include "base/text.h"
 #include "consensus/protocols/protocols.h"
+#include "migration/old_directory.h"
 #include "server/config/consensus_protocol.h"
 #include "server/members/join_as_learner.h"
 #include "server/members/local_facts.h"
 #include "server/members/other_data.h"
 #include "server/members/peer_queries.h"
 #include "server/members/server_file_bootstrap.h"
+#include "server/old_data.h"
 
 namespace quorate::server {
 namespace {
@@ -46,6 +48,9 @@ Result<LocalFacts> gather_with_products(const ServerOptions& options, std::span<
     Result<cluster::StartFacts> facts = gather_local_facts(member, **protocol);
     QUORATE_TRY(facts);
     local = {*protocol, std::move(*facts)};
+    if (migration::look(member.data_dir).value_or(std::nullopt)) {
+      local.facts.disk.state = cluster::DiskState::old;
+    }
   }
   for (const Product* product : products) {
     std::ranges::move(product->other_data(options), std::back_inserter(local.facts.disk.other_data));
@@ -134,7 +139,7 @@ Status Starter::carry_out(const cluster::StartPlan& plan) {
     case StartStep::check_order: return check_order();
     case StartStep::read_log: return read_log(plan.opening);
     case StartStep::wait: wait(plan); return {};
-    case StartStep::migrate: return gather();
+    case StartStep::migrate: QUORATE_TRY(migrate_old_data(options_, products_, log_)); return gather();
     case StartStep::repair:
       QUORATE_TRY(daemon_->set_records_aside(facts_.log->records.error()));
       facts_.has_repaired = true;

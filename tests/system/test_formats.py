@@ -1,18 +1,17 @@
-"""The stored data of every supported release opens. Older data directories are refused, but older backups restore.
+"""The stored data of a single member opens, with its backups. test_old_data.py has whole clusters of each format version.
 
 formats/RELEASE.tar.xz.base64 has a data directory with all four services, and a backup repository of it. That release wrote both:
 
     QUORATE_BINARY=PROGRAM PYTHONPATH=tests/harness python3 tests/system/test_formats.py make RELEASE
 
-Then add the release to RELEASES, or no test opens its data. When it is no longer supported, move it to UNSUPPORTED.
+Then add the release to RELEASES, or no test opens its data.
 
-formats/refused has data directories from before 0.5, named after the format of their identity file.
+formats/identity_N.tar.xz.base64 are data directories from before 0.1, whose identity files have format N.
 """
 
 import base64
 import io
 import pathlib
-import subprocess
 import sys
 import tarfile
 import tempfile
@@ -21,7 +20,7 @@ import pytest
 from kazoo.security import make_acl
 
 from etcd_client import Client
-from processes import wait_for
+from processes import Cluster, wait_for
 from ranges import RangeCluster, RawAndTxnNode
 from raw_client import RawClient, TxnClient
 from repository import Repository
@@ -30,8 +29,7 @@ from zookeeper_tree import Tree
 FOR_EVERY_PROTOCOL = False
 
 FORMATS = pathlib.Path(__file__).resolve().parent / "formats"
-RELEASES = ["0.6", "0.7"]
-UNSUPPORTED = ["0.5"]
+RELEASES = ["0.5", "0.6", "0.7"]
 ADVERTISED = "http://127.0.0.1:2380"  # part of the member's identity; never connected to
 PARTS = ("engine", "log")  # the first is written before a clean stop, and the second before a kill
 ACL = [make_acl("world", "anyone", read=True, create=True)]
@@ -98,7 +96,7 @@ def test_the_data_directory_of_a_release_opens(tmp_path, release):  # O-03, F-U2
         check_and_extend(cluster.start(), tree)
 
 
-@pytest.mark.parametrize("release", UNSUPPORTED + RELEASES)
+@pytest.mark.parametrize("release", RELEASES)
 def test_the_backup_of_a_release_is_restored(tmp_path, release):
     with RangeCluster(tmp_path / "cluster", 1, node_type=RawAndTxnNode) as cluster:
         tree = Tree(cluster)
@@ -106,23 +104,16 @@ def test_the_backup_of_a_release_is_restored(tmp_path, release):
         check_and_extend(cluster.start(), tree)
 
 
-def contents_of(directory):
-    return {path: path.is_file() and path.read_bytes() for path in directory.rglob("*")}
-
-
-def check_is_refused(node, reason):
-    before = contents_of(node.data_dir)
-    ended = subprocess.run(node.arguments(), capture_output=True, text=True, timeout=60)
-    assert ended.returncode == 1 and reason in ended.stderr, ended.stderr
-    assert contents_of(node.data_dir) == before
-
-
-@pytest.mark.parametrize("name, reason", [("refused/format_2", "is from a release before Quorate 0.6"),
-                                          ("refused/format_4", "is from a release before Quorate 0.6"),
-                                          ("0.5", "is still held at release 0.5, or was last used by it")])
-def test_an_older_data_directory_is_refused_and_left_untouched(tmp_path, name, reason):
-    with single_node(unpack(name, tmp_path)) as cluster:
-        check_is_refused(cluster.nodes[0], reason)
+@pytest.mark.parametrize("name", ["identity_1", "identity_2"])
+def test_a_data_directory_with_an_earlier_identity_file_opens(tmp_path, name):
+    with Cluster(tmp_path / "cluster", 1, data_dirs=[unpack(name, tmp_path) / "data"], consensus="") as cluster:
+        cluster.token, cluster.initial_cluster = "formats", lambda: f"n1={ADVERTISED}"
+        cluster.extra_flags = [f"--initial-advertise-peer-urls={ADVERTISED}"]
+        etcd = Client(cluster.start().nodes[0].endpoint)
+        found = {pair.key: (pair.value, pair.version, pair.lease) for pair in etcd.range(b"a", range_end=b"z").kvs}
+        written = {b"key%d" % (i % 7): (b"value%d" % i, i // 7 + 1, 0) for i in range(20) if i % 7 != 3}
+        assert found == written | {b"leased": (b"x", 1, 77)}
+        assert etcd.range(b"key0", revision=10).kvs[0].value == b"value7"
 
 
 def without_local_details(member):

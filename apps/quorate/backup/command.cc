@@ -5,6 +5,7 @@
 
 #include <sys/stat.h>
 
+#include "backup/old_backup.h"
 #include "backup/repository.h"
 #include "backup/services.h"
 #include "backup/stopped_state.h"
@@ -197,6 +198,10 @@ int run_on_repository(const std::string& command, Run run, Options& options) {
   std::setvbuf(stdout, nullptr, _IOLBF, 0);
   std::signal(SIGPIPE, SIG_IGN);  // scratch directories must be deleted
   range_cli::catch_interruptions();
+  if (run == restore_member && is_old_backup(options.repository)) {
+    const Status restored = restore_old_backup(options);
+    return restored ? 0 : print_error(command, restored.error().text);
+  }
   const Result<StorePointer> store =
       open_repository(options.repository, options.key_file, std::chrono::seconds(options.wait_s));
   if (!store) {

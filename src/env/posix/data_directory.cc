@@ -192,7 +192,8 @@ void take_added_lines(std::string_view& text, Identity& identity) {
   }
 }
 
-/// Parses the identity file; nullopt if it is damaged. If it has another format, only the result's version is set.
+/// Parses the identity file; nullopt if it is damaged. If it has a newer format, only the result's version is set.
+/// Format 1 lacks the origin, and formats before 4 lack the data directory id.
 std::optional<Identity> decode(std::string_view text) {
   const std::string_view whole = text;
   Identity identity;
@@ -201,7 +202,7 @@ std::optional<Identity> decode(std::string_view text) {
     return std::nullopt;
   }
   identity.version = *version;
-  if (identity.version != kDataDirectoryVersion) {
+  if (identity.version > kDataDirectoryVersion) {
     return identity;
   }
   const auto cluster = take_number(text, "cluster", 16);
@@ -211,12 +212,12 @@ std::optional<Identity> decode(std::string_view text) {
   if (text.starts_with("quorums ") && !take_quorums(text, sizes)) {
     return std::nullopt;
   }
-  if (!take_origin(text, identity.origin)) {
+  if (identity.version > 1 && !take_origin(text, identity.origin)) {
     return std::nullopt;
   }
   const bool is_restored = text.starts_with("restored ");
   const auto restored = is_restored ? take_number(text, "restored", 16) : std::optional<std::uint64_t>(0);
-  const auto data_dir_id = take_number(text, "birth", 16);
+  const auto data_dir_id = identity.version >= 4 ? take_number(text, "birth", 16) : std::optional<std::uint64_t>(0);
   const auto incarnation = take_number(text, "incarnation", 10);
   take_added_lines(text, identity);
   const std::string_view summed = whole.substr(0, whole.size() - text.size());
@@ -274,31 +275,12 @@ bool holds_data(const std::string& path, bool ignores_foreign) {
   return found;
 }
 
-std::unexpected<Error> unsupported_release(const std::string& path) {
-  const std::string oldest = kOldestRelease;
-  return fail(ErrorCode::invalid,
-              "data directory '" + path + "' is from a release before Quorate " + oldest + ", which is not supported",
-              "upgrade all members to " + oldest + " first, one release at a time: docs/operating/upgrades.md");
-}
-
-/// True if both copies in the file of known incarnations have format 1. Every start of a supported release writes
-/// format 2 (docs/internals/formats/known_incarnations.md). The identity file does not tell the releases 0.2 to 0.6
-/// apart.
-bool has_unsupported_incarnations(std::string_view file) {
-  constexpr std::string_view kHead("quorlife\1\0\0\0", 12);
-  constexpr std::size_t kSecondCopy = 16U << 10;
-  return file.size() > kSecondCopy && file.starts_with(kHead) && file.substr(kSecondCopy).starts_with(kHead);
-}
-
 Result<Identity> read_identity(std::string_view text, const std::string& path) {
   std::optional<Identity> found = decode(text);
   if (!found.has_value()) {
     return fail(ErrorCode::corrupt, "'" + path + "/identity' is damaged",
                 "restore the directory from a copy taken "
                 "while the node was stopped, or let the node rejoin as a new member");
-  }
-  if (found->version < kDataDirectoryVersion) {
-    return unsupported_release(path);
   }
   if (found->version > kDataDirectoryVersion) {
     return fail(ErrorCode::newer_format,
@@ -313,6 +295,14 @@ Result<Identity> read_identity(std::string_view text, const std::string& path) {
                 "use a newer binary");
   }
   return std::move(*found);
+}
+
+/// Returns a random id in place of 0.
+std::uint64_t or_random(std::uint64_t id) {
+  while (id == 0) {
+    id = SystemEntropy().next();
+  }
+  return id;
 }
 
 std::string describe(const DataIdentity& who) {
@@ -334,20 +324,7 @@ ClusterId DataIdentity::effective_cluster() const {
   return mixed.is_none() ? cluster : mixed;
 }
 
-Status DataDirectory::check_release(const std::string& path) {
-  const Descriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  const auto content_of = [&](const char* name) {
-    return read_small(directory.get(), name, path).value_or(std::nullopt).value_or("");
-  };
-  const std::optional<Identity> found = decode(content_of("identity"));
-  if (found && (found->version < kDataDirectoryVersion || has_unsupported_incarnations(content_of("met_lives")))) {
-    return unsupported_release(path);
-  }
-  return {};
-}
-
 Result<std::optional<StoredIdentity>> DataDirectory::look(const std::string& path) {
-  QUORATE_TRY(check_release(path));
   const Descriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!directory.is_open()) {
     return errno == ENOENT ? Result<std::optional<StoredIdentity>>(std::nullopt)
@@ -362,7 +339,8 @@ Result<std::optional<StoredIdentity>> DataDirectory::look(const std::string& pat
   }
   const Result<Identity> found = read_identity(**text, path);
   QUORATE_TRY(found);
-  return StoredIdentity{found->who, found->origin, found->data_dir_id, found->required_version};
+  return StoredIdentity{found->who, found->origin, found->data_dir_id, found->required_version,
+                        Incarnation(found->incarnation)};
 }
 
 /// True if kMarkerFolder is missing although the identity file's "+marker" line says that it was created. The line
@@ -396,7 +374,6 @@ Result<std::string> DataDirectory::process_using(const std::string& path) {
 Result<DataDirectory> DataDirectory::open(const std::string& path, const DataIdentity& identity,
                                           const DataOrigin& origin, const std::function<bool()>& is_unused,
                                           DataSharing sharing) {
-  QUORATE_TRY(check_release(path));
   DataDirectory directory;
   directory.sharing_ = sharing;
   directory.path_ = path;
@@ -404,14 +381,33 @@ Result<DataDirectory> DataDirectory::open(const std::string& path, const DataIde
   QUORATE_TRY(directory.lock());
   QUORATE_TRY(directory.check_identity(identity, origin, is_unused));
   directory.incarnation_ = directory.incarnation_.next();
-  while (directory.data_dir_id_ == 0) {
-    directory.data_dir_id_ = SystemEntropy().next();
-  }
+  directory.data_dir_id_ = or_random(directory.data_dir_id_);
   if (sharing.has_marker) {
     QUORATE_TRY(directory.make_marker());
   }
   QUORATE_TRY(directory.write_identity());
   return directory;
+}
+
+Status DataDirectory::upgrade(const std::string& path, const std::function<Status()>& convert,
+                              const DataOrigin& origin) {
+  DataDirectory directory;
+  directory.path_ = path;
+  QUORATE_TRY(directory.make_or_check());
+  QUORATE_TRY(directory.lock());
+  const Result<std::optional<std::string>> text = read_small(directory.directory_.get(), "identity", path);
+  QUORATE_TRY(text);
+  const Result<Identity> found = read_identity(text->value_or(""), path);
+  QUORATE_TRY(found);
+  QUORATE_TRY(convert());
+  directory.identity_ = found->who;
+  directory.origin_ = found->origin.members.empty() ? origin : found->origin;
+  directory.incarnation_ = Incarnation(found->incarnation);
+  directory.data_dir_id_ = or_random(found->data_dir_id);
+  directory.sharing_.has_marker = found->marked_at == found->incarnation;
+  directory.required_version_ = std::max(found->required_version, kOldestVersion);
+  directory.later_lines_ = found->later_lines;
+  return directory.write_identity();
 }
 
 Status DataDirectory::change_cluster(ClusterId cluster) {
@@ -524,6 +520,10 @@ Status DataDirectory::check_identity(const DataIdentity& wanted, const DataOrigi
   if (!found.has_value()) {
     return std::unexpected(found.error());
   }
+  if (found->required_version < kOldestVersion) {
+    return fail(ErrorCode::invalid, "data directory '" + path_ + "' is from an earlier release, and needs a migration",
+                "start its member once with this release: docs/operating/upgrades.md#older-releases");
+  }
   DataIdentity configured = wanted;
   configured.restored = found->who.restored;
   const bool is_replaced = found->who != configured && is_unused();
@@ -538,7 +538,7 @@ Status DataDirectory::check_identity(const DataIdentity& wanted, const DataOrigi
   origin_ = is_replaced || found->origin.members.empty() ? origin : found->origin;
   incarnation_ = Incarnation(found->incarnation);
   data_dir_id_ = found->data_dir_id;
-  required_version_ = std::max(found->required_version, kOldestVersion);
+  required_version_ = found->required_version;
   later_lines_ = found->later_lines;
   return {};
 }

@@ -69,6 +69,7 @@ struct StoredIdentity {
   DataOrigin origin;
   std::uint64_t data_dir_id = 0;  ///< see DataDirectory::data_dir_id()
   Version required_version = 0;   ///< see DataDirectory::require_version(); 0: none is recorded
+  Incarnation incarnation{};      ///< of the last start
 };
 
 /// etcd's tooling removes this folder to reset a member. Quorate keeps its data elsewhere, and uses the folder only as
@@ -87,12 +88,8 @@ struct DataSharing {
 
 class DataDirectory {
  public:
-  /// Fails with ErrorCode::invalid if the directory's format shows that an unsupported release used it last. Changes
-  /// nothing, and leaves all other errors to look() and open(), which include this check.
-  [[nodiscard]] static Status check_release(const std::string& path);
-
   /// Reads the identity; returns nullopt if the directory is new. Takes no lock and changes nothing. Errors as for
-  /// open().
+  /// open(), but it also reads a directory that needs a migration.
   [[nodiscard]] static Result<std::optional<StoredIdentity>> look(const std::string& path);
 
   /// True if the last start recorded kMarkerFolder in the identity file, and the folder has since been removed. Always
@@ -106,7 +103,7 @@ class DataDirectory {
   /// Creates the directory if it is missing (its parent must exist), locks it, and checks or writes its identity. Each
   /// error names the path and what to do:
   /// - busy: another process uses the directory; the text has its pid.
-  /// - invalid: it is a data directory of etcd, or of an unsupported release.
+  /// - invalid: it is a data directory of etcd, or needs a migration (src/migration).
   /// - foreign: it belongs to another member, cluster or protocol, or has other quorum sizes.
   /// - newer_format: a later version wrote it; the text names both versions.
   /// - corrupt: its identity is damaged, or missing although there is data.
@@ -117,6 +114,12 @@ class DataDirectory {
   [[nodiscard]] static Result<DataDirectory> open(
       const std::string& path, const DataIdentity& identity, const DataOrigin& origin,
       const std::function<bool()>& is_unused = [] { return false; }, DataSharing sharing = {});
+
+  /// The frame of a migration: locks an existing directory, and calls `convert`. If that succeeds, it rewrites the
+  /// identity in the current format, with kOldestVersion as the required version. This does not count as a start.
+  /// `origin` is stored if the identity has none.
+  [[nodiscard]] static Status upgrade(const std::string& path, const std::function<Status()>& convert,
+                                      const DataOrigin& origin = {});
 
   /// Durably changes the cluster id that cluster() returns. The former peers reject this member from then on.
   [[nodiscard]] Status change_cluster(ClusterId cluster);

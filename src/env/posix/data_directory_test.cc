@@ -187,26 +187,24 @@ TEST_F(DataDirectoryTest, KnowsTheWeightsOfTheFirstVoters) {
   EXPECT_EQ((*DataDirectory::look(path_))->origin.weights, bootstrapped.weights);
 }
 
-TEST_F(DataDirectoryTest, AnEarlierFormatIsRefusedBeforeAnyWrite) {
+TEST_F(DataDirectoryTest, AnEarlierFormatIsReadButOpensOnlyAfterItsUpgrade) {
   ::mkdir(path_.c_str(), 0700);
-  std::ofstream(path_ + "/identity") << "quorate-data 3\nanything\n";
-  expect_refusal(ErrorCode::invalid, "before Quorate 0.6", me_);
-  EXPECT_FALSE(DataDirectory::look(path_).has_value());
-  EXPECT_FALSE(std::filesystem::exists(path_ + "/lock"));
-}
+  std::ofstream(path_ + "/identity")
+      << "quorate-data 1\ncluster abcd\nmember 8e9e05c52164694d\nprotocol raft\nincarnation 12\n"
+         "checksum 3e6a9cb41e886b16\n";
+  EXPECT_EQ(DataDirectory::look(path_).value().value().who, me_);
+  expect_refusal(ErrorCode::invalid, "needs a migration", me_);
 
-TEST_F(DataDirectoryTest, TheKnownIncarnationsRevealAnUnsupportedRelease) {
-  const auto copy_of = [](char format) {
-    return std::string("quorlife") + format + std::string((16U << 10) - 9, '\0');
-  };
-  ASSERT_TRUE(DataDirectory::open(path_, me_, origin_).has_value());
-  std::ofstream(std::filesystem::path(path_) / "met_lives") << copy_of(1) << copy_of(1);
-  expect_refusal(ErrorCode::invalid, "before Quorate 0.6", me_);
-  EXPECT_FALSE(DataDirectory::look(path_).has_value());
-  std::ofstream(std::filesystem::path(path_) / "met_lives") << copy_of(1) << copy_of(2);
+  EXPECT_FALSE(DataDirectory::upgrade(path_, []() -> Status { return fail(ErrorCode::io, "interrupted"); }));
+  EXPECT_EQ(DataDirectory::look(path_).value().value().required_version, 0U);
+
+  ASSERT_TRUE(DataDirectory::upgrade(path_, [] { return Status(); }));
   const auto opened = DataDirectory::open(path_, me_, origin_);
-  ASSERT_TRUE(opened.has_value()) << "one copy may be damaged";
-  EXPECT_EQ(opened->incarnation(), Incarnation(2));
+  ASSERT_TRUE(opened.has_value());
+  EXPECT_EQ(opened->incarnation(), Incarnation(13));
+  EXPECT_EQ(opened->origin().members, origin_.members);
+  EXPECT_NE(opened->data_dir_id(), 0U);
+  EXPECT_EQ(DataDirectory::upgrade(path_, [] { return Status(); }).error().code, ErrorCode::busy);
 }
 
 TEST_F(DataDirectoryTest, LinesOfALaterVersionAreKeptOrNamed) {

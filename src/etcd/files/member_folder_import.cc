@@ -25,7 +25,6 @@ namespace fs = std::filesystem;
 
 // The new member is staged in a folder whose name indicates the next step.
 constexpr const char* kUnfinishedFolder = "restore.built.restoring";  // still being written by create_member()
-constexpr const char* kBuiltFolder = "restore.built";                 // complete; the old data is being set aside
 constexpr const char* kMovingFolder = "restore.moving";               // the new data is being moved into place
 
 // The subfolder of etcd's data directory that a refusal suggests for `quorate import etcd`.
@@ -348,7 +347,9 @@ class RestoredFolder {
     // Move the `identity` file last, so that after a crash an older Quorate version does not start on incomplete data.
     std::ranges::stable_partition(*names, [](const std::string& name) { return name != "identity"; });
     QUORATE_TRY(move_entries(folder, *names, data_));
-    log_takeover();
+    if (path_exists(data_ / "member" / aside_)) {
+      log_takeover();
+    }
     discard(kMovingFolder);
     return server::sync_directory(data_);
   }

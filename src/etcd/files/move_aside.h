@@ -18,6 +18,8 @@ namespace quorate::etcd {
 
 /// A subfolder of --wal-dir that holds the restored member's new log.
 inline constexpr const char* kNewLogFolder = "restore.log";
+/// A complete new member in the data directory. take_over_restored_folder() puts it in place of the old data.
+inline constexpr const char* kBuiltFolder = "restore.built";
 inline constexpr std::string_view kAsidePrefix = "before-restore-";
 
 /// The node's services other than etcd's API. etcd's tools back up and restore only the key-value store, not the data

@@ -6,7 +6,7 @@
 #include "env/posix/loop.h"
 #include "etcd/files/member_folder_import.h"
 #include "etcd/files/member_folder_removal.h"
-#include "etcd/files/unsupported_hold.h"
+#include "etcd/files/old_data.h"
 #include "etcd/hosting/jwt.h"
 #include "etcd/hosting/log_retention_limit.h"
 #include "etcd/hosting/service.h"
@@ -48,8 +48,13 @@ class EtcdProduct final : public server::Product {
     return gates.empty() ? std::vector<std::string>() : std::vector{"--feature-gates: " + gates};
   }
 
-  [[nodiscard]] Status check_data(const server::ServerOptions& server) const override {
-    return check_no_unsupported_hold(server.member.data_dir);
+  [[nodiscard]] std::string stored_peer_urls(const server::StoppedMember& stopped, NodeId member) const override {
+    return read_peer_urls(stopped, member);
+  }
+
+  [[nodiscard]] Status migrate(const server::ServerOptions& server, migration::Peers& peers,
+                               server::EventLog& log) override {
+    return merge_multiple_stores(server.member, peers, log);
   }
 
   [[nodiscard]] Status prepare(const server::ServerOptions& server, std::span<server::Product* const> all,

@@ -13,6 +13,7 @@
 #include "env/posix/files.h"
 #include "library/service/member/backup_restorer.h"
 #include "library/service/member_options.h"
+#include "migration/old_directory.h"
 
 namespace quorate::library {
 namespace {
@@ -81,7 +82,8 @@ Result<std::optional<cluster::ClusterIdentity>> stored_identity(const v1::Option
   if (!*stored) {
     return std::nullopt;
   }
-  const auto& [who, origin, data_dir_id, required_version] = **stored;
+  const posix::DataIdentity& who = (*stored)->who;
+  const DataOrigin& origin = (*stored)->origin;
   cluster::ClusterIdentity identity{
       .cluster = who.cluster, .self = who.member, .bootstrapped = origin.kind == DataOrigin::Kind::bootstrapped};
   for (const DataOrigin::Member& member : origin.members) {
@@ -104,6 +106,7 @@ Result<std::optional<cluster::ClusterIdentity>> stored_identity(const v1::Option
 }
 
 Result<DataDirectory> open_directory(const v1::Options& options, const cluster::ClusterIdentity& identity) {
+  QUORATE_TRY(migration::migrate(options.directory));
   Result<DataDirectory> directory = open_as(options, identity, cores_of(options).protocol, 0);
   if (std::error_code ignored; directory) {
     std::filesystem::remove_all(options.directory / kTemporaryCopy, ignored);

@@ -18,7 +18,7 @@ namespace quorate::library {
 /// directory belongs to another member or was created with another protocol.
 [[nodiscard]] Result<std::optional<cluster::ClusterIdentity>> stored_identity(const v1::Options& options);
 
-/// Creates the directory if it is missing, locks it, and increments the incarnation.
+/// Creates the directory if it is missing, or migrates it if it is old. Then locks it, and counts the start.
 [[nodiscard]] Result<posix::DataDirectory> open_directory(const v1::Options& options,
                                                           const cluster::ClusterIdentity& identity);
 

@@ -10,6 +10,7 @@
 #include "library/runtime/data_directory.h"
 #include "library/runtime/group_handle.h"
 #include "library/runtime/metrics.h"
+#include "library/runtime/old_data.h"
 #include "library/service/member/joiner.h"
 #include "library/service/state_machine_exceptions.h"
 
@@ -258,6 +259,7 @@ v1::Result<cluster::ClusterIdentity> Runtime::find_identity() {
 
 Status Runtime::start_member(cluster::ClusterIdentity identity) {
   Components& components = *components_;
+  QUORATE_TRY(check_peers_before_migration(options_, identity));
   Result<posix::DataDirectory> directory = open_directory(options_, identity);
   QUORATE_TRY(directory);
   components.directory = std::move(*directory);

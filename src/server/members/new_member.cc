@@ -127,12 +127,19 @@ class NewDirectory final : wal::LogEvents {
           group.voters.empty() ? identity.first_membership() : consensus::Membership{.voters = group.voters};
       membership.weights = group.weights;
       last_group_ = group.group;
-      last_write_ = WriteSeq(group.later.size() + 1);
-      (*log)->append(
-          group.group, WriteSeq(1),
-          group::restored_log(membership, group.protocol->cores.state_after_snapshot(group::kRestoredEntry)));
+      last_write_ = WriteSeq();
+      const auto append = [&](std::vector<wal::LogOp> ops) {
+        last_write_ = last_write_.next();
+        (*log)->append(group.group, last_write_, std::move(ops));
+      };
+      if (group.kept_log.empty()) {
+        append(group::restored_log(membership, group.protocol->cores.state_after_snapshot(group::kRestoredEntry)));
+      }
+      for (const wal::LogOp& op : group.kept_log) {
+        append({op});
+      }
       for (std::size_t i = 0; i < group.later.size(); ++i) {
-        (*log)->append(group.group, WriteSeq(i + 2), {group::restored_command(i + 1, group.later[i])});
+        append({group::restored_command(i + 1, group.later[i])});
       }
       loop_->run();
       if (!outcome_) {

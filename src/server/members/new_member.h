@@ -21,6 +21,7 @@
 #include "group/state_machine/record_sink.h"
 #include "server/config/options.h"
 #include "server/members/identity.h"
+#include "wal/log.h"
 
 namespace quorate::server {
 
@@ -43,6 +44,8 @@ struct NewGroup {
   std::vector<Buffer> later{};
   std::vector<quorum::VoterWeight> weights{};  ///< the weights of the group's voters; empty: majority quorums
   std::vector<NodeId> voters{};                ///< empty: the group has the members of the cluster
+  /// If set, the group continues with this log instead of starting anew. `write_records` must then match it.
+  std::vector<wal::LogOp> kept_log{};
 };
 
 /// Prepares to create a member. Fails with ErrorCode::already_exists if the directory is not empty. `options` must

@@ -1,4 +1,4 @@
-"""Each service's data opens with a newer program, both from the storage engine and from the log. Only a hold at an unsupported release is refused.
+"""Each service's data opens with a newer program, both from the storage engine and from the log.
 
     stored_data.py OLD NEW
 """
@@ -15,9 +15,8 @@ import tikv_client  # noqa: E402
 from kazoo.security import make_acl  # noqa: E402
 
 from etcd_client import Client  # noqa: E402
-from processes import FREQUENT_COMPARISONS, Cluster, wait_for  # noqa: E402
+from processes import FREQUENT_COMPARISONS, wait_for  # noqa: E402
 from ranges import RangeCluster, RawAndTxnNode  # noqa: E402
-from test_formats import UNSUPPORTED, check_and_extend, check_is_refused, single_node, unpack  # noqa: E402
 from zookeeper_tree import Tree  # noqa: E402
 
 KEY_SPACES = ("raw", "txn")
@@ -67,48 +66,7 @@ def contents(cluster, tree, count):
     return [etcd.range(key).kvs[0] for key in keys], znodes
 
 
-def open_the_formats_of_an_unsupported_release(old, new):
-    with tempfile.TemporaryDirectory() as directory, single_node(unpack(UNSUPPORTED[-1], pathlib.Path(directory))) as cluster:
-        tree = Tree(cluster)
-        cluster.nodes[0].binary = old
-        cluster.start().kill_all()
-        cluster.nodes[0].binary = new
-        cluster.start()
-        check_and_extend(cluster, tree)
-    print(f"the data of {UNSUPPORTED[-1]} opened, after one start of the old program")
-
-
-def release_an_unsupported_hold(old, new):
-    with tempfile.TemporaryDirectory() as directory, Cluster(directory, binary=old) as cluster:
-        cluster.environment = {"ETCD_MAX_CLUSTER_VERSION": UNSUPPORTED[-1]}
-        cluster.start()
-        away, *others = cluster.nodes
-        Client(away.endpoint).put(b"key", b"value")
-        for end in (away.kill, away.stop):  # the hold is only in the log, and then in the storage engine
-            end()
-            away.binary = new
-            check_is_refused(away, "release the hold first")
-            away.binary = old
-            cluster.start()
-
-        cluster.environment = {}
-        assert away.stop() == 0
-        cluster.start()
-        away.kill()  # only its log knows that it has released the hold, and it misses the rise of the version
-        for node in others:
-            assert node.stop() == 0
-        for node in others:
-            node.start()
-        wait_for(lambda: all(node.cluster_version() == node.metric("quorate_version") for node in others), 60, "the old program's version")
-        away.binary = new
-        cluster.start()
-        assert Client(away.endpoint).range(b"key").kvs[0].value == b"value"
-    print("a hold at an unsupported release was refused until it was released")
-
-
 def main(old, new):
-    open_the_formats_of_an_unsupported_release(old, new)
-    release_an_unsupported_hold(old, new)
     with (tempfile.TemporaryDirectory() as directory,
           RangeCluster(directory, node_type=RawAndTxnNode, binary=old, environment=FREQUENT_COMPARISONS) as cluster):
         tree = Tree(cluster)
