@@ -109,7 +109,7 @@ def test_users_passwords_and_logins_as_editors_save_them(run, tmp_path):
             users.write_bytes(save("app readwrite /app/\n# others\napp\tWrite \"/a b/\"  # quoted\n'app' write '/c/'\n"))
             for name in ("root", "app"):
                 (passwords / name).write_bytes(save(f"{name} é\n"))
-            run("user", "apply", users, "--passwords", passwords, at)
+            run("user", "apply", users, "--passwords", passwords, at, "--zookeeper-login-file", logins)
             login(cluster.endpoints, "root", "root é").put(b"any", b"")
             app = login(cluster.endpoints, "app", "app é")
             for prefix in (b"/app/", b"/a b/", b"/c/"):

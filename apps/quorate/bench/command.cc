@@ -210,14 +210,14 @@ Status measure(const BenchOptions& options, const std::vector<client::Endpoint>&
 int run_benchmark(const BenchOptions& options) {
   if (const std::string problem = protocols::validate_name(options.consensus);
       !options.consensus.empty() && !problem.empty()) {
-    std::cerr << "quorate bench: --consensus " << options.consensus << ": " << problem << '\n';
+    print_error("quorate bench", "--consensus " + options.consensus + ": " + problem);
     return 2;
   }
   std::vector<client::Endpoint> endpoints;
   for (const std::string& text : options.endpoints) {
     const Result<client::Endpoint> endpoint = client::Endpoint::parse(text, options.security);
     if (!endpoint) {
-      std::cerr << "quorate bench: " << endpoint.error().text << '\n';
+      print_error("quorate bench", endpoint.error().text);
       return 2;
     }
     endpoints.push_back(*endpoint);
@@ -230,7 +230,7 @@ int run_benchmark(const BenchOptions& options) {
   }
   done = done ? measure(options, endpoints) : done;
   if (!done) {
-    std::cerr << "quorate bench: " << done.error().text << '\n';
+    print_error("quorate bench", done.error().text);
     return 1;
   }
   return 0;
