@@ -2,6 +2,7 @@
 
 #include "server/logging/log_outputs.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <regex>
