@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "base/quoting.h"
 #include "base/text.h"
 #include "cluster/discovery/forcing_order.h"
 #include "codec/field_list.h"
@@ -58,7 +59,7 @@ std::string advice_to_continue(const MemberOptions& member, const ClusterIdentit
   const std::string guide = ": docs/operating/one-history.md#if-no-leader-is-elected";
   if (!identity.quorum_sizes.are_majorities()) {
     return "stop all members, back up " + member.name + " with `quorate backup create DIR --data-dir " +
-           member.data_dir + "`, and restore that" + guide;
+           shell_word(member.data_dir) + " --accept lost-writes`, and restore that" + guide;
   }
   if (member.members_file.empty()) {
     return "stop all members, keep their directories, and start " + member.name + " with --force-new-cluster" + guide;
