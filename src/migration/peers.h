@@ -30,7 +30,7 @@ struct KnownCluster {
   ClusterId id;
   NodeId self;
   std::vector<NodeId> voters{};
-  /// The peer URLs of the other members. A node may have several entries. Those from the settings have no node id.
+  /// The peer URLs of the other members. A node may have several entries. Entries from the settings have no node id.
   std::vector<consensus::MemberUrls> urls{};
 };
 

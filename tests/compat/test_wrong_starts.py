@@ -265,13 +265,14 @@ def test_all_members_return_at_new_addresses(tmp_path, change):
         ports = [node.peer_port for node in cluster.nodes]
         if has_tls:
             move_hosts(cluster, authority, 2)
-        for node, port in zip(cluster.nodes, ports[1:] + ports[:1] if change == "each other's ports" else free_ports(3)):
+        new_ports = ports[1:] + ports[:1] if change == "each other's ports" else free_ports(3)
+        for node, port in zip(cluster.nodes, new_ports, strict=True):
             node.peer_port = port
             node.name = f"m{node.number}" if change == "names too" else node.name
         flags = [node.extra_flags for node in cluster.nodes]
 
         def restart_with(*more):
-            for node, own in zip(cluster.nodes, flags):
+            for node, own in zip(cluster.nodes, flags, strict=True):
                 node.stop()
                 node.extra_flags = [*own, *more]
 

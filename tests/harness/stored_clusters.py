@@ -120,7 +120,8 @@ def read_store(client: Client, has_users: bool) -> Contents:
     is_compacted = revision > 10**9
     return {"keys": latest, "revision": revision, "keys before": {} if is_compacted else pairs(revision - 1),
             "leases": {one.ID: lease(one.ID) for one in call(client, "Lease", "LeaseLeases").leases},
-            "users": {name: list(call(client, "Auth", "UserGet", name=name).roles) for name in call(client, "Auth", "UserList").users} if has_users else {},
+            "users": {name: list(call(client, "Auth", "UserGet", name=name).roles)
+                      for name in call(client, "Auth", "UserList").users} if has_users else {},
             "roles": {name: permissions(name) for name in call(client, "Auth", "RoleList").roles} if has_users else {}}
 
 

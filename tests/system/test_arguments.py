@@ -151,7 +151,8 @@ def test_names_and_labels_stay_text(run, tmp_path):
             run("range", "split", "--file", tmp_path / "keys", at)
         assert [one["start"] for one in cluster.ranges()] == ["", "#b", "a"]
 
-        start, promote = re.search(r"\n  (quorate serve.*)\nOnce.*: (quorate member.*)", run("member", "add", name, "http://127.0.0.1:1", at), re.S).groups()
+        advice = run("member", "add", name, "http://127.0.0.1:1", at)
+        start, promote = re.search(r"\n  (quorate serve.*)\nOnce.*: (quorate member.*)", advice, re.S).groups()
     script = f'quorate() {{ printf "%s\\n" "$@"; }}\n{start}\n{promote}'
     words = subprocess.run(["sh", "-c", script], cwd=tmp_path / "work", capture_output=True, text=True, check=True).stdout.splitlines()
     assert f"--name={name}" in words and words[-1] == name and not (tmp_path / "work" / "x").exists()

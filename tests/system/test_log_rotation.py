@@ -49,7 +49,7 @@ def test_lines_follow_the_path(tmp_path, flags):
             for path in (audit, server):
                 compress(path, path.with_suffix(".1"))
             node.process.send_signal(number)
-            wait_for(lambda: number.name in whole_lines(server), 60, f"{number.name} is logged")
+            wait_for(lambda name=number.name: name in whole_lines(server), 60, f"{number.name} is logged")
             assert audit.stat().st_mode & 0o777 == 0o600
         assert 'quorate_audit_dropped_records_total{reason="write_failed"} 0' in node.get("/metrics", 60)[1]
         server.unlink()
@@ -66,7 +66,7 @@ def test_no_signal_ends_a_node_that_waits_to_join_or_starts(tmp_path):
         wait_for(lambda: "cannot join yet" in joiner.log(), 60, "the node waits")
         for number in SIGNALS:
             joiner.process.send_signal(number)
-            wait_for(lambda: number.name in joiner.log(), 60, f"{number.name} is logged")
+            wait_for(lambda name=number.name: name in joiner.log(), 60, f"{number.name} is logged")
         first.start()
 
         def is_ready_after_signals():

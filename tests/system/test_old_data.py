@@ -1,4 +1,4 @@
-"""What each format version wrote opens, and clients read from it what they read from the old binary (stored_clusters.py)."""
+"""The data of each format version opens, and clients read the same values as from the old binary (stored_clusters.py)."""
 
 import contextlib
 import os

@@ -14,7 +14,7 @@
 
 namespace quorate::cluster {
 
-/// What a member without data asks its peers in a members query.
+/// The question that a member without data puts to its peers in a members query.
 [[nodiscard]] std::string question_of_new_member(const StartSettings& settings);
 /// None unless `question` is a founder's question whether a member has run at its address.
 [[nodiscard]] std::optional<group::JoinResponse> respond_to_founder(std::string_view question,

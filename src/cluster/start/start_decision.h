@@ -8,7 +8,7 @@
 // Invariants:
 //   1. A cluster is founded only by a member that has no data, has never joined one, and has found no data elsewhere.
 //   2. A member leaves its cluster, or changes the members' addresses, only if an operator forces that.
-//   3. The members in the log decide. Those of the first start can only excuse settings that have not changed since.
+//   3. The members in the log decide. The first members can only excuse settings that have not changed since.
 // docs/reference/start.md has the table of outcomes. A pure function.
 
 #include <cstdint>

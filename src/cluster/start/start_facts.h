@@ -1,6 +1,6 @@
 #pragma once
-// What a process knows when it decides how its member starts (start_decision.h): its settings, what is on its disk,
-// and what its peers say. The server, the library and the simulator gather these facts. Values.
+// The facts from which start_decision.h decides how a member starts: its settings, the state of its disk, and the
+// responses of its peers. The server, the library and the simulator gather them. Values.
 
 #include <cstdint>
 #include <functional>
@@ -39,7 +39,7 @@ struct StartSettings {
   /// Checks the quorum sizes of an existing cluster. `whose` begins the message. May be empty.
   std::function<Status(quorum::PhaseSizes sizes, const std::string& whose)> check_sizes{};
 
-  // What an operator forces. These flags are false once they have been used.
+  // The orders of an operator. These flags are false once they have been used.
   bool forces_new_cluster = false;
   bool forces_peer_urls = false;
   bool has_forcing_order = false;  ///< see discovery/forcing_order.h
@@ -90,7 +90,7 @@ struct CurrentMembers {
   [[nodiscard]] std::vector<consensus::MemberUrls> urls() const;
 };
 
-/// What a node has found while it opened its log and its records.
+/// The findings of a node that has opened its log and its records.
 struct LogFacts {
   ClusterId cluster{};  ///< the id that its peers see. A restore or a recovery has made it differ from the first one
   CurrentMembers current{};

@@ -27,7 +27,7 @@ namespace quorate::etcd {
 
 class MergedStores {
  public:
-  /// What an operator must know about the result.
+  /// The facts about the result that an operator must know.
   struct Changes {
     std::uint64_t renamed_keys = 0;
     std::uint64_t renumbered_leases = 0;

@@ -36,7 +36,7 @@ constexpr std::string_view kOfferQuestion = "?stores";
 constexpr std::string_view kPageQuestion = "?store ";  // followed by the store's number, a space and an offset
 constexpr std::size_t kStorePageBytes = peer::MembersQuery::kMaxResponseBytes / 2;
 
-/// What a member tells the others about its stores.
+/// A member's report to the others about its stores.
 struct StoreOffer {
   ClusterId built;                    ///< the cluster whose first state it has built, if any
   std::map<GroupId, EntryId> last{};  ///< the end of each store's log

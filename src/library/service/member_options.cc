@@ -240,7 +240,6 @@ MemberConfig member_config(const v1::Options& options, cluster::ClusterIdentity 
   node.host.leader_priority = options.leader_priority;
   node.host.disk_reserve_bytes = options.disk_reserve_bytes;
   node.service.max_cluster_version = version_of_release(options.max_cluster_version).value_or(0);
-  node.host.mesh.cluster_version = 1;  // the library did not exist before version 1
   node.host.mesh.listen_addresses = {options.listen.empty() ? own_member(options).address : options.listen};
   set_times(options, node);
   set_sizes(options, node);

@@ -20,7 +20,7 @@ class LastMembers {
   /// Reads the file. It is ignored if it is unreadable, or was written for another posix::DataDirectory::data_dir_id().
   LastMembers(const std::string& data_dir, std::uint64_t data_dir_id);
 
-  /// What the file had at first.
+  /// The members that the file had when it was read.
   [[nodiscard]] const std::optional<cluster::CurrentMembers>& found() const { return found_; }
   /// Writes the file on another thread, unless it is up to date or still being written. Call it regularly: it then
   /// repeats a write that has failed.
