@@ -381,7 +381,7 @@ def parse():
 
 def main():
     options, results = parse(), {}
-    print_heading("ranges", "dragonboat v4, etcd 3.7.3")
+    print_heading("ranges", "dragonboat v4, etcd 3.7.5")
     for name in options.row or [name for name in ROWS if name not in ONLY_WHEN_NAMED]:
         print(f"{name}: {ROWS[name].__doc__}", flush=True)
         with tempfile.TemporaryDirectory(prefix="quorate-bench-", dir=os.environ.get("QUORATE_BENCH_DIR")) as directory:

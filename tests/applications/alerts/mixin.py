@@ -9,7 +9,7 @@ import pathlib
 import re
 import subprocess
 
-MODULE = "go.etcd.io/etcd/v3@v3.7.3"
+MODULE = "go.etcd.io/etcd/v3@v3.7.5"
 #: So many times faster than in production pass the times in rules: `for`, and the ranges of expressions.
 SPEED = 20
 SECONDS = {"s": 1, "m": 60, "h": 3600}

@@ -9,7 +9,7 @@ import subprocess
 
 VERSION = "1.34.3"  # the newest on conda-forge
 SOURCE_VERSION = "1.37.3"  # the newest published module
-ETCD_VERSION = "3.7.3"  # of bench/peers/go.mod
+ETCD_VERSION = "3.7.5"  # of bench/peers/go.mod
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 BUILD = ROOT / "build" / "kubernetes"
 # provide_kubernetes in ./dev fetches these three.
@@ -40,7 +40,7 @@ def kubernetes(from_source):
 def go(*words, directory, **environment):
     """Runs Go and returns what it prints."""
     if shutil.which("go") is None:
-        raise FileNotFoundError("no Go on this machine, and Debian's is too old. Install Go 1.26 from https://go.dev/dl, "
+        raise FileNotFoundError("no Go on this machine, and Debian's is too old. Install Go 1.27 from https://go.dev/dl, "
                                 "or install micromamba and add --peer none")
     return subprocess.run(["nice", "go", *words], cwd=directory, check=True, stdout=subprocess.PIPE, text=True,
                           env={**os.environ, **environment}).stdout

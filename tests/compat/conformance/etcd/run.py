@@ -17,7 +17,7 @@ sys.path.insert(0, str(HERE.parent))
 
 from exceptions import Exceptions  # noqa: E402
 
-ETCD = "etcd 3.7.3"
+ETCD = "etcd 3.7.5"
 
 
 def parse(arguments):

@@ -1,6 +1,6 @@
 module quorate/tests/conformance/zookeeper
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/go-zookeeper/zk
 

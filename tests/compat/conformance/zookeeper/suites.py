@@ -14,7 +14,7 @@ import xml.etree.ElementTree
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[3]
 BUILD = ROOT / "build" / "conformance" / "zookeeper"
-VERSION = "3.9.5"  # of the ZooKeeper that bench/peers/zookeeper/pom.xml names
+VERSION = "3.9.6"  # of the ZooKeeper that bench/peers/zookeeper/pom.xml names
 
 
 class System:

@@ -1,6 +1,6 @@
 module quorate/tests/compat/tikv/oldest_go
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/pingcap/log v1.1.1-0.20221015072633-39906604fb81

@@ -1,6 +1,6 @@
 module quorate/tests/ycsb
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/magiconair/properties v1.8.0
