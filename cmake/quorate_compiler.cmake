@@ -3,6 +3,7 @@
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF) # there are none, and the scan reads each source once more
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 # No flag depends on QUORATE_TESTS, so `./dev up` and `./dev test` share their objects.
@@ -52,18 +53,18 @@ set(QUORATE_WARNINGS
   -Wimplicit-fallthrough -Wextra-semi -Wundef -Wvla -Wformat=2 -Wdouble-promotion
   -Wno-missing-field-initializers) # designated initialisers leave out what keeps its default
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # gcc 12 reports these in its own <string>, <optional> and <expected> at -O2 (its PR 105651,
-  # 80635, 105329); clang's analysis and the sanitizers look for the same faults.
-  list(APPEND QUORATE_WARNINGS -Wsuggest-override -Wduplicated-cond -Wlogical-op
-    -Wno-restrict -Wno-maybe-uninitialized -Wno-stringop-overflow -Wno-stringop-overread
-    -Wno-array-bounds -Wno-free-nonheap-object -Wno-dangling-pointer)
+  list(APPEND QUORATE_WARNINGS -Wsuggest-override -Wduplicated-cond -Wlogical-op)
+  # At -O2 gcc reports these in its own <string>, <optional> and <expected> (its PR 80635). clang's analysis and the sanitizers look
+  # for the same faults.
+  list(APPEND QUORATE_WARNINGS -Wno-maybe-uninitialized -Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds
+    -Wno-free-nonheap-object -Wno-dangling-pointer)
 else()
   # Deprecations are gcc's to report: clang-tidy takes libstdc++ 12's get_temporary_buffer for ours.
   list(APPEND QUORATE_WARNINGS -Wno-deprecated-declarations -Wsuggest-override -Wthread-safety -Wshadow-field-in-constructor-modified)
 endif()
 
-# Warnings are errors with Debian 12's compiler, which CI uses. A newer one has new warnings, and must still build the program.
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_EQUAL 12.2.0 AND NOT QUORATE_SANITIZE)
+# Warnings are errors with the compiler that CI uses. A newer one has new warnings, and must still build the program.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 17 AND NOT QUORATE_SANITIZE)
   list(APPEND QUORATE_WARNINGS -Werror)
 endif()
 
@@ -94,7 +95,7 @@ if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "wasm32")
   add_link_options(-Wl,-z,relro,-z,now -Wl,-z,noexecstack -Wl,--as-needed)
 
   find_program(QUORATE_MOLD mold)
-  find_program(QUORATE_LLD NAMES ld.lld-19 ld.lld)
+  find_program(QUORATE_LLD NAMES ld.lld-22 ld.lld)
   if(QUORATE_MOLD AND NOT CMAKE_CROSSCOMPILING)
     # By default mold returns while a child still has the program open, and running it then fails with "Text file busy".
     add_link_options(-fuse-ld=mold LINKER:--no-fork)

@@ -48,6 +48,9 @@ set_target_properties(libquorate_c PROPERTIES OUTPUT_NAME quorate_c EXPORT_NAME 
 target_include_directories(libquorate_c INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>)
 target_link_libraries(libquorate_c PRIVATE libquorate)
 target_link_options(libquorate_c PRIVATE LINKER:--version-script=${exports})
+if(NOT QUORATE_LIBRARY_ONLY)
+  target_link_options(libquorate_c PRIVATE -static-libstdc++) # the packaged library must load on Debian 12, whose libstdc++ is older
+endif()
 
 if(NOT PROJECT_IS_TOP_LEVEL)
   set_target_properties(libquorate libquorate_simulate libquorate_c PROPERTIES EXCLUDE_FROM_ALL ON) # built if something links them

@@ -4,6 +4,7 @@
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF) # there are none, and the scan reads each source once more
 set(CMAKE_POSITION_INDEPENDENT_CODE ON) # the user may link the library into a shared object
 add_compile_options(-fno-semantic-interposition)
 add_compile_options($<$<CONFIG:>:-O2>) # CMake's default is no build type, and so no optimisation

@@ -52,6 +52,11 @@ def debian_component(package, sysroot):
     return Component(package, version, url, [pathlib.Path(f"{sysroot}/usr/share/doc/{package}/copyright")])
 
 
+def gcc_component(version: str) -> Component:
+    """libstdc++ and libgcc. Debian's file has their license, which is the same in every version."""
+    return Component("gcc", version, f"pkg:generic/gcc@{version}", [pathlib.Path("/usr/share/doc/libstdc++6/copyright")])
+
+
 def go_component(name, version, folder):
     licenses = [path for path in pathlib.Path(folder).iterdir() if path.name.startswith(("LICENSE", "NOTICE", "PATENTS"))]
     return Component(name, version, f"pkg:golang/{name}@{urllib.parse.quote(version)}", licenses)
@@ -73,11 +78,14 @@ def main():
     parser.add_argument("version")
     parser.add_argument("files", nargs="+", help="each stands for the Debian package that has it")
     parser.add_argument("--sysroot", default="", help="where those packages are unpacked")
+    parser.add_argument("--gcc", metavar="VERSION", help="also describes the runtime libraries of this GCC")
     parser.add_argument("--go-tools", metavar="MODULE", help="also describes the tools of the Go module in this folder")
     parser.add_argument("--licenses", type=pathlib.Path, help="gets a folder for each component")
     options = parser.parse_args()
 
     components = [debian_component(package, options.sysroot) for package in sorted({package_of(path) for path in options.files})]
+    if options.gcc:
+        components.append(gcc_component(options.gcc))
     if options.go_tools:
         components += go_components(options.go_tools)
     if options.licenses:

@@ -1,5 +1,5 @@
 # A standalone project: copy this folder, and build it against an installed Quorate.
-cmake_minimum_required(VERSION 3.16)
+cmake_minimum_required(VERSION 4.4)
 project(counter LANGUAGES C CXX)
 set(CMAKE_CXX_STANDARD 17)
 

@@ -1,6 +1,6 @@
 # A standalone project: copy this folder, and build it against an installed Quorate.
 # On Debian it needs libsqlite3-dev, libcpp-httplib-dev and pkgconf.
-cmake_minimum_required(VERSION 3.16)
+cmake_minimum_required(VERSION 4.4)
 project(queue LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 17)
 

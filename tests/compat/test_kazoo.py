@@ -1,4 +1,4 @@
-"""Runs Debian's unmodified python3-kazoo, a client of ZooKeeper, on a cluster with --zookeeper-listen."""
+"""Runs the unmodified kazoo, a client of ZooKeeper, on a cluster with --zookeeper-listen."""
 
 import queue
 import threading

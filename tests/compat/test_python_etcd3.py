@@ -1,4 +1,4 @@
-"""Runs Debian's unmodified python3-etcd3 through each node. If there is a real etcd, its answers must be the same."""
+"""Runs python-etcd3 through each node. If there is a real etcd, its answers must be the same."""
 
 import queue
 import time

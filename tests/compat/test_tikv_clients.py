@@ -1,11 +1,11 @@
 """TiKV's unmodified clients for Go, Python and Java, on tiny ranges that split while they work."""
 
-import importlib
 import os
 import pathlib
 import subprocess
 
 import pytest
+import tikv_client
 
 from certificates import Authority
 from processes import wait_for
@@ -20,12 +20,6 @@ needs_clients = pytest.mark.skipif(CLIENTS is None, reason="./dev test NAME fetc
 def nodes(tmp_path_factory):
     with RangeCluster(tmp_path_factory.mktemp("tikv") / "cluster", 3, ["--range-max-bytes=4096"]) as cluster:
         yield cluster.start()
-
-
-@pytest.fixture
-def tikv_client(monkeypatch):
-    monkeypatch.syspath_prepend(f"{CLIENTS}/python")
-    return importlib.import_module("tikv_client")
 
 
 def run(*command):
@@ -56,8 +50,7 @@ def test_java_client(nodes):
     assert_passes(run("java", "-XX:TieredStopAtLevel=1", "-cp", f"{CLIENTS}/java/*", program, ",".join(nodes.tikv_addresses)))
 
 
-@needs_clients
-def test_python_client(nodes, tikv_client):
+def test_python_client(nodes):
     client = tikv_client.RawClient.connect(nodes.tikv_addresses)
     client.put(b"python/one", b"1")
     assert client.get(b"python/one") == b"1"
@@ -90,8 +83,7 @@ def test_python_client(nodes, tikv_client):
         client.put(b"python/one", b"1", cf="lock")
 
 
-@needs_clients
-def test_a_transactional_client_fails_before_it_writes(nodes, tikv_client):
+def test_a_transactional_client_fails_before_it_writes(nodes):
     with pytest.raises(Exception):
         tikv_client.TransactionClient.connect(nodes.tikv_addresses).begin()
 

@@ -1,17 +1,15 @@
 """Transactions of TiKV's unmodified clients for Go and Python."""
 
 import asyncio
-import importlib
-import os
 import subprocess
 
 import pytest
+import tikv_client
 
 from processes import wait_for
 from ranges import Bank, Load, RangeCluster, TxnNode, figures_of, go_program
 
 FOR_EVERY_PROTOCOL = False  # ranges always use Raft
-CLIENTS = os.environ.get("QUORATE_PEER_TIKV")
 #: The scenarios of tests/harness/go/txncheck.
 SCENARIOS = ["timestamps", "snapshots", "conflicts", "one-phase", "async-commit", "async-dead", "dead-client", "slow-client", "waiting",
              "deadlock", "scatter", "lock-modes", "large", "delete-range", "safe-point"]
@@ -26,11 +24,8 @@ def nodes(tmp_path_factory):
 
 
 @pytest.fixture
-def client(nodes, monkeypatch):
-    if CLIENTS is None:
-        pytest.skip("./dev test NAME fetches TiKV's clients")
-    monkeypatch.syspath_prepend(f"{CLIENTS}/python")
-    return importlib.import_module("tikv_client").TransactionClient.connect(nodes.tikv_addresses)
+def client(nodes):
+    return tikv_client.TransactionClient.connect(nodes.tikv_addresses)
 
 
 def check(cluster, scenario):

@@ -29,7 +29,7 @@ def _generate():
     (work / "out").mkdir()
     subprocess.run(["protoc", f"--proto_path={work}/in", f"--python_out={work}/out", *files], check=True)
     for folder in {(work / "out" / name).parent for name in files}:
-        (folder / "__init__.py").touch()  # so that Debian's python3-etcd, if installed, does not win
+        (folder / "__init__.py").touch()  # so that another module named etcd, if installed, does not win
     sys.path.insert(0, str(work / "out"))
     return importlib.import_module("etcd.rpc_pb2")
 

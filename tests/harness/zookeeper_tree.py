@@ -1,4 +1,4 @@
-"""A cluster that serves ZooKeeper's clients, and Debian's python3-kazoo connected to it."""
+"""A cluster that serves ZooKeeper's clients, and kazoo connected to it."""
 
 import contextlib
 import socket

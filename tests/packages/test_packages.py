@@ -102,6 +102,7 @@ def test_debian_package(tmp_path):
     run("dpkg", "-x", package, tmp_path / "root")
     assert (tmp_path / "root/usr/bin/etcd").readlink() == pathlib.Path("quorate")
     check_share(tmp_path / "root/usr/share", ".1.gz")
+    assert f"libstdc++.so.6 => {tmp_path}/root/" in run("ldd", tmp_path / "root/usr/bin/quorate"), "Debian's is too old"
     client, flags = serve_flags(tmp_path / "data")
     write_and_read([tmp_path / "root/usr/bin/quorate", *flags], client, tmp_path / "log")
 
@@ -110,6 +111,8 @@ def test_the_example_in_the_package_of_the_library_builds_and_runs(tmp_path):
     """Without lintian, which can take many minutes for large archives of C++."""
     run("dpkg", "-x", the_package("libquorate-dev_*_amd64.deb"), tmp_path / "root")
     usr = tmp_path / "root/usr"
+    (shared,) = usr.glob("lib*/**/libquorate_c.so.1")
+    assert "libstdc++" not in run("ldd", shared), "Debian's is too old"
     run("cmake", "-S", usr / "share/doc/libquorate-dev/examples/counter", "-B", tmp_path / "counter", f"-DCMAKE_PREFIX_PATH={usr}")
     run("cmake", "--build", tmp_path / "counter", "--target", "counter")
     check_counter(tmp_path / "counter/counter", tmp_path)
@@ -160,8 +163,9 @@ def test_each_library_in_the_tarball_is_in_the_sbom_and_has_its_license(standalo
     assert packages <= set(components_of(the_package("*-amd64.cdx.json")))
     assert packages == {path.name for path in (standalone / "lib/quorate/licenses").iterdir()}
     assert (standalone / "lib/quorate/common-licenses/LGPL-2.1").exists()
-    described = {pathlib.Path(path).name for path in run("dpkg-query", "--listfiles", *packages).splitlines()}
-    assert {path.name for path in (standalone / "lib/quorate").glob("*.so*")} <= described
+    described = {pathlib.Path(path).name for path in run("dpkg-query", "--listfiles", *packages - {"gcc"}).splitlines()}
+    assert "gcc" in packages
+    assert {path.name for path in (standalone / "lib/quorate").glob("*.so*")} - described == {"libstdc++.so.6", "libgcc_s.so.1"}
 
 
 def test_tarball_through_links(standalone, tmp_path):

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Writes the references in docs/reference from the program: its help texts, /metrics of a running cluster, and the public headers."""
 
 import pathlib

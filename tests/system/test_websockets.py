@@ -1,4 +1,4 @@
-"""WebSockets of the JSON gateway, with Debian's python3-websocket."""
+"""WebSockets of the JSON gateway, with websocket-client."""
 
 import base64
 import contextlib

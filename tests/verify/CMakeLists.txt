@@ -1,10 +1,9 @@
 # The steps of `./dev verify`. step.cmake explains the notation, and docs/internals/decisions/one-gate.md the rules.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(verify LANGUAGES NONE)
 enable_testing()
 include(step.cmake)
 
-set(python /usr/bin/python3)
 set(other_protocols multipaxos zab) # besides Raft, the default
 set(log_protocols raft ${other_protocols})
 set(protocols ${log_protocols} paxos)
@@ -27,6 +26,7 @@ step(format    gate RUN verify_format)
 step(layers    gate RUN verify_layers)
 step(tree      gate RUN verify_tree)
 step(documents gate RUN verify_documents)
+step(lint/python gate RUN lint_python)
 
 step(fetch/peers         gate RUN provide_peers)
 step(fetch/browser-tools all  RUN fetch_browser_tools)
@@ -49,7 +49,7 @@ step(build/tsan          all  LOCK compiler RUN build_program tsan quorate)
 step(build/asan-tests    all  LOCK compiler NEEDS build/asan RUN build_tests asan)
 step(build/tsan-tests    all  LOCK compiler NEEDS build/tsan RUN build_tests tsan)
 step(build/next-version  all  LOCK compiler NEEDS build/injected-bugs RUN build_binary injected-bugs)
-step(build/etcd-client   all  LOCK compiler RUN ${python} tests/compat/full_speed/client_programs.py go)
+step(build/etcd-client   all  LOCK compiler RUN python3 tests/compat/full_speed/client_programs.py go)
 step(build/other-clients all  LOCK compiler NEEDS build/go-clients RUN build_other_clients)
 step(build/etcd          all  LOCK compiler RUN go build -C bench/peers -buildvcs=false -o ${root}/build/peers/ ./etcd)
 step(build/last-release  all  LOCK compiler RUN build_last_release)
@@ -112,6 +112,7 @@ step(history-checkers  gate NEEDS build/go-clients RUN verify_history_checkers)
 step(library/projects  gate NEEDS build/library RUN run_pytest -m "not long" tests/system/library/test_projects.py)
 step(packages/packages gate LONG NEEDS build/packages RUN in_own_network run_pytest --noconftest tests/packages/test_packages.py)
 step(kubernetes-load   all  LOCK compiler NEEDS build/go-clients RUN verify_kubernetes_load)
+step(lint/cpp          gate ALONE NEEDS build/server RUN lint_cpp)
 step(clangd            all  NEEDS build/server RUN verify_clangd)
 step(clang-tidy        all  ALONE LIMIT 45 NEEDS build/tsan-tests RUN verify_clang_tidy)
 
@@ -125,7 +126,7 @@ step(readme gate LONG LOCK local-cluster NEEDS build/server RUN run_document REA
 step(tour   gate LONG LOCK local-cluster NEEDS build/server RUN run_document docs/start/tour.md --without "./dev build")
 step(guides gate LONG LOCK local-cluster NEEDS build/server fetch/peers RUN with_peers verify_guides)
 
-set(nemesis NEEDS build/server ${clients} RUN ${python} tests/system/nemesis/run.py --minutes 1.2 --restores 4 --no-skips)
+set(nemesis NEEDS build/server ${clients} RUN python3 tests/system/nemesis/run.py --minutes 1.2 --restores 4 --no-skips)
 step(nemesis gate LONG ${nemesis})
 foreach(protocol IN LISTS other_protocols)
   step(${protocol}/nemesis all LONG ${nemesis} --consensus ${protocol})
@@ -134,7 +135,7 @@ endforeach()
 step(diagnosis all LONG NEEDS build/server RUN run_pytest tests/system/diagnosis)
 
 foreach(part history growth bank)
-  step(ranges/${part} gate LONG NEEDS build/server build/go-clients RUN ${python} tests/system/ranges/run.py --quick ${part})
+  step(ranges/${part} gate LONG NEEDS build/server build/go-clients RUN python3 tests/system/ranges/run.py --quick ${part})
 endforeach()
 
 # These modules need more than the others of their folders.

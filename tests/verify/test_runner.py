@@ -9,7 +9,7 @@ import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PREAMBLE = """
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(verify LANGUAGES NONE)
 enable_testing()
 include(step.cmake)
@@ -72,7 +72,7 @@ def test_a_module_passes_only_if_its_tests_ran(tmp_path, monkeypatch, module, ou
 def test_a_use_after_free_fails_the_step_although_the_test_does_not_notice_it(tmp_path):
     checkout = Checkout(tmp_path, 'step(sanitized gate RUN with_sanitizer asan sh -c "./node || true")')
     source = "int main() { int* freed = new int(0); delete freed; return *freed; }"
-    subprocess.run(["clang++-19", "-fsanitize=address", "-o", tmp_path / "node", "-xc++", "-"], input=source, text=True, check=True)
+    subprocess.run(["clang++-22", "-fsanitize=address", "-o", tmp_path / "node", "-xc++", "-"], input=source, text=True, check=True)
     assert checkout.verify() == {"sanitized": "Failed"}
     assert "heap-use-after-free" in (tmp_path / "build/verify/logs/sanitized.log").read_text()
 

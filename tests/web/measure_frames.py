@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Prints how long the page Play works for each frame, by a trace of Chromium: five nodes, some 1,000 events a second.
 
 The processor time of the page's main thread counts, so other work on the machine does not. Only printed: no test asserts on time.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Prints what a page that somebody looks at costs each member of an idle cluster, in hundredths of a core."""
 
 import pathlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Makes docs/pictures/operate.svg: the page of a real cluster whose leader was killed and restarted. `./dev screenshots` runs it.
 
 The picture is the page itself as SVG, so it is text, follows the reader's dark or light mode, and changes only where the page

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Takes the screenshots of the lessons and the playground in docs/pictures. `./dev screenshots` runs it."""
 
 import base64

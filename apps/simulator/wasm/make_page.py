@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Writes the lessons and the playground as one file that needs no server: apps/simulator/wasm/make_page.py SIMULATOR.WASM PAGE.HTML
 
 A browser refuses to load modules and WebAssembly for a page opened from disk, so everything is inlined.

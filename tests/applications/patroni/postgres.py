@@ -9,6 +9,7 @@ import re
 import shutil
 import signal
 import subprocess
+import sys
 import threading
 import time
 
@@ -65,7 +66,7 @@ class Member:
     def start(self):
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(
-                as_user(["/usr/bin/python3", str(self.programs.patroni), str(self.directory / "config")]), stdout=log,
+                as_user([sys.executable, str(self.programs.patroni), str(self.directory / "config")]), stdout=log,
                 stderr=log, stdin=subprocess.DEVNULL, cwd="/", start_new_session=True,
                 env={**os.environ, "PYTHONPATH": str(self.programs.modules), "PYTHONDONTWRITEBYTECODE": "1", "HOME": "/"})
 

@@ -25,7 +25,7 @@ CLIENTS = {
         ["npm", "ci", "--silent", "--prefix", f"{BUILD}/node"]], ["node", f"{BUILD}/node/full_speed.js"]),
     "rust": (["cargo"], [["cargo", "build", "--quiet", "--locked", "--target-dir", f"{BUILD}/rust"]],
              [f"{BUILD}/rust/debug/full_speed"]),
-    "python": ([], [], ["/usr/bin/python3", f"{HERE}/full_speed.py"]),
+    "python": ([], [], [sys.executable, f"{HERE}/full_speed.py"]),
 }
 
 

@@ -1,4 +1,4 @@
-"""Debian's python3-etcd3 at its highest rate: `full_speed.py ENDPOINT,... SECONDS`.
+"""python-etcd3 at its highest rate: `full_speed.py ENDPOINT,... SECONDS`.
 
 Prints its counts as one line of JSON. The library uses only one server: the first endpoint.
 """

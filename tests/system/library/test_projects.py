@@ -61,7 +61,7 @@ def test_the_headers_are_at_most_ten_and_include_only_the_standard_library():
             assert re.fullmatch(r'<[a-z_]+>|<std(bool|def|int)\.h>|"quorate/\w+\.h"', included), f"{header.name}: {included}"
 
 
-@pytest.mark.parametrize("compiler", ["g++", "clang++-19"])
+@pytest.mark.parametrize("compiler", ["g++", "clang++-22"])
 def test_each_header_compiles_alone_as_cpp17(compiler):
     for header in HEADERS:
         run(compiler, "-std=c++17", "-fsyntax-only", "-Werror", "-Wall", "-Wextra", "-Wpedantic", "-Wshadow", "-Wconversion",

@@ -3,13 +3,12 @@
     stored_data.py OLD NEW
 """
 
-import os
 import pathlib
 import sys
 import tempfile
 
 TESTS = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(TESTS / "harness"), str(TESTS / "system"), f"{os.environ['QUORATE_PEER_TIKV']}/python"]
+sys.path[:0] = [str(TESTS / "harness"), str(TESTS / "system")]
 
 import tikv_client  # noqa: E402
 from kazoo.security import make_acl  # noqa: E402

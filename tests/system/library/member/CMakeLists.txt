@@ -1,5 +1,5 @@
 # Built like a user's project, against the installed library.
-cmake_minimum_required(VERSION 3.16)
+cmake_minimum_required(VERSION 4.4)
 project(member LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 17)
 

@@ -1,5 +1,5 @@
 # A user's project that builds the library from its sources, in the folder SOURCES. The counter's code is in a shared object.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(outside VERSION 7 LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 17)
 set(CMAKE_CXX_EXTENSIONS OFF)
