@@ -2,6 +2,8 @@
 # The image for production comes from `./dev package image`.
 FROM debian:12
 
+# ./dev fetches GCC and CMake with it, because Debian's are too old.
+COPY --from=docker.io/mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
 COPY dev /opt/quorate/dev
 RUN bash -c 'source /opt/quorate/dev && need "${unit_test_packages[@]}" ca-certificates curl etcd-client git' \
     && rm -rf /var/lib/apt/lists/* \

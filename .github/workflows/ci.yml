@@ -19,15 +19,13 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 150
     container:
-      image: rust:1-bookworm # Debian 12, with the Rust that some test clients need
+      image: rust:1.100-bookworm # Debian 12, with the Rust that some test clients need
       options: --privileged --init # the tests create network namespaces and mount file systems
     steps:
       - uses: actions/checkout@v4
-      - uses: actions/setup-go@v5
         with:
-          go-version: "1.26"
-          check-latest: true # etcdctl and etcdutl in the image get Go's security updates
-          cache: false
+          fetch-depth: 0 # the linters find the new files in the history
+      - uses: ./.github/actions/tools
       - if: github.ref_type == 'tag' # before the tests, so that they run on the libraries that are published
         run: ./dev update-libraries
       - if: github.ref_type != 'tag' # a release is compiled from nothing

@@ -18,16 +18,13 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 360
     container:
-      image: rust:1-bookworm # Debian 12, with the Rust that some test clients need
+      image: rust:1.100-bookworm # Debian 12, with the Rust that some test clients need
       options: --privileged --init --volume /tmp # the tests create namespaces and mounts, and containerd cannot run on overlayfs
     steps:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # the upgrade test builds the last release
-      - uses: actions/setup-go@v5
-        with:
-          go-version: "1.26"
-          cache: false
+      - uses: ./.github/actions/tools
       - run: tests/verify/steps with_delegated_cgroup .ci/run --all
       - if: always()
         uses: actions/upload-artifact@v4

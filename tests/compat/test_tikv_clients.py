@@ -5,8 +5,8 @@ import pathlib
 import subprocess
 
 import pytest
-import tikv_client
 
+import tikv_python
 from certificates import Authority
 from processes import wait_for
 from ranges import RangeCluster, go_program
@@ -51,7 +51,7 @@ def test_java_client(nodes):
 
 
 def test_python_client(nodes):
-    client = tikv_client.RawClient.connect(nodes.tikv_addresses)
+    client = tikv_python.RawClient.connect(nodes.tikv_addresses)
     client.put(b"python/one", b"1")
     assert client.get(b"python/one") == b"1"
     client.delete(b"python/one")
@@ -85,7 +85,7 @@ def test_python_client(nodes):
 
 def test_a_transactional_client_fails_before_it_writes(nodes):
     with pytest.raises(Exception):
-        tikv_client.TransactionClient.connect(nodes.tikv_addresses).begin()
+        tikv_python.TransactionClient.connect(nodes.tikv_addresses).begin()
 
 
 def test_only_certificates_with_an_allowed_name_get_in(tmp_path):

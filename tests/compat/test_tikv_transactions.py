@@ -4,8 +4,8 @@ import asyncio
 import subprocess
 
 import pytest
-import tikv_client
 
+import tikv_python
 from processes import wait_for
 from ranges import Bank, Load, RangeCluster, TxnNode, figures_of, go_program
 
@@ -25,7 +25,7 @@ def nodes(tmp_path_factory):
 
 @pytest.fixture
 def client(nodes):
-    return tikv_client.TransactionClient.connect(nodes.tikv_addresses)
+    return tikv_python.TransactionClient.connect(nodes.tikv_addresses)
 
 
 def check(cluster, scenario):
@@ -85,7 +85,8 @@ def test_python_client(client, pessimistic):
 
     after = client.snapshot(client.current_timestamp(), pessimistic)
     assert after.scan(b"python/", b"python0", 10) == [(b"python/a", b""), *sorted(pairs.items())[1:4]]
-    assert after.scan_keys(b"python/b", b"python0", 2) == [b"python/b", b"python/m"]
+    only_keys = client.snapshot(client.current_timestamp(), pessimistic)  # docs/ranges/clients.md has the reason
+    assert only_keys.scan_keys(b"python/b", b"python0", 2) == [b"python/b", b"python/m"]
     assert (after.get(b"python/a"), after.key_exists(b"python/z")) == (b"", False)
     assert dict(before.batch_get([*pairs, b"python/none"])) == pairs
 

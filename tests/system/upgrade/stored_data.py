@@ -10,9 +10,9 @@ import tempfile
 TESTS = pathlib.Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(TESTS / "harness"), str(TESTS / "system")]
 
-import tikv_client  # noqa: E402
 from kazoo.security import make_acl  # noqa: E402
 
+import tikv_python  # noqa: E402
 from etcd_client import Client  # noqa: E402
 from processes import FREQUENT_COMPARISONS, wait_for  # noqa: E402
 from ranges import RangeCluster, RawAndTxnNode  # noqa: E402
@@ -30,11 +30,11 @@ def start(cluster, tree, binary):
 
 
 def raw_client(cluster):
-    return tikv_client.RawClient.connect(cluster.addresses_of("raw"))
+    return tikv_python.RawClient.connect(cluster.addresses_of("raw"))
 
 
 def transaction(cluster):
-    return tikv_client.TransactionClient.connect(cluster.addresses_of("txn")).begin()
+    return tikv_python.TransactionClient.connect(cluster.addresses_of("txn")).begin()
 
 
 def write(cluster, tree, number):
