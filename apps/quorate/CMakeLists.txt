@@ -1,4 +1,5 @@
 quorate_executable(quorate)
+set_target_properties(quorate PROPERTIES BUILD_RPATH $ORIGIN/../lib/quorate) # where the Debian package has libstdc++
 
 # The commit has a file of its own, so that a new commit compiles nothing else. The file is written only if it changes.
 set(commit_source ${CMAKE_CURRENT_BINARY_DIR}/source_commit.cc)

@@ -148,6 +148,12 @@ def test_tarball_has_the_simulator(standalone):
     assert "clean: no rule was broken" in subprocess.run(command, capture_output=True, text=True, timeout=60).stdout
 
 
+def test_the_tarball_searches_no_other_folder_for_libraries(standalone):
+    folder = standalone / "lib/quorate"
+    for file in folder / "quorate", folder / "quorate-sim", folder / "libstdc++.so.6", folder / "libgcc_s.so.1":
+        assert "PATH" not in run("readelf", "--dynamic", file), file.name
+
+
 def test_tarball_has_manual_pages_and_completions(standalone):
     check_share(standalone / "share", ".1")
 

@@ -58,11 +58,14 @@ TEST_F(HttpAccessTest, only_root_views_znodes) {
   }
   fake.known_tokens.add("root", "root.1", {}, clock.now());
   fake.known_tokens.add("u", "u.1", {}, clock.now());
-  ZnodeUiAccess guarded(page, fake, nullptr, clock);
+  Status as_operator;
+  ZnodeUiAccess guarded(page, fake, nullptr, clock, [&](const service::OperatorCaller&) { return as_operator; });
   for (const auto& [token, status] :
        {std::pair{"", 403}, {"u.1", 403}, {"root.2", 403}, {"root.1", 200}, {"Bearer root.1", 200}}) {
     EXPECT_EQ(get(guarded, "/ui/data/znode?path=/", token), status) << token;
   }
+  as_operator = fail(ErrorCode::permission_denied, "no operator");
+  EXPECT_EQ(get(guarded, "/ui/data/znode?path=/", "root.1"), 403);
   EXPECT_EQ(get(guarded, "/ui/"), 200);
   fake.catch_up = service::Outcome::catching_up;
   EXPECT_EQ(get(guarded, "/ui/data/znode", "root.1"), 503);

@@ -91,7 +91,7 @@ struct Cluster : fakes::TestCluster<fakes::TestNode<Process>> {
     options.core.election_timeout = kTimeout;
     options.cores.protocol = "fake";
     options.cores.make = [&one](const consensus::CoreConfig& config, consensus::PersistedState) {
-      one.cores[config.group].status.membership.voters = node_ids({1});
+      one.cores[config.group].status.membership.voters = cluster::node_ids({1});
       return std::make_unique<group::FakeCore>(one.cores[config.group]);
     };
     one.node.emplace(
@@ -104,7 +104,8 @@ struct Cluster : fakes::TestCluster<fakes::TestNode<Process>> {
   }
   void reset_data() {
     for (const std::uint64_t number : {1U, 2U, 3U}) {
-      data(number).status = {.last = LogIndex(10), .membership = {node_ids({1, 2, 3}), {}, node_ids({4})}};
+      data(number).status = {.last = LogIndex(10),
+                             .membership = {cluster::node_ids({1, 2, 3}), {}, cluster::node_ids({4})}};
     }
     data().status.role = Role::leader;
     data().progress = {{.node = NodeId(2), .match = LogIndex(10)}, {.node = NodeId(3), .match = LogIndex(10)}};
@@ -162,10 +163,13 @@ TEST(can_stop_check, the_other_voters_must_be_a_quorum_with_the_whole_log) {
       {"another voter lags", [](Script& leader) { leader.progress[0].match = LogIndex(9); }, kLacksData},
       {"another voter is in repair", [](Script& leader) { leader.progress[0].is_in_repair = true; }, kLacksData},
       {"unknown progress", [](Script& leader) { leader.progress.clear(); }, kLacksData},
-      {"one of two voters", [](Script& leader) { leader.status.membership.voters = node_ids({1, 3}); }, kNoQuorum},
+      {"one of two voters", [](Script& leader) { leader.status.membership.voters = cluster::node_ids({1, 3}); },
+       kNoQuorum},
       {"one of two outgoing voters",
-       [](Script& leader) { leader.status.membership = {node_ids({1, 2}), node_ids({1, 3}), {}}; }, kNoQuorum},
-      {"the target has no vote", [](Script& leader) { leader.status.membership.voters = node_ids({1, 5}); }, ""},
+       [](Script& leader) { leader.status.membership = {cluster::node_ids({1, 2}), cluster::node_ids({1, 3}), {}}; },
+       kNoQuorum},
+      {"the target has no vote", [](Script& leader) { leader.status.membership.voters = cluster::node_ids({1, 5}); },
+       ""},
       {"an uncommitted change", [](Script& leader) { leader.status.is_changing_members = true; },
        "data is changing its members; try again"},
       {"no leader", [](Script& leader) { leader.status.role = Role::follower; }, "data has no reachable leader"},
@@ -283,7 +287,7 @@ TEST(can_stop_check, skips_a_group_that_is_removed_after_the_request) {
 
 TEST(can_stop_check, only_requests_about_the_same_member_share_a_result) {
   Cluster cluster;
-  cluster.data().status.membership.voters = node_ids({1, 3});
+  cluster.data().status.membership.voters = cluster::node_ids({1, 3});
   for (int i = 0; i < 1000; ++i) {
     cluster.node(1).check_stop(NodeId(2), cluster.record());
   }
