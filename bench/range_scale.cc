@@ -43,13 +43,12 @@ class DefaultDaemon final : public sim::Daemon {
   using Daemon::Daemon;
 
  private:
-  [[nodiscard]] Status open() override {
-    node::NodeOptions options = draw_node_options();
+  [[nodiscard]] node::NodeOptions options_for(const cluster::Opening& opening) override {
+    node::NodeOptions options = Daemon::options_for(opening);
     options.host.mesh.gossips = options.host.mesh.uses_detours = options.host.mesh.suspects_early = true;
     options.host.mesh.checks_history = true;
     options.host.leader_priority = 1;
-    QUORATE_TRY(open_node(std::move(options)));
-    return node().start();
+    return options;
   }
 };
 

@@ -6,6 +6,7 @@
 
 #include <pthread.h>
 
+#include "server/config/options.h"
 #include "server/logging/rotating_log.h"
 
 namespace quorate::server {

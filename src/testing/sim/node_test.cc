@@ -116,16 +116,15 @@ struct Sums final : Service {
 struct TestDaemon final : Daemon {
   using Daemon::Daemon;
 
-  Status open() override {
-    node::NodeOptions options = draw_node_options();
+  node::NodeOptions options_for(const cluster::Opening& opening) override {
+    node::NodeOptions options = Daemon::options_for(opening);
     options.published.client_urls = {"http://clients"};
     options.service.strict_reconfiguration = is_strict;
     options.core.version = options.service.version = options.host.mesh.version = version;
     options.host.mesh.oldest_peer_version = kNewestVersion - 1;
     options.service.max_cluster_version = max_cluster_version;
     is_removed = false;
-    QUORATE_TRY(open_node(std::move(options)));
-    return node().start();
+    return options;
   }
   void on_failed(const Error& reason) override { failure = reason.text; }
   void on_removed(std::string_view /*reason*/) override { is_removed = true; }
@@ -337,12 +336,11 @@ TEST_P(NodeWithoutProduct, ItsHealthNamesTheServiceWithoutALeader) {
 
 struct DaemonWithDetours final : Daemon {
   using Daemon::Daemon;
-  Status open() override {
-    node::NodeOptions options = draw_node_options();
+  node::NodeOptions options_for(const cluster::Opening& opening) override {
+    node::NodeOptions options = Daemon::options_for(opening);
     options.host.mesh.gossips = options.host.mesh.uses_detours = true;
     options.host.leader_priority = priority;
-    QUORATE_TRY(open_node(std::move(options)));
-    return node().start();
+    return options;
   }
   std::optional<std::uint32_t> priority;
 };
