@@ -134,7 +134,6 @@ server::Flags monitoring_flags(EtcdOptions& options) {
                    "number of requests to sample per million; a request's traceparent header takes precedence",
                    tracing.samples_per_million)
           .require([&tracing] { return tracing.samples_per_million <= 1'000'000; }, "must be at most 1000000"),
-      server::Flag{"logger", "zap", "logger to use; only zap is supported", {}}.one_of({"zap"}, "must be zap"),
       server::flag("warning-apply-duration", "100ms",
                    "log a warning if serving a read or applying a write takes longer than this", options.warning_apply),
       server::flag("warning-unary-request-duration", "300ms",
@@ -160,6 +159,10 @@ server::Flags flags_without_effect() {
       flag("snapshot-count", "10000", "the log is truncated as soon as the storage engine has persisted its entries"),
       flag("initial-election-tick-advance", "true", "the first election starts soon after a quorum is connected",
            kBoolean),
+      flag("logger", "zap", "--log-format selects the format"),
+      flag("debug", "false", "--log-level=debug logs more", kBoolean),
+      flag("log-package-levels", "", "--log-level applies to the whole log"),
+      flag("log-output", "default", "--log-outputs selects the destinations"),
       flag("max-snapshots", "5", "no snapshot files are kept"),
       flag("max-wals", "5", "WAL files are recycled; see --snapshot-catchup-entries"),
       flag("memory-mlock", "false", "memory is not locked; disable swap instead", kBoolean),

@@ -188,7 +188,7 @@ TEST_F(FlagsTest, LogsAndMetricsAreSetAsInEtcd) {
   EXPECT_EQ(options.warning_apply, 1s);
   EXPECT_TRUE(options.features.checks_at_start() && options.features.compares_compacted());
   expect_text(refusal({"--metrics=all"}), {"--metrics=all", "basic or extensive"});
-  expect_text(refusal({"--logger=capnslog"}), {"--logger=capnslog", "zap"});
+  EXPECT_EQ(parse({"--logger=capnslog", "--debug", "--log-package-levels=a=DEBUG"}).without_effect.size(), 3U);
   expect_text(refusal({"--feature-gates=Nothing=true"}), {"unrecognized feature gate: Nothing"});
 }
 
@@ -206,8 +206,8 @@ TEST_F(FlagsTest, UnknownKeysOfAFileAreNamed) {
   const Parsed parsed = parse_file(
       "name: n1\ndebug: false\nlog-package-levels:\nnam: a\nnothing: {a: {b: c}}\nmore: [{a: b}, [c]]\n"
       "peer-transport-security: {peer-client-cert-auth: true, other: 1}\n");
-  EXPECT_EQ(parsed.unknown_keys, (std::vector<std::string>{"debug", "log-package-levels", "nam (did you mean name?)",
-                                                           "nothing", "more", "peer-other"}));
+  EXPECT_EQ(parsed.unknown_keys,
+            (std::vector<std::string>{"nam (did you mean name?)", "nothing", "more", "peer-other"}));
   EXPECT_EQ(parsed.options.member.name, "n1");
   EXPECT_TRUE(parsed.options.peers.tls.settings.client_cert_auth)
       << "many files have this key, which repeats that of its map";
@@ -266,7 +266,13 @@ TEST_F(FlagsTest, ACriticalKeyIsNeverDropped) {
   expect_text(refusal_of_file("name: a\n---\ndata-dir: /d\n"), {"line 3", "second YAML document"});
   expect_text(refusal_of_file("client-transport-security: [a]\n"), {"must be a map"});
   expect_text(refusal_of_file("&a {<<: *a}"), {"nested or merged"});
-  expect_text(refusal({}, {{"ETCD_MAX_CLUSTER_VERSON", "0.6"}}), {"ETCD_MAX_CLUSTER_VERSON", "max-cluster-version"});
+  expect_text(refusal({}, {{"ETCD_MAX_CLUSTER_VERSON", "0.6"}}),
+              {"ETCD_MAX_CLUSTER_VERSON", "to ETCD_MAX_CLUSTER_VERSION"});
+  expect_text(refusal({}, {{"ETCD_CLIENT_CERT_AUHT", "true"}}), {"to ETCD_CLIENT_CERT_AUTH"});
+  expect_text(refusal({}, {{"ETCD_DATADIR", "/d"}}), {"to ETCD_DATA_DIR"});
+  EXPECT_EQ(refusal({"--data-dir=/d"}, {{"ETCD_DATADIR", "/d"}}), "accepted") << "a variable of a start script";
+  expect_text(refusal_of_file("peer-transport-securty:\n  client-cert-auth: true\n"),
+              {"line 1", "to peer-transport-security"});
   for (const char* harmless : {"client_cert_auth: false", "data_dir: /e\ndata-dir: /d", "ca-file: a",
                                "a: &a {wal-dir: /w}\n<<: *a\nwal-dir:"}) {
     EXPECT_EQ(refusal_of_file(harmless), "accepted") << harmless;

@@ -5,6 +5,7 @@
 #include <regex>
 
 #include "base/quoting.h"
+#include "base/text.h"
 #include "server/config/flag_values.h"
 
 namespace quorate {
@@ -59,6 +60,9 @@ bool looks_remote(const std::string& path) {
 
 std::string local_path_error(const std::string& path, bool takes_url) {
   const std::string advice = ". For a local path of that name, write " + shell_word("./" + path);
+  if (trim(path).empty()) {
+    return "must not be blank; is a shell variable unset?";
+  }
   if (path.starts_with('~') || path.starts_with('$')) {
     return "the shell has not expanded `" + path + "`; write the full path" + advice;
   }

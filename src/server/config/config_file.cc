@@ -56,6 +56,7 @@ class Flattener {
       const std::string name = flag_name(prefix, lower_case(key));
       const auto* const section = std::ranges::find(kSections, name, &NamePair::first);
       if (section == std::end(kSections)) {
+        refuse_misspelled_section(*entry);
         const Flag* const flag = find_flag(flags_, name);
         const std::string source = path_ + ", line " + std::to_string(entry->key.Mark().line + 1);
         settings_.push_back({{name, text_of(*entry, flag), source}, flag, entry->is_merged, is_dropped});
@@ -86,6 +87,15 @@ class Flattener {
         }
       } else {
         collect(item.second, true, entries);
+      }
+    }
+  }
+
+  static void refuse_misspelled_section(const YamlEntry& entry) {
+    for (const std::string section : {"client-transport-security", "peer-transport-security"}) {
+      if (entry.value.IsMap() && is_misspelling(entry.key.Scalar(), section)) {
+        throw YAML::Exception(entry.key.Mark(), "there is no section " + entry.key.Scalar() + "; correct it to " +
+                                                    section + ", or remove it");
       }
     }
   }

@@ -21,6 +21,14 @@ std::string flag_of(const EnvironmentVariables& variables, std::string_view vari
   return std::ranges::any_of(variable, [](unsigned char c) { return std::islower(c) != 0 || c == '-'; }) ? "" : name;
 }
 
+std::string variable_of(std::string_view prefix, const Flag& flag) {
+  std::string variable(prefix);
+  for (const unsigned char letter : flag.name) {
+    variable += letter == '-' ? '_' : static_cast<char>(std::toupper(letter));
+  }
+  return variable;
+}
+
 std::unexpected<Error> unknown_flag(std::string_view name, std::span<const Flag> flags) {
   const Flag* const near = nearest_flag(flags, name);
   return fail(ErrorCode::invalid, "unknown flag --" + std::string(name) +
@@ -147,20 +155,21 @@ Result<std::vector<Setting>> split_arguments(std::span<const std::string> argume
   return given;
 }
 
-/// Fails if the unknown key or variable `unknown` was meant to be a critical setting that `settings` lack. Clients have
-/// variables such as ETCD_CERTFILE, so a variable is never taken for one of etcd's flags.
-Status check_unknown(const Setting& unknown, bool is_variable, const std::vector<Setting>& settings,
+/// Fails if the unknown key or variable `unknown` was meant to be a critical setting that `settings` lack. `prefix` is
+/// that of a variable, or empty for a key.
+Status check_unknown(const Setting& unknown, std::string_view prefix, const std::vector<Setting>& settings,
                      std::span<const Flag> flags) {
   for (const Flag& flag : flags) {
     const auto sets_flag = [&](const Setting& one) {
       return find_flag(flags, one.name) == &flag && !one.value.empty();
     };
-    const bool is_meant =
-        flag.is_critical && !(is_variable && is_inherited(flag)) && is_misspelling(unknown.name, flag.name);
+    // Clients have variables such as ETCD_CERTFILE. A server that lacks these files starts no TLS listener.
+    const bool may_be_of_client = !prefix.empty() && (flag.name == "cert-file" || flag.name == "key-file");
+    const bool is_meant = flag.is_critical && !may_be_of_client && is_misspelling(unknown.name, flag.name);
     if (is_meant && !unknown.value.empty() && !is_default(flag, unknown.value) &&
         std::ranges::none_of(settings, sets_flag)) {
       return fail(ErrorCode::invalid, unknown.source + ": there is no setting " + unknown.name,
-                  "correct it to " + flag.name + ", or remove it");
+                  "correct it to " + (prefix.empty() ? flag.name : variable_of(prefix, flag)) + ", or remove it");
     }
   }
   return {};
@@ -188,7 +197,7 @@ Result<std::vector<Setting>> with_variables(const std::vector<Setting>& argument
   }
   settings.insert(settings.end(), arguments.begin(), arguments.end());
   for (const Setting& variable : unknown) {
-    QUORATE_TRY(check_unknown(variable, true, settings, flags));
+    QUORATE_TRY(check_unknown(variable, variables.prefix, settings, flags));
   }
   return settings;
 }
@@ -204,7 +213,7 @@ Result<std::vector<Setting>> with_file(const std::vector<Setting>& outside, cons
       settings.push_back(setting);
       continue;
     }
-    QUORATE_TRY(check_unknown(setting, false, *in_file, flags));
+    QUORATE_TRY(check_unknown(setting, "", *in_file, flags));
     const Flag* const near = nearest_flag(flags, setting.name);
     parsed.unknown_keys.push_back(setting.name + (near == nullptr ? "" : " (did you mean " + near->name + "?)"));
   }
@@ -218,6 +227,7 @@ Result<std::vector<Setting>> with_file(const std::vector<Setting>& outside, cons
       return refuse_value(setting, "it has another value in " + key->source + "; keep one of them");
     } else {
       parsed.overridden.push_back(setting.source == kCommandLine ? "--" + setting.name : setting.source);
+      parsed.overridden_values[flag.name] = setting.value;
     }
   }
   return settings;

@@ -44,6 +44,7 @@ struct ParsedFlags {
   std::vector<std::string> unknown_variables;
   std::vector<std::string> unknown_keys;  ///< keys in the configuration file, each with an optional suggestion
   std::vector<std::string> overridden;    ///< flags and variables that are ignored because of the file
+  std::map<std::string, std::string> overridden_values;  ///< their values, by the flag's name
 };
 
 /// Calls the setters of `flags`. `arguments` excludes the program name and the subcommand.

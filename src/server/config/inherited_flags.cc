@@ -17,7 +17,7 @@ constexpr std::string_view kInheritedNames =
     "grpc-keepalive-min-time grpc-keepalive-timeout heartbeat-interval host-whitelist initial-advertise-peer-urls "
     "initial-cluster initial-cluster-state initial-cluster-token key-file listen-client-http-urls "
     "listen-client-urls listen-metrics-urls listen-peer-urls log-format log-level log-outputs "
-    "log-rotation-config-json logger max-concurrent-streams max-learners max-request-bytes max-txn-ops metrics name "
+    "log-rotation-config-json max-concurrent-streams max-learners max-request-bytes max-txn-ops metrics name "
     "peer-auto-tls peer-cert-allowed-cn peer-cert-allowed-hostname peer-cert-file peer-client-cert-auth "
     "peer-client-cert-file peer-client-key-file peer-crl-file peer-key-file peer-skip-client-san-verification "
     "peer-trusted-ca-file pre-vote quota-backend-bytes self-signed-cert-validity snapshot-catchup-entries "

@@ -55,6 +55,7 @@ struct MemberOptions {
   std::string name = "default";
   std::string data_dir;
   std::string other_default_dir;  ///< set if `data_dir` is a default; see members/other_data.h
+  std::string ignored_data_dir;   ///< of a flag or variable that the configuration file overrides
   std::string replaced_data_dir;  ///< no cluster is founded while this directory has files
   std::string wal_dir;            ///< the WAL directory; empty: the WAL's current location, or else the data directory
   std::vector<Url> advertise_peer_urls;

@@ -273,7 +273,8 @@ Flags log_flags(LogOptions& options) {
           .common(),
       Flag{"log-format", "console on a terminal, otherwise json", "log format: json or console", set_format}.one_of(
           {"json", "console"}, "must be json or console"),
-      flag("log-outputs", "default", "comma-separated log destinations: stderr (the default), stdout or file paths",
+      flag("log-outputs", "default",
+           "comma-separated log destinations: stderr (the default, also for systemd/journal), stdout or file paths",
            options.outputs),
       flag("enable-log-rotation", "false", "rotate the log file; --log-outputs must contain exactly one file",
            options.rotates),

@@ -15,7 +15,10 @@ namespace {
 
 constexpr std::string_view kAuditFlag = "audit-log-output";
 
-bool is_stream(std::string_view output) { return output == "default" || output == "stderr" || output == "stdout"; }
+/// systemd sends a unit's stderr to its journal.
+bool is_stream(std::string_view output) {
+  return output == "default" || output == "stderr" || output == "stdout" || output == "systemd/journal";
+}
 
 Result<std::shared_ptr<spdlog::sinks::sink>> open_file_sink(const std::string& path) {
   Result<std::shared_ptr<RotatingLog>> opened = RotatingLog::open(path);

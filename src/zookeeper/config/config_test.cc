@@ -258,6 +258,23 @@ TEST_F(ZookeeperConfigTest, APropertyThatAScriptNamesMustArrive) {
       java_options().contains("set -a; . " + folder_ + "/zookeeper-env.sh; . " + folder_ + "/java.env; set +a"));
 }
 
+TEST_F(ZookeeperConfigTest, OptionsThatAScriptComputesMustArrive) {
+  for (const char* script :
+       {"SERVER_JVMFLAGS=\"$(cat options)\"", "JVMFLAGS=\"-Xmx1g `cat options`\"", "read -r JVMFLAGS < options",
+        "for f in /a/*.sh; do . \"$f\"; done", ". \"$(dirname \"$0\")/../security.sh\""}) {
+    write("java.env", script);
+    ::unsetenv("JVMFLAGS");
+    EXPECT_TRUE(java_options().contains("line 1 may set any of Java's options")) << script;
+    ::setenv("JVMFLAGS", "-Dzookeeper.a=1", 1);
+    EXPECT_EQ(java_options(), "zookeeper.a=1") << script;
+  }
+  ::unsetenv("JVMFLAGS");
+  for (const char* script : {"JVMFLAGS=\"-Xmx$(free)m -Dhost=$(hostname)\"", "[ -f /absent.sh ] && . /absent.sh"}) {
+    write("java.env", script);
+    EXPECT_EQ(java_options(), "") << script;
+  }
+}
+
 TEST_F(ZookeeperConfigTest, ScriptsMayUseVariablesOfTheShell) {
   for (const char* name : {"HOSTNAME", "UID", "BASH_SOURCE"}) {
     ::unsetenv(name);

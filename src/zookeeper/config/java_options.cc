@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <map>
 #include <optional>
+#include <regex>
 #include <vector>
 
 #include <unistd.h>
@@ -80,6 +81,14 @@ std::vector<std::string> property_names_in(std::string_view text) {
   return names;
 }
 
+/// True if `line` lets a command or a file supply whole options, as in JVMFLAGS="$(cat FILE)" or `read JVMFLAGS`.
+bool computes_options(std::string_view line) {
+  static const std::string kVariable = "\\b(" + join(kOptionVariables, "|") + ")";
+  static const std::regex kComputed(kVariable + R"(\+?=("?|"[^"]* )(\$\([^(]|`)|\bread\b.*)" + kVariable + "\\b");
+  constexpr std::size_t kMaxLineBytes = 4096;  // std::regex recurses for each byte
+  return std::regex_search(std::string(line.substr(0, kMaxLineBytes)), kComputed);
+}
+
 /// Runs or searches the scripts of one folder.
 class StartScripts {
  public:
@@ -107,6 +116,8 @@ class StartScripts {
 
   /// True if a script names properties and is more than assignments. Then only the environment can have the result.
   [[nodiscard]] bool must_be_sourced() const { return must_be_sourced_; }
+  /// A line that may add any option, because it takes them from a command or an unknown file. Empty if there is none.
+  [[nodiscard]] const std::string& opaque_line() const { return opaque_line_; }
   [[nodiscard]] const ShellVariables& variables() const { return variables_; }
   [[nodiscard]] const ShellVariables& assigned_in() const { return assigned_in_; }
 
@@ -149,17 +160,33 @@ class StartScripts {
         named_[name] = path + ", line " + std::to_string(whole.number);
         ++searched_names_;
       }
+      if (computes_options(line)) {
+        note_opaque(path, whole.number);
+      }
       is_in_quotes = is_in_quotes != (std::ranges::count(line, '"') % 2 == 1);
       is_of_client = is_of_client && (is_in_quotes || line.ends_with('\\'));
-      if (const std::optional<fs::path> sourced = sourced_by(line)) {
-        QUORATE_TRY(search(sourced->lexically_normal().string()));
+      const std::optional<SourcedFile> sourced = sourced_by(line);
+      if (std::error_code ignored; sourced && sourced->is_guess && !fs::is_regular_file(sourced->path, ignored)) {
+        note_opaque(path, whole.number);
+      } else if (sourced) {
+        QUORATE_TRY(search(sourced->path.lexically_normal().string()));
       }
     }
     return {};
   }
 
+  void note_opaque(const std::string& path, std::size_t line) {
+    opaque_line_ = path + ", line " + std::to_string(line);
+    ++searched_names_;
+  }
+
+  struct SourcedFile {
+    fs::path path;
+    bool is_guess = false;
+  };
+
   /// The file that `line` sources. If a command computes its folder, that is taken to be the script's own.
-  [[nodiscard]] std::optional<fs::path> sourced_by(std::string_view line) const {
+  [[nodiscard]] std::optional<SourcedFile> sourced_by(std::string_view line) const {
     const std::string spaced = " " + std::string(line);
     const std::size_t command = std::min(spaced.find(" . "), spaced.find(" source "));
     if (command == std::string::npos) {
@@ -168,7 +195,10 @@ class StartScripts {
     const std::string rest = spaced.substr(spaced.find(' ', command + 1));
     const std::string word(trim(std::string_view(rest).substr(0, rest.find_first_of(";&|"))));
     const std::optional<ShellVariables> expanded = run("FILE=" + word);
-    return folder_ / (expanded ? fs::path(expanded->at("FILE")) : fs::path(trim(word, "\"'")).filename());
+    if (expanded && !expanded->at("FILE").empty()) {
+      return SourcedFile{folder_ / expanded->at("FILE")};
+    }
+    return SourcedFile{folder_ / fs::path(trim(word, "\"'")).filename(), /*is_guess=*/true};
   }
 
   const fs::path folder_;
@@ -176,6 +206,7 @@ class StartScripts {
   ShellVariables assigned_in_;  ///< for each variable, the script that has changed it last
   NamedProperties named_;       ///< by search()
   std::vector<std::string> searched_;
+  std::string opaque_line_;
   std::size_t searched_names_ = 0;
   bool must_be_sourced_ = false;
 };
@@ -233,16 +264,25 @@ Result<SourcedProperties> read_java_options(const std::string& config_file, cons
       QUORATE_TRY(add_options(variable, environment.at(variable), variable, properties));
     }
   }
+  const std::string source_scripts =
+      "set -a;" + join(paths, "", [](const std::string& path) { return " . " + shell_word(path) + ";"; }) + " set +a";
+  const auto has_arrived = [&environment](const char* variable) { return !environment.at(variable).empty(); };
+  if (!scripts.opaque_line().empty() &&
+      std::ranges::none_of(std::array{"JVMFLAGS", "SERVER_JVMFLAGS", "JAVA_OPTS", "KAFKA_OPTS"}, has_arrived)) {
+    return fail(ErrorCode::invalid,
+                scripts.opaque_line() + " may set any of Java's options, and none has arrived. Quorate runs no scripts",
+                "write the options as a plain assignment of JVMFLAGS, or first run: " + source_scripts);
+  }
   for (const auto& [name, script] : scripts.named()) {
     const bool is_in_file = name.starts_with(kJavaPrefix) && in_file.contains(name.substr(kJavaPrefix.size()));
     if (!is_in_file && !properties.values.contains(name)) {
-      const std::string sources =
-          join(paths, "", [](const std::string& path) { return " . " + shell_word(path) + ";"; });
-      const std::string command = scripts.must_be_sourced() ? ", or first run: set -a;" + sources + " set +a" : "";
+      const std::string command = scripts.must_be_sourced() ? ", or first run: " + source_scripts : "";
       return fail(
           ErrorCode::invalid,
           script + " names the property " + name + ", which has not arrived in JVMFLAGS. Quorate runs no scripts",
-          "move the property to zoo.cfg or to a plain assignment of JVMFLAGS" + command);
+          "if it is not meant to apply, comment it out. Otherwise move it to zoo.cfg or to a plain assignment of "
+          "JVMFLAGS" +
+              command);
     }
   }
   return properties;
