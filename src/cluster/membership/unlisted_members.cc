@@ -93,10 +93,27 @@ ServerList UnlistedMembers::refresh(std::string_view question) {
 void UnlistedMembers::on_tick(std::uint64_t) {
   tick_timer_.arm(context_.clock.now() + context_.election_timeout);
   const ServerList list = refresh();
+  if (context_.clock.now() < list_counts_at_ && members_.status().role == consensus::Role::leader) {
+    announce_removals(list);
+  }
   const bool may_begin_removal = !unlisted_.empty() && !is_querying_ && removing_ == 0;
   if (may_begin_removal && members_.status().role == consensus::Role::leader && do_all_vote(list)) {
     ask_others_about(unlisted_.front(), list);
   }
+}
+
+void UnlistedMembers::announce_removals(const ServerList& list) {
+  const std::vector<NodeId> unlisted = find_unlisted(list);
+  if (unlisted.empty() || std::exchange(announced_query_, list_query_) == list_query_) {
+    return;
+  }
+  const auto name_of = [this](NodeId member) { return members_.published_name(member).value_or(hex(member.value())); };
+  context_.notify(
+      {.severity = node::Severity::warning,
+       .message = "members that are not in the members file will be removed",
+       .fields = {{"members", join(unlisted, ", ", name_of)},
+                  {"after", std::to_string(kTimeToSettle) + " election timeouts without a change of the file"},
+                  {"next", "if the file is incomplete, restore it now"}}});
 }
 
 void UnlistedMembers::ask_others_about(NodeId member, const ServerList& list) {

@@ -54,6 +54,7 @@ class UnlistedMembers {
   /// Reads the list, and updates all that depends on it. `question`: that of a job, or empty.
   ServerList refresh(std::string_view question = {});
   void on_tick(std::uint64_t);
+  void announce_removals(const ServerList& list);
   void ask_others_about(NodeId member, const ServerList& list);
   void on_responses(NodeId member);
   [[nodiscard]] bool may_be_new(NodeId member) const;
@@ -65,7 +66,8 @@ class UnlistedMembers {
   const MemberSync& member_sync_;
   service::ClusterMembers& members_;
   env::Transport& transport_;
-  std::string list_query_;  ///< removal_query() of the list that was read last
+  std::string list_query_;       ///< removal_query() of the list that was read last
+  std::string announced_query_;  ///< the same for the list whose removals were announced
   Instant list_counts_at_;
   std::vector<NodeId> unlisted_;
   std::unique_ptr<peer::MembersQuery> members_query_;
