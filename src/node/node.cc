@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "cluster/membership/unlisted_members.h"
 #include "cluster/start/new_member.h"
+#include "cluster/start/second_cluster.h"
 #include "env/remapping_store.h"
 #include "group/group_traits.h"
 #include "group/host/force_new_cluster.h"
@@ -441,9 +442,14 @@ void Node::on_peer_rejected(NodeId peer, std::string_view reason) {
   }
 }
 
-void Node::on_refusal(NodeId /*peer*/, const peer::Refusal& refusal, bool is_ours) {
+void Node::on_refusal(NodeId peer, const peer::Refusal& refusal, bool is_ours) {
   if (const Status goes_on = is_ours ? Status() : cloned_disk_guard_.on_refused(refusal); !goes_on) {
     events_.on_failed(goes_on.error());
+  }
+  // If the peer knows this data directory, the disk was rolled back, which the host repairs.
+  const bool is_from_stranger = is_ours && refusal.code == peer::RefusalCode::unknown_node && !refusal.knows_data_dir;
+  if (is_from_stranger && log_facts().current.has_always_been_alone()) {
+    events_.on_lost_data(cluster::lost_data_error(options_.start, "node " + hex(peer.value())));
   }
   events_.on_refusal(refusal.code, is_ours);
 }

@@ -23,6 +23,7 @@
 #include "server/members/demote_call.h"
 #include "server/members/local_facts.h"
 #include "server/members/one_time_flag.h"
+#include "server/members/other_data.h"
 #include "server/members/recovery_calls.h"
 #include "server/members/server_file_bootstrap.h"
 #include "server/members_port.h"
@@ -437,6 +438,13 @@ void Daemon::on_failed(const Error& reason) {
   log_.error("this node cannot continue", {{"error", reason.text}});
   ended_ = std::unexpected(reason);
   loop_.stop();
+}
+
+void Daemon::on_lost_data(const Error& reason) {
+  if (const Status marked = mark_superseded(options_.member.data_dir, reason); !marked) {
+    log_.error("do not start this member again", {{"why", marked.error().text}});
+  }
+  on_failed(reason);
 }
 
 /// Reopening closes all client connections, sessions and watches, and a node serves nothing until it has caught up.

@@ -78,6 +78,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   void on_ready() override;
   void on_failed(const Error& reason) override;
   void on_must_restart(const Error& reason) override;
+  void on_lost_data(const Error& reason) override;
   void on_removed(std::string_view reason) override;
   void on_moved() override;
   void on_link_event(NodeId peer, peer::LinkEvent update) override;

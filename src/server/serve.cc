@@ -200,6 +200,9 @@ int serve_main(const Program& program, std::span<const std::string> arguments) {
     std::fputs((parsed->help_all ? long_help(flags) : help).c_str(), stdout);
     return 0;
   }
+  if (const auto ignored = parsed->overridden_values.find("data-dir"); ignored != parsed->overridden_values.end()) {
+    options.member.ignored_data_dir = ignored->second;
+  }
   if (parsed->check) {
     return check(program, flags, *parsed, options);
   }

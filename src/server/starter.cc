@@ -10,6 +10,7 @@
 #include "consensus/protocols/protocols.h"
 #include "migration/old_directory.h"
 #include "server/config/consensus_protocol.h"
+#include "server/data/wal_directory.h"
 #include "server/members/join_as_learner.h"
 #include "server/members/local_facts.h"
 #include "server/members/other_data.h"
@@ -41,6 +42,7 @@ Result<LocalFacts> gather_with_products(const ServerOptions& options, std::span<
   const MemberOptions& member = options.member;
   LocalFacts local;
   if (!are_prepared && has_work_for_products(member)) {
+    local.facts.settings.data_dir = member.data_dir;
     local.facts.disk = {.state = cluster::DiskState::original, .other_data = find_other_data(member)};
   } else {
     const Result<const consensus::Protocol*> protocol = choose_protocol(member);
@@ -56,6 +58,14 @@ Result<LocalFacts> gather_with_products(const ServerOptions& options, std::span<
     std::ranges::move(product->other_data(options), std::back_inserter(local.facts.disk.other_data));
   }
   return local;
+}
+
+/// The refusals with which the data directory and the log would be opened.
+Status check_directories(const MemberOptions& member) {
+  QUORATE_TRY(posix::DataDirectory::check_has_identity(member.data_dir, {.allows_foreign_files = true}));
+  const Result<std::optional<posix::StoredIdentity>> stored = posix::DataDirectory::look(member.data_dir);
+  QUORATE_TRY(stored);
+  return check_wal_directory(member.data_dir, member.wal_dir, *stored ? (*stored)->data_dir_id : 0);
 }
 
 std::string describe_step(const cluster::StartPlan& plan, const cluster::StartSettings& settings) {
@@ -193,6 +203,9 @@ Result<std::string> describe_start(const ServerOptions& options, std::span<Produ
   while (true) {
     const Result<cluster::StartPlan> plan = cluster::decide_start(facts);
     QUORATE_TRY(plan);
+    if (plan->step != StartStep::take_over && plan->step != StartStep::migrate) {
+      QUORATE_TRY(check_directories(options.member));
+    }
     if (plan->step == StartStep::ask_peers && (has_data || !facts.settings.joins)) {
       facts.peers.emplace();
     } else if (plan->step == StartStep::read_log) {

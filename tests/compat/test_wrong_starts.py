@@ -112,9 +112,9 @@ def test_a_member_that_began_without_its_list_does_not_serve_beside_the_others(t
         wait_for(first.start().ready, 30, "nobody contradicts it")
         for node in others:
             node.start()
-        assert first.process.wait(60) == 1 and "another cluster" in first.log()
+        assert first.process.wait(60) == 1 and "second cluster" in first.log()
         wait_for(lambda: all(node.ready() for node in others), 30, "the others serve")
-        assert "another cluster" in refusal_of(first)
+        assert "second cluster" in refusal_of(first)
         shutil.rmtree(first.data_dir)
         cluster.start()
 
@@ -128,6 +128,52 @@ def test_members_that_lost_their_disks_found_no_empty_cluster(tmp_path):
         for node in lost:
             assert "it has lost its data" in refusal_of(node)
             assert not node.data_dir.exists()
+
+
+def test_the_founder_of_a_grown_cluster_that_lost_its_disk_stops_for_good(tmp_path):
+    with Cluster(tmp_path / "c", 1) as cluster:
+        (founder,) = cluster.start().nodes
+        others = [grow(cluster, learner=True) for _ in range(2)]
+        write(founder)
+        founder.kill()
+        real = founder.data_dir.rename(tmp_path / "real")
+        founder.extra_flags = [f"--initial-cluster={founder.name}={founder.peer_url}", "--initial-cluster-state=new"]
+        assert "it has lost its data" in refusal_of(founder)
+        for node in others:
+            node.stop()
+        assert "it has lost its data" in refusal_of(founder), "also if no peer connects"
+        shutil.rmtree(founder.data_dir)
+        real.rename(founder.data_dir)
+        assert_has_data(cluster.start().nodes[0])
+
+
+def test_a_founder_on_a_disk_from_before_the_others_asks_them_first(tmp_path):
+    with Cluster(tmp_path / "c", 1) as cluster:
+        (founder,) = cluster.start().nodes
+        founder.stop()
+        early = shutil.copytree(founder.data_dir, tmp_path / "early")
+        cluster.start()
+        for _ in range(2):
+            grow(cluster, learner=True)
+        founder.stop()
+        shutil.rmtree(founder.data_dir)
+        early.rename(founder.data_dir)
+        said = refusal_of(founder)
+        assert "has an old copy" in said and "ready to serve" not in said
+
+
+def test_a_member_that_once_ran_alone_does_not_pretend_to_have_joined(tmp_path):
+    with Cluster(tmp_path / "c") as cluster:
+        stray, other, _ = cluster.start().nodes
+        stray.stop()
+        shutil.rmtree(stray.data_dir)
+        stray.extra_flags = [f"--initial-cluster={stray.name}={stray.peer_url}"]
+        wait_for(stray.start().ready, 30, "it founds a cluster of its own")
+        stray.stop()
+        stray.extra_flags = ["--initial-cluster-state=existing"]
+        assert "second cluster" in refusal_of(stray)
+        stray.extra_flags = ["--initial-cluster=", f"--join={other.endpoint}"]
+        assert "has a cluster of its own" in refusal_of(stray)
 
 
 # ---- Data elsewhere

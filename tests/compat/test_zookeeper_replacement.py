@@ -179,7 +179,7 @@ def test_a_server_does_not_serve_beside_a_second_cluster_of_its_zoo_cfg(tmp_path
     start(*new)
     first.start()
     assert first.process.wait(60) != 0
-    assert "have founded a second cluster" in first.log() and first.log().count("ready to serve client requests") == 1
+    assert "they are a second cluster" in first.log() and first.log().count("ready to serve client requests") == 1
 
     for server in new:  # it also waits for servers that are unreachable at its start
         server.process.send_signal(signal.SIGSTOP)

@@ -75,6 +75,29 @@ def test_a_check_beside_the_member_and_the_log_of_its_start(tmp_path):
         assert node.healthy()
 
 
+def test_a_check_refuses_the_directories_that_a_start_refuses(tmp_path):
+    def assert_both_refuse(reason, *flags):
+        checked = check(tmp_path, *node.arguments()[2:], *flags)
+        started = run([*node.arguments(), *flags], tmp_path)
+        assert (checked.returncode, started.returncode) == (1, 1) and reason in checked.stderr and reason in started.stderr
+
+    with Cluster(tmp_path / "c", 1) as cluster:
+        (node,) = cluster.start().nodes
+        node.stop()
+        assert_both_refuse("has its log in its log/ subdirectory", f"--wal-dir={tmp_path}/wal")
+        assert_both_refuse("is not empty", f"--data-dir={tmp_path}/new", f"--wal-dir={node.data_dir}")
+        (tmp_path / "file.yml").write_text("name: other\n")
+        assert_both_refuse("are ignored beside a configuration file", f"--config-file={tmp_path}/file.yml")
+        (tmp_path / "etcd/member/snap").mkdir(parents=True)
+        (tmp_path / "etcd/member/snap/db").touch()
+        assert_both_refuse("give its parent", f"--data-dir={tmp_path}/etcd/member")
+        assert_both_refuse("but not its log", f"--data-dir={tmp_path}/etcd")
+        (node.data_dir / "log").rename(tmp_path / "log")
+        assert_both_refuse("is missing")
+        (node.data_dir / "identity").unlink()
+        assert_both_refuse("no identity")
+
+
 def test_the_superuser_needs_no_zoo_cfg(tmp_path, monkeypatch):
     monkeypatch.setenv("JVMFLAGS", SUPER_USER)
     with Cluster(tmp_path / "c", size=1) as cluster:

@@ -315,12 +315,12 @@ bool AutoJoin::compare() {
     }
   }
   if (!missing.empty()) {
-    context_.notify(
-        {.severity = node::Severity::warning,
-         .message = "servers of zoo.cfg are not in the cluster yet",
-         .fields = {
-             {"servers", missing},
-             {"next", "start each of them with the same server.N lines, its myid and an empty dataDir to join"}}});
+    context_.notify({.severity = node::Severity::warning,
+                     .message = "servers of zoo.cfg are not in the cluster yet",
+                     .fields = {{"servers", missing},
+                                {"next",
+                                 "start each of them with the same server.N lines and its myid. Only a server without "
+                                 "data joins. If one has data, find out first whether this cluster lacks it"}}});
   }
   return true;
 }

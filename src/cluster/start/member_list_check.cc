@@ -76,12 +76,20 @@ Result<Notices> check_standalone(const StartSettings& settings, const ClusterIde
               advice);
 }
 
-/// True if a listed peer belongs to this cluster, and already has this member at its listed address.
-bool is_expected_by_peer(const StartFacts& facts) {
-  const auto expects = [&facts](const PeerReport& report) {
-    return report.identity.cluster == facts.log->cluster && report.identity.self == facts.disk.identity.self;
-  };
-  return facts.peers && std::ranges::any_of(*facts.peers, expects);
+/// True if --initial-cluster has no member where the cluster expects it, and is not the list of the first start either.
+bool lists_only_new_addresses(const StartSettings& settings, const ClusterIdentity& first,
+                              const CurrentMembers& current) {
+  const auto has_no_urls = [](const StoredMember& member) { return member.urls.empty(); };
+  if (settings.source != MemberSource::flags || settings.lists_only_itself() ||
+      std::ranges::any_of(current.members, has_no_urls)) {
+    return false;
+  }
+  const auto displaced = [&current](const StoredMember& member) { return is_displaced(member, current); };
+  const auto stays = [&](const StoredMember& member) { return !member.listed_name.empty() && !displaced(member); };
+  const auto was_listed = [](const MemberIdentity& member) { return !member.name.empty(); };
+  const bool is_stale =
+      std::ranges::any_of(first.members, was_listed) && std::ranges::none_of(current.members, displaced);
+  return !is_stale && std::ranges::none_of(current.members, stays);
 }
 
 /// Such as "with n4=http://d:2380, without http://c:2380". Empty if the list has exactly the current members.
@@ -103,7 +111,7 @@ std::string differences(const StartSettings& settings, const CurrentMembers& cur
 Result<Notices> check_flags(const StartFacts& facts, const StoredMember& own) {
   const StartSettings& settings = facts.settings;
   const CurrentMembers& current = facts.log->current;
-  if (lists_only_new_addresses(settings, facts.disk.identity, current) && !is_expected_by_peer(facts)) {
+  if (lists_only_new_addresses(settings, facts.disk.identity, current)) {
     return fail(ErrorCode::foreign,
                 directory_text(settings) + " belongs to a cluster with the members " + members_text(current) +
                     ", but --initial-cluster lists none of them",
@@ -161,21 +169,6 @@ Status check_weights(const StartSettings& settings, const ClusterIdentity& first
                                       " belongs to a cluster whose groups and weights were fixed at bootstrap (" +
                                       weights_text(first) + "); this node is configured with different ones (" +
                                       weights_text(*settings.founder) + "): correct group.N and weight.N in zoo.cfg");
-}
-
-bool lists_only_new_addresses(const StartSettings& settings, const ClusterIdentity& first,
-                              const CurrentMembers& current) {
-  const auto has_no_urls = [](const StoredMember& member) { return member.urls.empty(); };
-  if (settings.source != MemberSource::flags || settings.lists_only_itself() ||
-      std::ranges::any_of(current.members, has_no_urls)) {
-    return false;
-  }
-  const auto displaced = [&current](const StoredMember& member) { return is_displaced(member, current); };
-  const auto stays = [&](const StoredMember& member) { return !member.listed_name.empty() && !displaced(member); };
-  const auto was_listed = [](const MemberIdentity& member) { return !member.name.empty(); };
-  const bool is_stale =
-      std::ranges::any_of(first.members, was_listed) && std::ranges::none_of(current.members, displaced);
-  return !is_stale && std::ranges::none_of(current.members, stays);
 }
 
 Result<Notices> check_member_list(const StartFacts& facts, StartStep step) {

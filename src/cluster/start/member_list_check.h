@@ -13,10 +13,6 @@ namespace quorate::cluster {
 /// Fails if the settings have other weights than those with which the cluster was founded.
 [[nodiscard]] Status check_weights(const StartSettings& settings, const ClusterIdentity& first);
 
-/// True if --initial-cluster has no member where the cluster expects it, and is not the list of the first start either.
-[[nodiscard]] bool lists_only_new_addresses(const StartSettings& settings, const ClusterIdentity& first,
-                                            const CurrentMembers& current);
-
 /// Returns the warnings for a member that will start with `step`. `facts` must have the log's facts.
 [[nodiscard]] Result<std::vector<node::Notice>> check_member_list(const StartFacts& facts, StartStep step);
 

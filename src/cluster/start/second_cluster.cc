@@ -42,28 +42,31 @@ bool has_twin(const group::MembersReply& reply, const CurrentMembers& current,
   return current.members.size() == 1 && std::ranges::any_of(reply.configuration.member_urls, is_twin);
 }
 
+std::string advice_to_rejoin(const StartSettings& settings) {
+  return settings.source == MemberSource::server_list
+             ? "move the folder `quorate` out of this server's dataDir, and start it with all server.N lines"
+             : "move this directory away, and replace this member: docs/operating/membership.md#lost-disk";
+}
+
 std::unexpected<Error> second_cluster_error(const StartSettings& settings, const std::vector<std::string>& servers) {
-  const std::string where = join(servers, ", ");
-  if (settings.source == MemberSource::server_list) {
-    return fail(ErrorCode::foreign,
-                "the servers at " + where +
-                    " of zoo.cfg have founded a second cluster without this server's data, which is unchanged. "
-                    "To keep this data: stop those servers, move the folder `quorate` out of their dataDir, and start "
-                    "all servers. "
-                    "To keep their data instead: move that folder out of this server's dataDir, and start it");
-  }
-  return fail(ErrorCode::foreign,
-              "this member is listed with the members at " + where + ", but they are another cluster than that of '" +
-                  settings.data_dir +
-                  "', which is unchanged. To keep this data: stop those members, move their data away, and add them to "
-                  "this cluster. To keep their data instead: move this directory away, and start this member as one "
-                  "of theirs");
+  return fail(
+      ErrorCode::foreign,
+      "this member is listed with the members at " + join(servers, ", ") +
+          ", but they are a second cluster, whose data differs from that in '" + settings.data_dir +
+          "'. Nothing was changed. Look at their data first. To keep it: " + advice_to_rejoin(settings) +
+          ". To keep this member's data instead: stop them, move their data away, and add them to this cluster");
 }
 
 }  // namespace
 
+Error lost_data_error(const StartSettings& settings, const std::string& witness) {
+  return Error{ErrorCode::foreign, "'" + settings.data_dir + "' has a cluster of this member alone, but " + witness +
+                                       " has it as one of several members. So it has lost its data, or has an old copy"}
+      .with_advice("put its data directory back; or " + advice_to_rejoin(settings));
+}
+
 std::vector<std::string> strangers_in(const StartSettings& settings, const CurrentMembers& current) {
-  const bool may_be_stale = current.has_lost_members || settings.joins;
+  const bool may_be_stale = current.has_lost_members || (settings.joins && !current.has_always_been_alone());
   if (settings.has_fixed_members || (may_be_stale && settings.source != MemberSource::server_list)) {
     return {};
   }
@@ -88,6 +91,9 @@ Status check_no_second_cluster(const StartSettings& settings, ClusterId cluster,
       continue;
     }
     if (report.reply->cluster == cluster && !has_twin(*report.reply, current, strangers)) {
+      if (current.has_always_been_alone() && report.reply->configuration.membership.all_nodes().size() > 1) {
+        return std::unexpected(lost_data_error(settings, "the cluster at " + display_address(report.address)));
+      }
       continue;
     }
     std::vector<std::string>& servers = clusters[report.reply->cluster];
@@ -120,7 +126,7 @@ Status check_may_serve_alone(const StartSettings& settings, const CurrentMembers
   return fail(ErrorCode::busy,
               "this server has run standalone, and " + join(others, ", ", &ListedServer::name) +
                   " could be an ensemble with other data",
-              "start them with an empty dataDir, or delete their server.N lines");
+              "start them, so that this server can ask them; or delete the lines of servers that do not exist");
 }
 
 }  // namespace quorate::cluster

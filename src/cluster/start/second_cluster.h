@@ -17,8 +17,12 @@ namespace quorate::cluster {
 /// were removed: other lists are stale then, or the removed servers were left behind on purpose.
 [[nodiscard]] std::vector<std::string> strangers_in(const StartSettings& settings, const CurrentMembers& current);
 
+/// For a member that has always been alone, although `witness` has it as a member of a larger cluster. A founder
+/// derives its ids from its settings, so it has the same ones after it has lost its disk.
+[[nodiscard]] Error lost_data_error(const StartSettings& settings, const std::string& witness);
+
 /// Fails with ErrorCode::foreign if a majority of a cluster other than `cluster` responds, and claims this member too.
-/// A majority of the list goes on beside a single stray server, which stops itself.
+/// A majority of the list goes on beside a single stray server, which stops itself. Also finds lost_data_error().
 [[nodiscard]] Status check_no_second_cluster(const StartSettings& settings, ClusterId cluster,
                                              const CurrentMembers& current, std::span<const PeerReport> reports);
 

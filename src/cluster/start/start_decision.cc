@@ -145,12 +145,16 @@ Result<StartPlan> confirm_return(const StartFacts& facts, StartPlan plan) {
   if (current.find(first.self) == nullptr) {
     return plan;  // the node reports its removal
   }
+  const bool must_join = settings.source == MemberSource::join && plan.step == StartStep::resume;
+  if (must_join && current.has_always_been_alone() && !facts.disk.is_imported) {
+    return fail(ErrorCode::foreign, "--join is set, but '" + settings.data_dir + "' has a cluster of its own",
+                "to join, move that directory away. If this is the cluster's first member, remove --join");
+  }
   Result<std::vector<node::Notice>> notices = check_member_list(facts, plan.step);
-  const bool may_have_missed_move = !notices && lists_only_new_addresses(settings, first, current);
-  if (!facts.peers && (may_have_missed_move || !strangers_in(settings, current).empty())) {
+  QUORATE_TRY(notices);
+  if (!facts.peers && !strangers_in(settings, current).empty()) {
     return ask_listed_peers(settings, settings.name);
   }
-  QUORATE_TRY(notices);
   plan.notices = std::move(*notices);
   const std::vector<PeerReport> reports = facts.peers.value_or(std::vector<PeerReport>());
   QUORATE_TRY(check_no_second_cluster(settings, facts.log->cluster, current, reports));

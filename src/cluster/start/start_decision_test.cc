@@ -97,7 +97,7 @@ struct Start {
   }
 
   [[nodiscard]] LogFacts read_log(const Opening& opening) const {
-    LogFacts log{.cluster = opening.identity.cluster};
+    LogFacts log{.cluster = opening.identity.cluster, .current = {.self = opening.identity.self}};
     for (const ListedServer& server : current) {
       const NodeId id = log.current.members.empty() ? opening.identity.self : NodeId(hash_of(server.name));
       log.current.members.push_back({id, server.name, server.urls, name_at(server.urls)});
@@ -350,6 +350,19 @@ TEST(StartDecisionTest, AServerThatHasLeftItsEnsembleDoesNotServeBesideIt) {
   EXPECT_TRUE(start.refusal().contains("second cluster"));
   start.peers = "silent";
   EXPECT_EQ(start.outcome(), "resume") << "the survivor of a lost quorum";
+}
+
+TEST(StartDecisionTest, AFounderThatIsAloneYieldsToTheClusterThatItHadGrown) {
+  for (const char* settings : {"list", "existing", "`zoo.cfg`"}) {
+    const Start start = start_with("alone", settings, "remembers");
+    StartFacts facts = start.local_facts();
+    facts.log = start.read_log({.identity = facts.disk.identity});
+    facts.peers = start.ask({"host:2", "host:3"}, "n1");
+    facts.peers->front().reply->cluster = facts.log->cluster;
+    const Result<StartPlan> plan = decide_start(facts);
+    ASSERT_FALSE(plan) << settings;
+    EXPECT_TRUE(plan.error().text.contains("has lost its data")) << plan.error().text;
+  }
 }
 
 TEST(StartDecisionTest, OtherDataStopsOnlyWhatCouldHideIt) {

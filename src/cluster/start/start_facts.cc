@@ -62,7 +62,7 @@ std::vector<PeerReport> read_reports(std::span<const peer::MembersQuery::Outcome
 
 CurrentMembers current_members(const ClusterIdentity& first, const consensus::Membership& logged,
                                std::span<const consensus::MemberUrls> urls) {
-  CurrentMembers current;
+  CurrentMembers current{.self = first.self};
   for (const NodeId id : logged.all_nodes()) {
     current.members.push_back({.id = id, .votes = logged.is_voter(id)});
   }

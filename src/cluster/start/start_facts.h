@@ -83,7 +83,12 @@ struct CurrentMembers {
 
   std::vector<Member> members{};
   bool has_lost_members = false;  ///< a member has been removed, or was left behind by a forced start
+  NodeId self{};
 
+  /// True if this member is the only one, and its log has never had another.
+  [[nodiscard]] bool has_always_been_alone() const {
+    return members.size() == 1 && members.front().id == self && !has_lost_members;
+  }
   /// Returns null if `id` is no member.
   [[nodiscard]] const Member* find(NodeId id) const;
   /// Of the members whose URLs are known.

@@ -471,9 +471,13 @@ Status DataDirectory::make_or_check() {
   }
   // This is checked before taking the lock, so that a failed start leaves no lock file. A concurrent start cannot cause
   // a false error, because it writes the identity before any data.
-  if (holds_data(path_, sharing_.allows_foreign_files) && ::faccessat(directory_.get(), "identity", F_OK, 0) != 0) {
+  return check_has_identity(path_, sharing_);
+}
+
+Status DataDirectory::check_has_identity(const std::string& path, DataSharing sharing) {
+  if (holds_data(path, sharing.allows_foreign_files) && ::access((path + "/identity").c_str(), F_OK) != 0) {
     return fail(ErrorCode::corrupt,
-                "data directory '" + path_ +
+                "data directory '" + path +
                     "' holds files but no identity: it is not Quorate's, or its identity file "
                     "was removed",
                 "choose another directory");

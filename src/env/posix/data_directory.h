@@ -92,6 +92,9 @@ class DataDirectory {
   /// open(), but it also reads a directory that needs a migration.
   [[nodiscard]] static Result<std::optional<StoredIdentity>> look(const std::string& path);
 
+  /// Fails as open() does if the directory has data, but no identity. Changes nothing.
+  [[nodiscard]] static Status check_has_identity(const std::string& path, DataSharing sharing);
+
   /// True if the last start recorded kMarkerFolder in the identity file, and the folder has since been removed. Always
   /// false if the last start was by an older version.
   [[nodiscard]] static bool has_lost_marker(const std::string& path);

@@ -43,8 +43,7 @@ fs::path restored_member_of(const fs::path& data) {
 
 class RestoredFolder {
  public:
-  RestoredFolder(const server::MemberOptions& options, const OtherServices& others, server::EventLog& log)
-      : options_(options), others_(others), log_(log), data_(options.data_dir) {
+  explicit RestoredFolder(const server::MemberOptions& options) : options_(options), data_(options.data_dir) {
     // Without --wal-dir, follow the `log` symlink, so that a WAL on a separate disk stays there, as at any other start.
     std::error_code error;
     wal_ = options.wal_dir;
@@ -53,11 +52,20 @@ class RestoredFolder {
     }
   }
 
-  Status take_over() {
+  [[nodiscard]] Status check() const {
+    if (!path_exists(restored_member_of(data_) / "snap")) {
+      return {};
+    }
+    const Result<RestoreOptions> source = read_source();
+    QUORATE_TRY(source);
+    return server::check_new_identity(options_, *source->identity);
+  }
+
+  Status take_over(const OtherServices& others, server::EventLog& log) {
     if (!has_restored_folder(data_)) {
       discard(kUnfinishedFolder);
       QUORATE_TRY(check_nothing_waits());
-      fence_source_of_import();
+      fence_source_of_import(log);
       return {};
     }
     const Result<posix::Descriptor> lock = lock_for_moves(data_);
@@ -65,14 +73,14 @@ class RestoredFolder {
     // If etcd's database has not been moved aside yet, convert it now, even if an interrupted start already did so: the
     // operator may have replaced the database since then.
     if (path_exists(restored_member_of(data_) / "snap")) {
-      QUORATE_TRY(build());
+      QUORATE_TRY(build(others));
     }
     // Not earlier, so that etcd can still start after a refusal or a failed conversion.
     QUORATE_TRY(server::fence_etcd(data_));
     if (path_exists(data_ / kBuiltFolder)) {
       QUORATE_TRY(set_old_data_aside());
     }
-    return move_in();
+    return move_in(log);
   }
 
  private:
@@ -103,7 +111,7 @@ class RestoredFolder {
   }
 
   /// After import_command(), the parent directory still has etcd's files, which this start makes outdated.
-  void fence_source_of_import() const {
+  void fence_source_of_import(server::EventLog& log) const {
     std::error_code error;
     const fs::path own = fs::canonical(data_, error);
     const bool was_imported_in_place = own.filename() == kImportedFolder && path_exists(own / "identity") &&
@@ -113,8 +121,8 @@ class RestoredFolder {
     }
     // That directory may belong to etcd's user, or be read-only for this service, which must not stop the member.
     if (const Status fenced = server::fence_etcd(own.parent_path()); !fenced) {
-      log_.warn("etcd could still start in the parent directory, without Quorate's writes",
-                {{"error", fenced.error().text}, {"next", "make that directory writable, and restart"}});
+      log.warn("etcd could still start in the parent directory, without Quorate's writes",
+               {{"error", fenced.error().text}, {"next", "make that directory writable, and restart"}});
     }
   }
 
@@ -254,13 +262,13 @@ class RestoredFolder {
 
   // ---- the three steps: build the new member, set the old data aside, move the new member into place
 
-  Status build() {
+  Status build(const OtherServices& others) {
     Result<posix::Descriptor> database_lock = lock_etcd_database(restored_member_of(data_) / "snap" / "db");
     Result<RestoreOptions> source = read_source();
     QUORATE_TRY(source);  // first, because its errors say more
     QUORATE_TRY(database_lock);
     database_lock_ = std::move(*database_lock);
-    if (const std::string other = other_data_in(data_, others_); !other.empty()) {
+    if (const std::string other = other_data_in(data_, others); !other.empty()) {
       return fail(ErrorCode::foreign,
                   "data directory '" + data_.string() + "' has a restored folder `member`, and also " + other +
                       ", which an etcd snapshot does not contain. To keep the current data, run: " + keep_command() +
@@ -329,7 +337,7 @@ class RestoredFolder {
     return rename_durably(data_ / kBuiltFolder, data_ / kMovingFolder);
   }
 
-  Status move_in() {
+  Status move_in(server::EventLog& log) {
     const fs::path folder = data_ / kMovingFolder;
     const Result<std::uint64_t> data_dir_id = find_new_member(folder);
     QUORATE_TRY(data_dir_id);
@@ -348,13 +356,13 @@ class RestoredFolder {
     std::ranges::stable_partition(*names, [](const std::string& name) { return name != "identity"; });
     QUORATE_TRY(move_entries(folder, *names, data_));
     if (path_exists(data_ / "member" / aside_)) {
-      log_takeover();
+      log_takeover(log);
     }
     discard(kMovingFolder);
     return server::sync_directory(data_);
   }
 
-  void log_takeover() const {
+  void log_takeover(server::EventLog& log) const {
     std::vector<server::Field> fields = {{"from", (data_ / "member").string()}};
     if (revision_) {
       fields.emplace_back("revision", std::to_string(*revision_));
@@ -370,12 +378,10 @@ class RestoredFolder {
                             "docs/etcd/moving-from-etcd.md#migrating-back-to-etcd");
     const char* const message =
         is_unused_restore_ ? "took over a restored snapshot" : "took over etcd's data directory";
-    log_.write_line(server::Level::warn, message, fields);
+    log.write_line(server::Level::warn, message, fields);
   }
 
   const server::MemberOptions& options_;
-  const OtherServices& others_;
-  server::EventLog& log_;
   const fs::path data_;
   fs::path wal_;                          ///< empty if the log is in the data directory
   std::string aside_;                     ///< the name of the folders to which replaced data is moved
@@ -394,9 +400,11 @@ bool has_restored_folder(const std::string& data_dir) {
          path_exists(data / kMovingFolder);
 }
 
+Status check_restored_folder(const server::MemberOptions& options) { return RestoredFolder(options).check(); }
+
 Status take_over_restored_folder(const server::MemberOptions& options, const OtherServices& others,
                                  server::EventLog& log) {
-  return RestoredFolder(options, others, log).take_over();
+  return RestoredFolder(options).take_over(others, log);
 }
 
 }  // namespace quorate::etcd

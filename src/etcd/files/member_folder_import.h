@@ -22,6 +22,9 @@ namespace quorate::etcd {
 /// True if the directory contains etcd data, or if a previous start was interrupted while importing such data.
 [[nodiscard]] bool has_restored_folder(const std::string& data_dir);
 
+/// Fails where take_over_restored_folder() would refuse the etcd data. Changes nothing.
+[[nodiscard]] Status check_restored_folder(const server::MemberOptions& options);
+
 /// Imports the etcd data in the data directory, if there is any. Must be called before the directory is opened.
 /// `options` must have their defaults filled in.
 [[nodiscard]] Status take_over_restored_folder(const server::MemberOptions& options, const OtherServices& others,

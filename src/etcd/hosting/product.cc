@@ -32,7 +32,8 @@ class EtcdProduct final : public server::Product {
     return discover_members(discovery, server.member, log);
   }
 
-  [[nodiscard]] Status check_files(const server::ServerOptions& /*server*/) const override {
+  [[nodiscard]] Status check_files(const server::ServerOptions& server) const override {
+    QUORATE_TRY(check_restored_folder(server.member));
     const Result<AuthTokenOptions> tokens = parse_auth_token(options_.auth_token);
     QUORATE_TRY(tokens);
     if (tokens->is_jwt) {

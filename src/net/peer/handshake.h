@@ -110,6 +110,8 @@ struct Refusal {
   RefusalCode code = RefusalCode::version;
   std::string text;         ///< for logs
   Divergence divergence{};  ///< only for `forked` and `quarantined`
+  /// Only for `unknown_node`, and not sent: the peer has met this node with its present data directory.
+  bool knows_data_dir = false;
 
   [[nodiscard]] bool has_divergence() const { return code == RefusalCode::forked || code == RefusalCode::quarantined; }
 };

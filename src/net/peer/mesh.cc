@@ -376,6 +376,7 @@ std::optional<Refusal> NodeMesh::validate(const Hello& hello) {
       }
       context_.check_ancestry(hello);
     }
+    refusal->knows_data_dir = hello.history && hello.history->data_dir_id == context_.config.instance.data_dir_id;
     return refusal;
   }
   QUORATE_ASSERT(link != nullptr, "an unknown node is refused", hello.from);

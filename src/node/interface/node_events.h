@@ -21,6 +21,9 @@ class NodeEvents {
   virtual void on_failed(const Error& reason) = 0;
   /// Like on_failed(), but the node should be opened again at once. See group::HistoryEvent::must_restart.
   virtual void on_must_restart(const Error& reason) { on_failed(reason); }
+  /// Like on_failed(): this node is alone, but a larger cluster has it as a member. So its data is not that member's.
+  /// It must not start again, because it would serve until the next peer connects.
+  virtual void on_lost_data(const Error& reason) { on_failed(reason); }
   /// Called for each refused handshake. `is_ours`: this node has refused the peer.
   virtual void on_refusal(peer::RefusalCode /*code*/, bool /*is_ours*/) {}
   /// Called once, when this node has been removed from the cluster.

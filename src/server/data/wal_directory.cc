@@ -49,31 +49,44 @@ class WalDirectory {
   WalDirectory(const std::string& data_dir, std::uint64_t data_dir_id)
       : data_(absolute_path(data_dir)), link_(data_ / "log"), data_dir_id_(data_dir_id) {}
 
-  Result<posix::Descriptor> settle(const std::string& wal_dir) {
+  /// Finds what would make settle() fail, without a change.
+  [[nodiscard]] Status check(const std::string& wal_dir) const {
     std::error_code error;
-    const bool is_link = fs::is_symlink(link_, error);
-    const fs::path present = is_link ? data_ / fs::read_symlink(link_, error) : link_;
-    const fs::path wanted = wal_dir.empty() ? present : absolute_path(wal_dir);
-    if (!is_link && wanted == link_) {
-      return keep_inside();
+    const fs::path wanted = place_of(wal_dir);
+    if (is_link()) {
+      return is_moved_to(wanted) ? check_move(wanted) : check_present(wanted);
     }
-    if (is_link) {
-      if (wanted != present && !fs::equivalent(wanted, present, error)) {
-        QUORATE_TRY(move_to(wanted, present));
-      }
-    } else {
-      if (fs::exists(link_, error)) {
-        QUORATE_TRY(leave_inside(wanted));
-      }
+    if (wanted == link_) {
+      return !fs::exists(link_, error) && has_run(data_) ? Status(missing()) : Status();
+    }
+    if (is_used_inside()) {
+      return still_inside(wanted);
+    }
+    if (owns(wanted)) {
+      return {};
+    }
+    return has_run(data_) ? Status(missing()) : check_empty(wanted);
+  }
+
+  Result<posix::Descriptor> settle(const std::string& wal_dir) {
+    const fs::path wanted = place_of(wal_dir);
+    if (!is_link() && wanted != link_ && is_used_inside()) {
+      QUORATE_TRY(write_owner(link_, data_dir_id_));  // marks the WAL as this data directory's, wherever it is moved
+    }
+    QUORATE_TRY(check(wal_dir));
+    if (!is_link() && wanted == link_) {
+      QUORATE_TRY(make_directory(link_));
+      return posix::Descriptor();
+    }
+    if (!is_link()) {
       QUORATE_TRY(begin_at(wanted));
+    } else if (is_moved_to(wanted)) {
+      QUORATE_TRY(link_to(wanted));
     }
     return lock(wanted);
   }
 
-  [[nodiscard]] bool has_own_wal() const {
-    std::error_code error;
-    return !fs::is_symlink(link_, error) || owns(link_);
-  }
+  [[nodiscard]] bool has_own_wal() const { return !is_link() || owns(link_); }
 
  private:
   /// True if the `owner` file in `directory` names this data directory. Ignores lines that later versions may append.
@@ -86,29 +99,33 @@ class WalDirectory {
                                         "' is missing; if it was moved, specify its location with --wal-dir");
   }
 
-  Result<posix::Descriptor> keep_inside() {
-    if (::mkdir(link_.c_str(), 0700) == 0) {
-      if (has_run(data_)) {
-        ::rmdir(link_.c_str());
-        return missing();
-      }
-      QUORATE_TRY(sync_directory(data_));
-    } else if (errno != EEXIST) {
-      return refused("make directory '" + link_.string() + "'");
-    }
-    return posix::Descriptor();
+  [[nodiscard]] bool is_link() const {
+    std::error_code error;
+    return fs::is_symlink(link_, error);
   }
 
-  /// Handles a WAL that is in the data directory although --wal-dir points elsewhere. An unused WAL is deleted.
-  /// Otherwise the error explains how to move it.
-  Status leave_inside(const fs::path& wanted) {
+  [[nodiscard]] fs::path present() const {
     std::error_code error;
-    if (is_unused(data_)) {
-      fs::remove_all(link_, error);
-      return error ? Status(std::unexpected(posix::system_error("remove '" + link_.string() + "'", error.value())))
-                   : Status();
-    }
-    QUORATE_TRY(write_owner(link_, data_dir_id_));  // marks the WAL as this data directory's, wherever it is moved
+    return is_link() ? data_ / fs::read_symlink(link_, error) : link_;
+  }
+
+  [[nodiscard]] fs::path place_of(const std::string& wal_dir) const {
+    return wal_dir.empty() ? present() : absolute_path(wal_dir);
+  }
+
+  [[nodiscard]] bool is_moved_to(const fs::path& wanted) const {
+    std::error_code error;
+    return wanted != present() && !fs::equivalent(wanted, present(), error);
+  }
+
+  [[nodiscard]] bool is_used_inside() const {
+    std::error_code error;
+    return fs::exists(link_, error) && !is_unused(data_);
+  }
+
+  /// The WAL is in the data directory, although --wal-dir points elsewhere.
+  [[nodiscard]] std::unexpected<Error> still_inside(const fs::path& wanted) const {
+    std::error_code error;
     const fs::path free = fs::exists(wanted, error) ? wanted / "log" : wanted;
     return fail(ErrorCode::invalid,
                 "data directory '" + data_.string() + "' has its log in its log/ subdirectory, not in --wal-dir=" +
@@ -116,26 +133,31 @@ class WalDirectory {
                     shell_word(free.string()) + ", and start the node with --wal-dir=" + shell_word(free.string()));
   }
 
-  /// Creates the data directory's missing `log` symlink, pointing to `wanted`. Creates an empty WAL directory if
-  /// needed.
+  /// Replaces an unused `log` with a symlink to `wanted`. Creates an empty WAL directory if needed.
   Status begin_at(const fs::path& wanted) {
+    std::error_code error;
+    fs::remove_all(link_, error);
+    if (error) {
+      return std::unexpected(posix::system_error("remove '" + link_.string() + "'", error.value()));
+    }
     if (!owns(wanted)) {
-      if (has_run(data_)) {
-        return missing();
-      }
-      QUORATE_TRY(make_empty(wanted));
+      QUORATE_TRY(posix::make_parent_directories(wanted));
+      QUORATE_TRY(make_directory(wanted));
       QUORATE_TRY(write_owner(wanted, data_dir_id_));
     }
     return link_to(wanted);
   }
 
-  Status make_empty(const fs::path& wanted) {
-    QUORATE_TRY(posix::make_parent_directories(wanted));
-    if (::mkdir(wanted.c_str(), 0700) == 0) {
-      return sync_directory(wanted.parent_path());
+  static Status make_directory(const fs::path& directory) {
+    if (::mkdir(directory.c_str(), 0700) == 0) {
+      return sync_directory(directory.parent_path());
     }
-    if (errno != EEXIST) {
-      return refused("create the --wal-dir directory '" + wanted.string() + "'");
+    return errno == EEXIST ? Status() : refused("create the log's directory '" + directory.string() + "'");
+  }
+
+  [[nodiscard]] Status check_empty(const fs::path& wanted) const {
+    if (std::error_code error; !fs::exists(wanted, error)) {
+      return {};
     }
     std::error_code error;
     for (fs::directory_iterator at(wanted, error); !error && at != fs::directory_iterator(); at.increment(error)) {
@@ -160,24 +182,28 @@ class WalDirectory {
     return sync_directory(data_);
   }
 
-  /// Handles a changed --wal-dir. The WAL must be in the new directory and no longer in the old one.
-  Status move_to(const fs::path& wanted, const fs::path& present) {
-    if (owns(present) || !owns(wanted)) {
+  /// After a change of --wal-dir, the WAL must be in the new directory and no longer in the old one.
+  [[nodiscard]] Status check_move(const fs::path& wanted) const {
+    if (owns(present()) || !owns(wanted)) {
       return fail(ErrorCode::invalid,
-                  "data directory '" + data_.string() + "' has its log in '" + present.string() +
+                  "data directory '" + data_.string() + "' has its log in '" + present().string() +
                       "', not in --wal-dir=" + wanted.string(),
-                  "start the node with --wal-dir=" + shell_word(present.string()) + ", or move that directory first");
+                  "start the node with --wal-dir=" + shell_word(present().string()) + ", or move that directory first");
     }
-    return link_to(wanted);
+    return {};
   }
 
-  Result<posix::Descriptor> lock(const fs::path& place) const {
+  [[nodiscard]] Status check_present(const fs::path& place) const {
     if (!owns(place)) {
       return fail(ErrorCode::invalid,
                   "data directory '" + data_.string() + "' has its log in '" + place.string() +
                       "', but the log is not there; is its disk mounted? If the log is lost, replace the member: "
                       "docs/operating/membership.md#lost-disk");
     }
+    return {};
+  }
+
+  Result<posix::Descriptor> lock(const fs::path& place) const {
     posix::Descriptor file(::open((place / "owner").c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
     if (!file.is_open()) {
       return refused("open '" + (place / "owner").string() + "'");
@@ -200,6 +226,10 @@ class WalDirectory {
 Result<posix::Descriptor> prepare_wal_directory(const std::string& data_dir, const std::string& wal_dir,
                                                 std::uint64_t data_dir_id) {
   return WalDirectory(data_dir, data_dir_id).settle(wal_dir);
+}
+
+Status check_wal_directory(const std::string& data_dir, const std::string& wal_dir, std::uint64_t data_dir_id) {
+  return WalDirectory(data_dir, data_dir_id).check(wal_dir);
 }
 
 Status sync_directory(const std::string& directory) {

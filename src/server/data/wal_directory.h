@@ -28,6 +28,10 @@ inline constexpr std::string_view kRemovedPrefix = "removed-member-";
 [[nodiscard]] Result<posix::Descriptor> prepare_wal_directory(const std::string& data_dir, const std::string& wal_dir,
                                                               std::uint64_t data_dir_id);
 
+/// Fails where prepare_wal_directory() would refuse. Read-only. `data_dir_id` is 0 for a new data directory.
+[[nodiscard]] Status check_wal_directory(const std::string& data_dir, const std::string& wal_dir,
+                                         std::uint64_t data_dir_id);
+
 /// True unless `data_dir`/log is a symlink whose target is not this data directory's WAL. Read-only.
 [[nodiscard]] bool has_own_wal(const std::string& data_dir, std::uint64_t data_dir_id);
 

@@ -6,18 +6,22 @@
 #include <utility>
 
 #include "base/quoting.h"
+#include "env/posix/input/text_file.h"
 #include "server/data/unused_directory.h"
+#include "server/data/wal_directory.h"
 
 namespace quorate::server {
 namespace {
 
 namespace fs = std::filesystem;
 
-/// Also true for a directory that this user cannot read.
+std::string superseded_file(const std::string& data_dir) { return data_dir + "/superseded"; }
+
+/// Also true for a directory that this user cannot read, and for a link to a volume that is not mounted.
 bool may_have_files(const std::string& directory) {
   std::error_code error;
   if (!fs::exists(directory, error) && !error) {
-    return false;
+    return fs::is_symlink(directory, error);
   }
   fs::directory_iterator at(directory, error);
   while (!error && at != fs::directory_iterator() && at->path().filename() == "lost+found") {
@@ -55,6 +59,22 @@ std::vector<cluster::OtherData> find_other_data(const MemberOptions& options) {
                                  /*is_configured=*/true));
     }
   }
+  if (const Result<std::string> reason = posix::read_text_file(superseded_file(own))) {
+    found.push_back(other_data(*reason,
+                               "if the other members are gone for good, delete " + shell_word(superseded_file(own)),
+                               /*is_configured=*/true));
+  }
+  if (const std::string& ignored = options.ignored_data_dir;
+      !ignored.empty() && (has_etcd_database(ignored) || is_bootstrapped(ignored))) {
+    found.push_back(other_data(
+        "'" + ignored + "' has data, but --data-dir and ETCD_DATA_DIR are ignored beside a configuration file",
+        "set data-dir in the file; or, to begin without that data, remove the flag or the variable",
+        /*is_configured=*/false));
+  }
+  if (std::error_code error; fs::exists(own + "/snap/db", error)) {
+    found.push_back(other_data("'" + own + "' is the folder `member` of etcd's data directory",
+                               "give its parent as --data-dir", /*is_configured=*/false));
+  }
   if (const std::string inner = own + "/quorate"; is_bootstrapped(inner)) {
     found.push_back(other_data("'" + own + "' has no data, but '" + inner + "' has that of a server with a zoo.cfg",
                                "start with that file's --zookeeper-config, and without --data-dir",
@@ -68,6 +88,10 @@ std::vector<cluster::OtherData> find_other_data(const MemberOptions& options) {
         /*is_configured=*/false));
   }
   return found;
+}
+
+Status mark_superseded(const std::string& data_dir, const Error& reason) {
+  return write_file_durably(superseded_file(data_dir), reason.text);
 }
 
 }  // namespace quorate::server

@@ -36,10 +36,15 @@ Error found_zookeeper_data(const std::string& directory, const std::string& file
 
 std::vector<cluster::OtherData> find_other_data(const ZookeeperSettings& zookeeper, const std::string& data_dir) {
   std::vector<cluster::OtherData> found;
-  if (const std::string file = find_zookeeper_file(data_dir); zookeeper.data_dir.empty() && !file.empty()) {
-    const std::string advice = "`quorate import zookeeper " + shell_word(data_dir) +
-                               " --data-dir=NEW` imports it; then start with that --data-dir";
-    found.push_back({found_zookeeper_data(data_dir, file, advice), /*is_configured=*/false});
+  const fs::path own = (fs::path(data_dir) / "").parent_path();
+  const bool may_be_in_data_dir = own.filename() == "quorate" || own.filename() == "version-2";
+  for (const std::string& directory :
+       {data_dir, may_be_in_data_dir ? (own / "..").lexically_normal().string() : data_dir}) {
+    if (const std::string file = find_zookeeper_file(directory); zookeeper.data_dir.empty() && !file.empty()) {
+      const std::string advice = "`quorate import zookeeper " + shell_word(directory) +
+                                 " --data-dir=NEW` imports it; then start with that --data-dir";
+      found.push_back({found_zookeeper_data(directory, file, advice), /*is_configured=*/false});
+    }
   }
   if (zookeeper.data_dir.empty()) {
     return found;

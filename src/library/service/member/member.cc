@@ -293,14 +293,15 @@ void Member::on_notice(const node::Notice& notice) {
 }
 
 /// Stops the member if a refusal shows that it has lost its data directory. Otherwise members with new directories
-/// could form a second cluster. The second condition covers a member whose data says that it has always been the only
-/// member, although a peer of the same cluster connects to it.
+/// could form a second cluster.
 void Member::on_refusal(peer::RefusalCode code, bool is_ours) {
-  const service::ClusterMembers& members = node_.member_sync().members();
-  const bool is_lost = !is_ours ? code == peer::RefusalCode::other_data_dir
-                                : code == peer::RefusalCode::unknown_node && members.all_ids().size() <= 1 &&
-                                      members.status().membership.all_nodes() == std::vector{node_.identity().self};
-  if (is_lost && !stopped_) {
+  if (!is_ours && code == peer::RefusalCode::other_data_dir) {
+    on_lost_data({});
+  }
+}
+
+void Member::on_lost_data(const Error& /*reason*/) {
+  if (!stopped_) {
     const std::string reason =
         "the cluster knows this member with another directory, so it has lost its data; call "
         "Node::remove_member and Node::add_member, and open it empty with Options::join";

@@ -80,6 +80,7 @@ class Member final : private node::NodeEvents {
   void on_ready() override;
   void on_failed(const Error& reason) override;
   void on_removed(std::string_view reason) override;
+  void on_lost_data(const Error& reason) override;
   void on_refusal(peer::RefusalCode code, bool is_ours) override;
   group::JoinResponse on_join_request(std::string_view urls) override;
   [[nodiscard]] std::vector<peer::MemberNames> configured_names() const override { return addresses_.listed_names(); }
