@@ -88,6 +88,7 @@ class Watchers final : public WatchHub {
     bool is_queued = false;    ///< true if the watcher is in queue_
     bool is_fetching = false;  ///< waiting for records to be read from the storage engine
     bool had_events = false;   ///< events were sent since the last progress notification was due
+    bool is_wide = false;      ///< see store::HistoryPage; until the watcher is synced
     bool prev_kv = false;
     bool no_put = false;
     bool no_delete = false;

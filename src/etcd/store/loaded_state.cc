@@ -194,7 +194,7 @@ void LoadedState::count(const Version& version) {
 
 KeyEntry& LoadedState::add_row(const IndexRow& row) {
   const Version& at = row.info.at;
-  KeyEntry& entry = index.insert_live(row.key);
+  KeyEntry& entry = index.insert_live(row.key, at.main);
   count(at);
   history_bytes -= entry.history_bytes();
   if (at.tombstone) {

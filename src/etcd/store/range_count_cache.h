@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "etcd/store/key_range.h"
+#include "etcd/store/index/key_range.h"
 
 namespace quorate::etcd::store {
 

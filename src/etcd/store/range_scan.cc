@@ -6,7 +6,7 @@
 #include "base/assert.h"
 #include "base/cost_meter.h"
 #include "codec/varint.h"
-#include "etcd/store/key_range.h"
+#include "etcd/store/index/key_range.h"
 #include "etcd/wire/reply.h"
 
 namespace quorate::etcd::store {

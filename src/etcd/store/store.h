@@ -208,6 +208,7 @@ struct HistoryQuery {
   bool counts_previous = false;  ///< the previous versions count toward `max_bytes`
   /// Reads as if this were the compacted revision. If it is below the real one, it must be pinned.
   std::optional<std::int64_t> compacted{};
+  bool is_wide = false;  ///< HistoryPage::is_wide of an earlier page, which saves the same search
   friend bool operator==(const HistoryQuery&, const HistoryQuery&) = default;
 };
 
@@ -217,6 +218,8 @@ struct HistoryPage {
   std::int64_t next_revision = 0;  ///< where to resume; above the current revision once all events were read
   std::int64_t next_sub = 0;       ///< > 0 if the page ends partway through the large revision next_revision
   bool pending = false;            ///< records are being fetched; retry after the callback
+  /// So many keys of the range have changed that all records are read, instead of those that the index lists.
+  bool is_wide = false;
 };
 
 class IncrementalScan;

@@ -28,10 +28,12 @@ class FakeRecords final : public env::RecordStore {
   std::uint64_t pending_percent = 0;
   std::mt19937_64 random{7};
   std::vector<env::RecordBatch> batches;
+  std::uint64_t gets = 0;
   bool discards_writes = false;  ///< for tests that measure the store's memory
 
   env::Lookup get(ByteView key, Callback<> ready) override {
     EXPECT_TRUE(static_cast<bool>(ready));
+    ++gets;
     const std::string name(key);
     if (pending_percent > 0 && fetched_.erase(name) == 0 && random() % 100 < pending_percent) {
       waiting_.emplace_back(name, ready);

@@ -123,6 +123,19 @@ std::optional<Version> KeyEntry::before(Revision at) const {
   return after == older.begin() ? std::nullopt : std::optional(*std::prev(after));
 }
 
+std::optional<Version> KeyEntry::first_from(Revision at) const {
+  if (latest_.revision() < at) {
+    return std::nullopt;
+  }
+  if (history_) {
+    const auto found = std::ranges::lower_bound(history_->older, at, {}, &Version::revision);
+    if (found != history_->older.end()) {
+      return *found;
+    }
+  }
+  return has_deleted() && deleted().revision() >= at ? deleted() : latest_;
+}
+
 std::size_t KeyEntry::count_up_to(std::int64_t revision) const {
   if (latest_.main <= revision) {
     return version_count();

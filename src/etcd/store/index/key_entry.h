@@ -72,6 +72,8 @@ class KeyEntry {
   [[nodiscard]] bool find_at(std::int64_t revision, VersionInfo& out) const;
   /// The version before revision `at`, including tombstones.
   [[nodiscard]] std::optional<Version> before(Revision at) const;
+  /// The first version at or after revision `at`, including tombstones.
+  [[nodiscard]] std::optional<Version> first_from(Revision at) const;
   [[nodiscard]] std::size_t version_count() const;
 
   /// The number of oldest versions that a compaction at `revision` removes. That is all of them if the key was deleted

@@ -121,6 +121,53 @@ KeyIndex::Cursor KeyIndex::lower_bound(ByteView key) const {
   return {leaf, leaf->lower_bound(key)};
 }
 
+struct KeyIndex::ChangeSearch {
+  std::int64_t revision = 0;
+  KeyRange range;
+  std::size_t keys_left = 0;
+  std::vector<const KeyEntry*> found{};
+
+  /// Returns false if it has used up `keys_left`.
+  bool search(const Node& node, unsigned height) {
+    if (node.newest < revision) {
+      return true;
+    }
+    return height == 0 ? search_leaf(static_cast<const Leaf&>(node))
+                       : search_inner(static_cast<const Inner&>(node), height);
+  }
+
+  bool search_inner(const Inner& inner, unsigned height) {
+    const unsigned first = inner.child_of(range.from);
+    for (unsigned i = first; i < inner.size && (i == first || range.contains(inner.separators[i])); ++i) {
+      if (!search(*inner.children[i], height - 1)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  bool search_leaf(const Leaf& leaf) {
+    for (unsigned i = leaf.lower_bound(range.from); i < leaf.size && range.contains(leaf.entries[i]->key()); ++i) {
+      if (keys_left-- == 0) {
+        return false;
+      }
+      if (leaf.entries[i]->latest().main >= revision) {
+        found.push_back(leaf.entries[i]);
+      }
+    }
+    return true;
+  }
+};
+
+std::optional<std::vector<const KeyEntry*>> KeyIndex::changed_since(std::int64_t revision, const KeyRange& range,
+                                                                    std::size_t max_keys) const {
+  ChangeSearch changes{.revision = revision, .range = range, .keys_left = max_keys};
+  if (root_ != nullptr && !changes.search(*root_, height_)) {
+    return std::nullopt;
+  }
+  return std::move(changes.found);
+}
+
 std::uint64_t KeyIndex::rank(ByteView key) const {
   if (root_ == nullptr) {
     return 0;
@@ -185,6 +232,7 @@ std::uint64_t KeyIndex::check_node(const Node& node, ByteView low, const std::st
       const ByteView key = leaf.entries[i]->key();
       QUORATE_ASSERT(key >= low && (high == nullptr || key < ByteView(*high)), "a leaf holds its parent's interval", i);
       QUORATE_ASSERT(leaf.words[i] == word_of(key, leaf.skip), "words are the keys'", i, leaf.skip);
+      QUORATE_ASSERT(leaf.entries[i]->latest().main <= leaf.newest, "a leaf knows its newest version", i);
     }
     return leaf.live_count();
   }
@@ -194,6 +242,7 @@ std::uint64_t KeyIndex::check_node(const Node& node, ByteView low, const std::st
     const std::string* to = i + 1 < inner.size ? &inner.separators[i + 1] : high;
     const std::uint64_t live = check_node(*inner.children[i], from, to, depth + 1);
     QUORATE_ASSERT(live == inner.live[i], "inner nodes count their children", live, inner.live[i], depth);
+    QUORATE_ASSERT(inner.children[i]->newest <= inner.newest, "an inner node knows its newest version", i, depth);
   }
   return inner.live_sum();
 }

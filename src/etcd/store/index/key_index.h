@@ -6,16 +6,19 @@
 //   2. A leaf has one bit for each key that is live at the current revision. Inner nodes have the sums.
 //   3. Iteration is in byte order and deterministic.
 //   4. Entries do not move. A cursor is valid until the next insert() or remove().
+//   5. No key below a node has a version that is newer than the node's `newest`.
 // For each of its keys, a node also stores the eight bytes that follow the node's common key prefix. So a search
 // dereferences an entry only if those eight bytes match the search key. Owned by the store, on the loop.
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/bytes.h"
 #include "etcd/store/index/key_entry.h"
+#include "etcd/store/index/key_range.h"
 
 namespace quorate::etcd::store {
 
@@ -49,11 +52,12 @@ class KeyIndex {
 
   [[nodiscard]] KeyEntry* find(ByteView key) const;
   /// Returns the key's entry, creating one without versions if necessary, and marks it live.
-  [[nodiscard]] KeyEntry& insert_live(ByteView key);
+  /// `revision`: of the version that the caller adds.
+  [[nodiscard]] KeyEntry& insert_live(ByteView key, std::int64_t revision = 0);
   /// Removes the key from the index, and destroys its entry.
   void remove(ByteView key);
-  /// Sets whether the key counts as live. It must be in the index.
-  void set_live(ByteView key, bool live);
+  /// Sets whether the key counts as live. It must be in the index. `revision`: as for insert_live().
+  void set_live(ByteView key, bool live, std::int64_t revision = 0);
 
   /// The first key >= `key`.
   [[nodiscard]] Cursor lower_bound(ByteView key) const;
@@ -62,6 +66,10 @@ class KeyIndex {
   void skip_dead(Cursor& at) const;
   /// The live key with exactly `rank` live keys before it. The cursor is invalid if there is none.
   [[nodiscard]] Cursor select_live(std::uint64_t rank) const;
+  /// The keys of `range` with a version at or after `revision`, in order. Returns nothing if that needs a look at more
+  /// than `max_keys` keys.
+  [[nodiscard]] std::optional<std::vector<const KeyEntry*>> changed_since(std::int64_t revision, const KeyRange& range,
+                                                                          std::size_t max_keys) const;
   /// The number of live keys < `key`.
   [[nodiscard]] std::uint64_t rank(ByteView key) const;
   [[nodiscard]] std::uint64_t live_count() const { return live_count_; }
@@ -83,9 +91,12 @@ class KeyIndex {
     std::array<Step, kMaxHeight> steps;
   };
 
+  struct ChangeSearch;
+
   static void fetch_words(const Node* node);
   [[nodiscard]] Leaf* descend(ByteView key) const;
   [[nodiscard]] Leaf* descend(ByteView key, Path& path) const;
+  void note_change(Leaf& leaf, const Path& path, std::int64_t revision) const;
   void split_leaf(Leaf& leaf, unsigned position, ByteView key, const Path& path);
   void insert_child(const Path& path, unsigned level, Node* right, std::string separator, std::uint64_t right_live);
   void shrink_leaf(Leaf& leaf, const Path& path);

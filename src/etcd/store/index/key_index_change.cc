@@ -25,7 +25,15 @@ std::uint64_t KeyIndex::memory_bytes() const {
   return entry_bytes_ + leaves_ * (kLeafBytes + entry_bytes_ / size_ - sizeof(KeyEntry));
 }
 
-KeyEntry& KeyIndex::insert_live(ByteView key) {
+void KeyIndex::note_change(Leaf& leaf, const Path& path, std::int64_t revision) const {
+  leaf.newest = std::max(leaf.newest, revision);
+  for (unsigned level = 0; level < height_; ++level) {
+    Inner& inner = *path.steps[level].node;
+    inner.newest = std::max(inner.newest, revision);
+  }
+}
+
+KeyEntry& KeyIndex::insert_live(ByteView key, std::int64_t revision) {
   if (root_ == nullptr) {
     root_ = new Leaf;
     ++leaves_;
@@ -47,12 +55,13 @@ KeyEntry& KeyIndex::insert_live(ByteView key) {
   if (!leaf->has(at, key)) {
     if (leaf->size == kCapacity) {
       split_leaf(*leaf, at, key, path);
-      return insert_live(key);
+      return insert_live(key, revision);
     }
     leaf->insert(at, KeyEntry::make(key));
     ++size_;
     entry_bytes_ += allocated_bytes(sizeof(KeyEntry) + key.size());
   }
+  note_change(*leaf, path, revision);
   const std::uint64_t bit = std::uint64_t{1} << at;
   if ((leaf->live & bit) == 0) {
     leaf->live |= bit;
@@ -64,11 +73,12 @@ KeyEntry& KeyIndex::insert_live(ByteView key) {
   return *leaf->entries[at];
 }
 
-void KeyIndex::set_live(ByteView key, bool live) {
+void KeyIndex::set_live(ByteView key, bool live, std::int64_t revision) {
   Path path;
   Leaf* leaf = descend(key, path);
   const unsigned at = leaf->lower_bound(key);
   QUORATE_ASSERT(leaf->has(at, key), "the key is in the index", key);
+  note_change(*leaf, path, revision);
   const std::uint64_t bit = std::uint64_t{1} << at;
   if (((leaf->live & bit) != 0) == live) {
     return;
@@ -90,6 +100,7 @@ void KeyIndex::split_leaf(Leaf& leaf, unsigned position, ByteView key, const Pat
   const unsigned middle = append ? kCapacity : kCapacity / 2;
   std::copy(leaf.entries.begin() + middle, leaf.entries.end(), right->entries.begin());
   right->size = kCapacity - middle;
+  right->newest = append ? 0 : leaf.newest;
   right->live = leaf.live & ~bits_below(middle);
   right->live = append ? 0 : right->live >> middle;
   leaf.live &= bits_below(middle);
@@ -179,6 +190,7 @@ void KeyIndex::shrink_leaf(Leaf& leaf, const Path& path) {
     std::copy_n(right->entries.begin(), right->size, left->entries.begin() + left->size);
     left->live |= right->live << left->size;
     left->size += right->size;
+    left->newest = std::max(left->newest, right->newest);
     left->rebuild();
     parent->live[right_child - 1] += parent->live[right_child];
   }

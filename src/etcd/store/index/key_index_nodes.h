@@ -65,8 +65,9 @@ constexpr std::uint64_t bits_below(unsigned position) {
 }
 
 struct KeyIndex::Node {
-  unsigned size = 0;     ///< keys of a leaf, children of an inner node
-  std::size_t skip = 0;  ///< length of a prefix that all keys (or separators) of the node share
+  unsigned size = 0;        ///< keys of a leaf, children of an inner node
+  std::size_t skip = 0;     ///< length of a prefix that all keys (or separators) of the node share
+  std::int64_t newest = 0;  ///< an upper bound of the main revisions below this node
   std::array<std::uint64_t, kCapacity> words;
 };
 
@@ -164,6 +165,7 @@ struct KeyIndex::Inner : Node {
     open_gap(live, size, at);
     open_gap(separators, size, at);
     children[at] = child;
+    newest = std::max(newest, child->newest);
     live[at] = child_live;
     separators[at] = std::move(separator);
     ++size;
@@ -185,6 +187,7 @@ struct KeyIndex::Inner : Node {
       ++size;
     }
     other.size = from;
+    newest = std::max(newest, other.newest);
     rebuild();
     other.rebuild();
   }

@@ -100,6 +100,38 @@ TEST_P(KeyIndexModel, behaves_like_an_ordered_map) {
 
 INSTANTIATE_TEST_SUITE_P(styles, KeyIndexModel, ::testing::Range(0, 4));
 
+TEST(KeyIndex, finds_the_changed_keys_after_splits_and_merges) {
+  std::mt19937_64 random(1);
+  KeyIndex index;
+  std::map<std::string, std::int64_t> changed_at;
+  for (std::int64_t revision = 1; revision <= 60'000; ++revision) {
+    const std::string key = random_key(random, 1);
+    if (revision / 20'000 == 1 && changed_at.size() > 100) {
+      const auto victim =
+          changed_at.lower_bound(key) == changed_at.end() ? changed_at.begin() : changed_at.lower_bound(key);
+      index.remove(victim->first);
+      changed_at.erase(victim);
+    } else {
+      index.insert_live(key, revision).put({.main = revision}, 1, 1);
+      changed_at[key] = revision;
+    }
+    if (revision % 500 != 0) {
+      continue;
+    }
+    index.check();
+    const std::string end = random_key(random, 1);
+    const KeyRange range = key_range(key, end);
+    const auto since = 1 + static_cast<std::int64_t>(random() % static_cast<std::uint64_t>(revision));
+    std::vector<const KeyEntry*> expected;
+    for (const auto& [name, at] : changed_at) {
+      if (at >= since && range.contains(name)) {
+        expected.push_back(index.find(name));
+      }
+    }
+    ASSERT_EQ(index.changed_since(since, range, SIZE_MAX), expected);
+  }
+}
+
 TEST(KeyIndex, fills_leaves_with_ascending_keys) {
   KeyIndex index;
   const std::uint64_t count = 100'000;

@@ -101,8 +101,8 @@ void Mvcc::put(ByteView key, ByteView value, std::int64_t lease) {
   if (effects_ != nullptr) {
     effects_->on_put(key, lease);
   }
-  KeyEntry& entry = index_.insert_live(key);
   const std::int64_t main = revision_ + 1;
+  KeyEntry& entry = index_.insert_live(key, main);
   const wire::KeyValue kv{.key = key,
                           .create_revision = entry.is_live() ? entry.create_revision() : main,
                           .mod_revision = main,
@@ -143,7 +143,7 @@ void Mvcc::erase(KeyEntry& entry) {
   note_lease(entry);
   leases_.attach(entry, 0);
   entry.erase(version);
-  index_.set_live(entry.key(), false);
+  index_.set_live(entry.key(), false, main);
   add_change(std::move(record), version, std::move(event));
 }
 

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "etcd/store/key_range.h"
+#include "etcd/store/index/key_range.h"
 #include "etcd/store/mvcc/mvcc.h"
 #include "etcd/store/range_count_cache.h"
 #include "etcd/store/records/record_reader.h"

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "etcd/store/index/range_changes.h"
 #include "etcd/store/mvcc/reads.h"
 
 namespace quorate::etcd::store {
@@ -14,29 +15,12 @@ constexpr std::int64_t kRecordsOfPart = 256;
 constexpr std::size_t kReadAheadBytes = 256U << 10;  ///< small, because several watchers may wait at once
 constexpr std::size_t kPrefetchBytes = 1U << 20;
 
-struct SubRevisions {
-  std::int64_t first = 0;
-  std::int64_t last = INT64_MAX;
-};
-
-/// The part of a revision that may have changed `range`. Without it, each of many narrow watchers would read all
-/// records of a large deletion.
-SubRevisions changes_of(const KeyIndex& index, const KeyRange& range, std::int64_t main) {
-  SubRevisions changes{.first = INT64_MAX, .last = -1};
-  std::int64_t visits = 0;
-  for (KeyIndex::Cursor at = index.lower_bound(range.from); at.valid() && range.contains(at.entry().key()); at.next()) {
-    if (++visits > kRecordsAPage) {
-      return {};
-    }
-    const KeyEntry& entry = at.entry();
-    std::optional<Version> version = entry.latest().main <= main ? entry.latest() : entry.before({main + 1, 0});
-    for (; version && version->main == main; version = entry.before(version->revision())) {
-      changes.first = std::min<std::int64_t>(changes.first, version->sub);
-      changes.last = std::max<std::int64_t>(changes.last, version->sub);
-    }
-  }
-  return changes;
-}
+/// A page may search this many keys of the index for each revision that it would otherwise read, within bounds.
+constexpr std::int64_t kKeysPerRevision = 4;
+constexpr std::int64_t kMinSearchedKeys = 256;
+constexpr std::int64_t kMaxSearchedKeys = 32'768;
+/// If at least one in so many revisions is an event, one scan of the engine is cheaper than reading each event.
+constexpr std::int64_t kDenseRevisions = 8;
 
 /// Collects the events of one page.
 struct HistoryWalk {
@@ -44,19 +28,64 @@ struct HistoryWalk {
   RecordReader& reader;
   const HistoryQuery& query;
   const std::int64_t compacted;
+  const std::int64_t last;  ///< the last main revision that may be read
   std::vector<Event>& events;
   const KeyRange range = key_range(query.key, query.end);
+  std::optional<RangeChanges> changes{};  ///< if known, no other record is read
   std::int64_t records = 0;
   std::size_t bytes = 0;
   std::size_t last_record_bytes = 0;
 
   [[nodiscard]] bool is_full() const { return records >= kRecordsAPage || bytes >= query.max_bytes; }
 
+  /// Returns false if the index does not list the changes from `from` on at a reasonable cost.
+  bool find_changes(Revision from, std::int64_t max_keys) {
+    changes = RangeChanges::find(mvcc.index(), range, from, static_cast<std::size_t>(max_keys));
+    return changes.has_value();
+  }
+
+  /// The first record at or after `at` that may be an event, or else the revision after the last one.
+  [[nodiscard]] Revision next_wanted(Revision at) {
+    // The index may lack the tombstones of the compacted revision.
+    if (!changes || at.main <= compacted || at.main > last) {
+      return at;
+    }
+    const std::optional<Version> change = changes->first_from(at);
+    return change && change->main <= last ? change->revision() : Revision{last + 1, 0};
+  }
+
+  /// Requests the events after the missing record `at`, as far as they fit into a page. Returns false if a scan of the
+  /// following records is better.
+  bool fetch_changes(Revision at) {
+    if (!changes || at.main <= compacted) {
+      return false;
+    }
+    std::vector<Revision> wanted;
+    std::size_t wanted_bytes = 0;
+    for (Revision next = at; wanted.size() < query.max_events && wanted_bytes < kReadAheadBytes;) {
+      const std::optional<Version> change = changes->first_from({next.main, next.sub + 1});
+      if (!change || change->main > last) {
+        break;
+      }
+      wanted.push_back(next = change->revision());
+      wanted_bytes += change->size_bytes;
+    }
+    if (!wanted.empty() && wanted.back().main - at.main < kDenseRevisions * (std::ssize(wanted) - kDenseRevisions)) {
+      return false;
+    }
+    for (const Revision next : wanted) {
+      Buffer record;
+      (void)reader.read(next, record);
+    }
+    return true;
+  }
+
   /// Reads on from `at`, and advances its sub-revision. Returns true at the end of the revision.
   bool read_revision(Revision& at) {
-    // The index may lack the tombstones of the compacted revision.
-    bool may_skip = query.from.main == query.last && at.main > compacted;
-    for (SubRevisions wanted; at.sub <= wanted.last; at.sub = std::max(at.sub + 1, wanted.first)) {
+    // Without this search, each of many narrow watchers would read all records of a large deletion.
+    bool may_search = !changes && query.from.main == query.last;
+    for (Revision wanted = next_wanted(at); wanted.main == at.main; wanted = next_wanted({at.main, at.sub + 1})) {
+      at = wanted;
       if (is_full()) {
         return false;
       }
@@ -83,8 +112,8 @@ struct HistoryWalk {
       }
       if (is_event) {
         add_event(view, at, record);
-      } else if (std::exchange(may_skip, false)) {
-        wanted = changes_of(mvcc.index(), range, at.main);
+      } else if (std::exchange(may_search, false)) {
+        find_changes(at, kRecordsAPage);
       }
       if (view.last) {
         return true;
@@ -130,7 +159,12 @@ HistoryPage Reads::history(const HistoryQuery& query, Callback<> ready) {
   }
   const std::int64_t last = std::min(mvcc_.revision(), query.last);
   HistoryPage page;
-  HistoryWalk walk{mvcc_, reader(), query, compacted, page.events};
+  HistoryWalk walk{mvcc_, reader(), query, compacted, last, page.events};
+  const std::int64_t max_keys = std::clamp(kKeysPerRevision * (last - first.main), kMinSearchedKeys, kMaxSearchedKeys);
+  page.is_wide = query.is_wide || !walk.find_changes(first, max_keys);
+  if (const Revision wanted = walk.next_wanted(first); wanted.main > first.main) {
+    first = {wanted.main, 0};
+  }
   Revision at = first;
   Revision next = first;
   std::size_t event_count = 0;  // before `next`
@@ -141,11 +175,12 @@ HistoryPage Reads::history(const HistoryQuery& query, Callback<> ready) {
   };
   reader().begin();
   while (at.main <= last && page.events.size() < query.max_events && walk.read_revision(at)) {
-    at = {at.main + 1, 0};
+    at = {walk.next_wanted({at.main + 1, 0}).main, 0};
     advance();
   }
   // An incomplete revision is left for the next page, unless it needs several pages anyway.
-  const bool is_part = at.main == first.main && at.sub > first.sub && (walk.is_full() || at.sub >= kRecordsOfPart);
+  const bool is_part =
+      at.main == first.main && walk.records > 0 && (walk.is_full() || walk.records >= kRecordsOfPart || first.sub > 0);
   if (is_part) {
     advance();
   }
@@ -154,9 +189,10 @@ HistoryPage Reads::history(const HistoryQuery& query, Callback<> ready) {
   page.next_sub = next.sub;
   // After a page with events, the caller requests the next one by itself.
   page.pending = !reader().complete() && page.events.empty() && !is_part;
-  if (page.pending) {
+  const bool scans = !reader().complete() && !walk.fetch_changes(at);
+  if (scans && page.pending) {
     reader().read_ahead({at.main, at.sub + 1}, {last + 1, 0}, kReadAheadBytes);
-  } else if (!reader().complete() && reader().can_cache(walk.last_record_bytes)) {
+  } else if (scans && reader().can_cache(walk.last_record_bytes)) {
     // The missing record tends to arrive while the caller sends these events. So the next page would not be pending
     // either, and each page would end with one block of the engine.
     reader().prefetch({at.main, at.sub + 1}, {last + 1, 0}, std::min(query.max_bytes, kPrefetchBytes));
