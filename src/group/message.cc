@@ -14,6 +14,7 @@ using wal::LogEntry;
 constexpr std::size_t kMinEntryBytes = 2;  // kind and size of an empty payload
 constexpr std::uint64_t kLineageOfMessageField = 1;
 constexpr std::uint64_t kOmittedRequestsField = 2;
+constexpr std::size_t kSharedPayloadBytes = 4U << 10;
 constexpr std::uint8_t kLastKind = static_cast<std::uint8_t>(EntryKind::configuration);
 
 void append_term_runs(std::span<const LogEntry> entries, std::string& out) {
@@ -64,11 +65,18 @@ bool read_payloads(codec::Reader& reader, const Buffer& message, GroupMessage& o
       return false;  // checked after each addition, so that the sum cannot overflow
     }
   }
+  const ByteView bytes = reader.bytes(total);
+  if (!reader.ok()) {
+    return false;
+  }
+  // The log keeps its entries for long, and counts only their bytes. A few bytes must not keep a receive block alive.
+  const Buffer payloads = total < kSharedPayloadBytes ? Buffer::copy_of(bytes) : message.slice_of(bytes);
+  codec::Reader in(payloads.view());
   for (Entry& entry : out.entries) {
     (void)sizes.u8();
-    entry.payload = message.slice_of(reader.bytes(sizes.varint()));
+    entry.payload = payloads.slice_of(in.bytes(sizes.varint()));
   }
-  return reader.ok();
+  return true;
 }
 
 }  // namespace

@@ -40,7 +40,7 @@ TEST(GroupMessage, WithoutEntriesIsLengthBytesAndZero) {
   EXPECT_TRUE(message.entries.empty());
 }
 
-TEST(GroupMessage, CarriesEntriesAndSharesTheirBytes) {
+TEST(GroupMessage, CarriesEntries) {
   const std::array entries = {entry(7, 3, 0, ""), entry(8, 3, 1, "put a"), entry(9, 5, 2, "members"),
                               entry(10, 5, 1, "")};
   const Buffer bytes = encoded("append", entries);
@@ -53,9 +53,18 @@ TEST(GroupMessage, CarriesEntriesAndSharesTheirBytes) {
     EXPECT_EQ(static_cast<std::uint8_t>(message.entries[i].kind), entries[i].kind);
     EXPECT_EQ(message.entries[i].payload, entries[i].payload);
   }
-  const ByteView shared = message.entries[1].payload.view();
-  EXPECT_GE(shared.data(), bytes.data());
-  EXPECT_LE(shared.data() + shared.size(), bytes.data() + bytes.size());
+}
+
+TEST(GroupMessage, OnlyLargePayloadsKeepTheMessageAlive) {
+  for (const auto& [size, owners] : {std::pair{10U, 1}, {5000U, 2}}) {
+    const Buffer bytes = encoded(std::string(5000, 'c'), std::array{entry(1, 1, 1, std::string(size, 'p'))});
+    const auto block = std::make_shared<char[]>(bytes.size());
+    bytes.view().copy(block.get(), bytes.size());
+    GroupMessage message;
+    ASSERT_TRUE(decode_message(Buffer::share(block, {block.get(), bytes.size()}), message));
+    EXPECT_EQ(message.entries.at(0).payload.size(), size);
+    EXPECT_EQ(block.use_count(), owners) << size;
+  }
 }
 
 TEST(GroupMessage, PayloadsAreSentWithoutACopy) {
