@@ -27,7 +27,8 @@ WorkTraits traits_of(BackgroundWork work) {
     case BackgroundWork::file_compaction: return {.can_wait = true, .frees_space = true};
     case BackgroundWork::flush: return {.floor = kAwaited, .frees_space = true};
     case BackgroundWork::upkeep: return {.can_wait = true};
-    case BackgroundWork::scan: return {.loop_part = 0.5, .frees_space = true};  // it pins obsolete files
+    case BackgroundWork::scan:
+      return {.floor = kAwaited, .loop_part = 0.5, .frees_space = true};  // it pins obsolete files
     case BackgroundWork::transfer: return {.loop_part = 0.25};
     case BackgroundWork::repair: return {.floor = 4 * kMinShare, .loop_part = 0.25};
   }

@@ -27,7 +27,7 @@ enum class BackgroundWork : std::uint8_t {
   file_compaction,
   flush,
   upkeep,    ///< the scrubber, and the training of dictionaries
-  scan,      ///< for a backup or a consistency check
+  scan,      ///< for a backup or a consistency check that someone waits for
   transfer,  ///< to a member that catches up
   repair,    ///< a transfer in a group that cannot lose another voter
 };

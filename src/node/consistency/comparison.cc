@@ -48,7 +48,7 @@ Duration Comparison::next_pause() const {
 /// The members' reads are not paced, because a slice has a timeout. So the pause comes between two slices.
 Duration Comparison::pause_for_clients() const {
   const env::Headroom headroom = node_.host().replica(report_.group).headroom();
-  const double share = env::share_of(env::BackgroundWork::scan, headroom, env::kAwaited);
+  const double share = env::share_of(env::BackgroundWork::scan, headroom);
   return std::min(env::pause_after(node_.context().clock.now() - requested_at_, share), speed_.pause);
 }
 

@@ -17,9 +17,9 @@ void write_page_header(codec::Writer& out, PageId id, std::uint16_t flags, std::
 
 /// True if writing the leaf now would waste too much space. A leaf that holds one large value can be half padding, so
 /// more values are added to it until at most an eighth is padding.
-bool is_wasteful(std::size_t leaf_bytes, ByteView first_value) {
+bool is_wasteful(std::size_t leaf_bytes, std::size_t first_value_bytes) {
   const std::size_t padding = (kPageBytes - leaf_bytes % kPageBytes) % kPageBytes;
-  return first_value.size() > kPageBytes / 2 && 8 * padding > leaf_bytes;
+  return first_value_bytes > kPageBytes / 2 && 8 * padding > leaf_bytes;
 }
 
 }  // namespace
@@ -66,7 +66,9 @@ void Writer::begin_bucket(ByteView name) {
 void Writer::add(ByteView key, ByteView value) {
   QUORATE_ASSERT(is_in_bucket_ && last_key_ < key, "keys rise within a bucket", name_);
   last_key_ = key;
-  add_element(0, {.key = std::string(key), .value = std::string(value)});
+  add_element(0, {.key = std::string(key),
+                  .value = std::string(is_measuring() ? ByteView() : value),
+                  .value_bytes = value.size()});
 }
 
 void Writer::end_bucket() {
@@ -80,11 +82,12 @@ Totals Writer::finish() {
     codec::Writer bucket;
     bucket.u64(root);
     bucket.u64(0);  // sequence
-    add_element(0, {.key = name, .value = bucket.take(), .flags = kBucketElement});
+    const std::size_t bytes = bucket.size();
+    add_element(0, {.key = name, .value = bucket.take(), .value_bytes = bytes, .flags = kBucketElement});
   }
   const PageId root = end_tree();
   const Totals totals{.root = root, .pages = next_page_};
-  QUORATE_ASSERT(promised_ == Totals() || promised_ == totals, "both runs write the same", totals.pages);
+  QUORATE_ASSERT(is_measuring() || promised_ == totals, "both runs write the same", totals.pages);
   return totals;
 }
 
@@ -95,12 +98,12 @@ void Writer::add_element(std::size_t level, Element element) {
     levels_.emplace_back();
   }
   const bool is_leaf = level == 0;
-  const std::size_t bytes = kElementBytes + element.key.size() + element.value.size();
+  const std::size_t bytes = kElementBytes + element.key.size() + element.value_bytes;
   const std::size_t kept_back = is_leaf ? 0 : kMinChildren;
   // A branch page is written only if at least two children remain for the next branch page.
   const std::size_t count = levels_[level].elements.size();
   const bool is_full = levels_[level].bytes + bytes > kPageBytes && count >= (is_leaf ? 1 : 2 * kMinChildren);
-  if (is_full && !is_wasteful(levels_[level].bytes, levels_[level].elements.front().value)) {
+  if (is_full && !is_wasteful(levels_[level].bytes, levels_[level].elements.front().value_bytes)) {
     std::string first_key = levels_[level].elements.front().key;
     const PageId page = write_page(level, count - kept_back);
     add_element(level + 1, {.key = std::move(first_key), .child = page});
@@ -116,11 +119,20 @@ PageId Writer::write_page(std::size_t level, std::size_t count) {
   const PageId id = next_page_;
   std::size_t bytes = kPageHeaderBytes;
   for (std::size_t i = 0; i < count; ++i) {
-    bytes += kElementBytes + filled.elements[i].key.size() + filled.elements[i].value.size();
+    bytes += kElementBytes + filled.elements[i].key.size() + filled.elements[i].value_bytes;
   }
   const std::size_t pages = (bytes + kPageBytes - 1) / kPageBytes;
   next_page_ += pages;
+  if (!is_measuring()) {
+    encode_page(level, count, id, pages);
+  }
+  filled.elements.erase(filled.elements.begin(), filled.elements.begin() + static_cast<std::ptrdiff_t>(count));
+  filled.bytes -= bytes - kPageHeaderBytes;
+  return id;
+}
 
+void Writer::encode_page(std::size_t level, std::size_t count, PageId id, std::size_t pages) {
+  const Level& filled = levels_[level];
   codec::Writer page;
   page.reserve(pages * kPageBytes);
   write_page_header(page, id, level == 0 ? kLeafPage : kBranchPage, count, pages - 1);
@@ -133,11 +145,11 @@ PageId Writer::write_page(std::size_t level, std::size_t count) {
     page.u32(static_cast<std::uint32_t>(position));
     page.u32(static_cast<std::uint32_t>(element.key.size()));
     if (level == 0) {
-      page.u32(static_cast<std::uint32_t>(element.value.size()));
+      page.u32(static_cast<std::uint32_t>(element.value_bytes));
     } else {
       page.u64(element.child);
     }
-    position += element.key.size() + element.value.size() - kElementBytes;
+    position += element.key.size() + element.value_bytes - kElementBytes;
   }
   for (std::size_t i = 0; i < count; ++i) {
     page.bytes(filled.elements[i].key);
@@ -145,9 +157,6 @@ PageId Writer::write_page(std::size_t level, std::size_t count) {
   }
   out_ += page.take();
   pad();
-  filled.elements.erase(filled.elements.begin(), filled.elements.begin() + static_cast<std::ptrdiff_t>(count));
-  filled.bytes -= bytes - kPageHeaderBytes;
-  return id;
 }
 
 PageId Writer::end_tree() {

@@ -2,7 +2,7 @@
 // Writes a bbolt database sequentially, as buckets with ascending keys.
 //
 // The file's header holds the root page's number, but the root is written last. So a database is written in two passes:
-// the first computes its Totals and discards the bytes, and the second produces the file.
+// the first only computes its Totals, and the second produces the file.
 // Invariants:
 //   1. Memory holds one page per level of the tree, regardless of the database size.
 //   2. Every page is reachable or one of the first three, and the freelist is empty.
@@ -47,8 +47,9 @@ class Writer {
   /// One entry of a page that is not written yet. Each level of the B+tree has one such page.
   struct Element {
     std::string key;
-    std::string value;  ///< only in a leaf page
-    PageId child = 0;   ///< only in a branch page
+    std::string value;  ///< only in a leaf page, and only in the second pass
+    std::size_t value_bytes = 0;
+    PageId child = 0;  ///< only in a branch page
     std::uint32_t flags = 0;
   };
   struct Level {
@@ -56,9 +57,11 @@ class Writer {
     std::size_t bytes = kPageHeaderBytes;
   };
 
+  [[nodiscard]] bool is_measuring() const { return promised_ == Totals(); }
   void write_head(Totals totals);
   void add_element(std::size_t level, Element element);
   [[nodiscard]] PageId write_page(std::size_t level, std::size_t elements);
+  void encode_page(std::size_t level, std::size_t elements, PageId id, std::size_t pages);
   [[nodiscard]] PageId end_tree();
   void pad();
 
