@@ -31,7 +31,7 @@ std::uint64_t KeyEntry::history_bytes() const {
   if (!history_) {
     return 0;
   }
-  return allocated_bytes(sizeof(History)) + allocated_bytes(history_->older.capacity() * sizeof(Version)) +
+  return allocated_bytes(sizeof(History)) + allocated_bytes(history_->versions.capacity() * sizeof(Version)) +
          allocated_bytes(history_->closed.capacity() * sizeof(Generation));
 }
 
@@ -41,7 +41,7 @@ std::size_t KeyEntry::version_count() const {
 
 Version KeyEntry::version_at(std::size_t i) const {
   if (i < older_count()) {
-    return history_->older[i];
+    return history_->older()[i];
   }
   return i == older_count() && has_deleted() ? deleted() : latest_;
 }
@@ -54,11 +54,11 @@ void KeyEntry::push_latest_down() {
     history_ = std::make_unique<History>();
   }
   if (has_deleted()) {
-    history_->older.push_back(deleted());
-    history_->closed.push_back({create_revision_, version_, history_->dropped + history_->older.size()});
+    history_->versions.push_back(deleted());
+    history_->closed.push_back({create_revision_, version_, history_->dropped + history_->older().size()});
     version_ = 0;
   }
-  history_->older.push_back(latest_);
+  history_->versions.push_back(latest_);
 }
 
 void KeyEntry::put(const Version& at, std::int64_t create_revision, std::int64_t version) {
@@ -92,9 +92,9 @@ VersionInfo KeyEntry::info_at(std::size_t i) const {
   const std::uint64_t number = history_->dropped + i;
   const auto generation = std::ranges::upper_bound(history_->closed, number, {}, &Generation::end);
   if (generation == history_->closed.end()) {
-    return {history_->older[i], create_revision_, version_ - static_cast<std::int64_t>(count - i)};
+    return {history_->older()[i], create_revision_, version_ - static_cast<std::int64_t>(count - i)};
   }
-  return {history_->older[i], generation->create_revision,
+  return {history_->older()[i], generation->create_revision,
           generation->version - static_cast<std::int64_t>(generation->end - 1 - number)};
 }
 
@@ -118,7 +118,7 @@ std::optional<Version> KeyEntry::before(Revision at) const {
   if (!history_) {
     return std::nullopt;
   }
-  const auto& older = history_->older;
+  const std::span<const Version> older = history_->older();
   const auto after = std::ranges::lower_bound(older, at, {}, &Version::revision);
   return after == older.begin() ? std::nullopt : std::optional(*std::prev(after));
 }
@@ -128,8 +128,8 @@ std::optional<Version> KeyEntry::first_from(Revision at) const {
     return std::nullopt;
   }
   if (history_) {
-    const auto found = std::ranges::lower_bound(history_->older, at, {}, &Version::revision);
-    if (found != history_->older.end()) {
+    const std::span<const Version> older = history_->older();
+    if (const auto found = std::ranges::lower_bound(older, at, {}, &Version::revision); found != older.end()) {
       return *found;
     }
   }
@@ -146,7 +146,7 @@ std::size_t KeyEntry::count_up_to(std::int64_t revision) const {
   if (!history_) {
     return 0;
   }
-  const auto& older = history_->older;
+  const std::span<const Version> older = history_->older();
   return static_cast<std::size_t>(std::ranges::upper_bound(older, revision, {}, &Version::main) - older.begin());
 }
 
@@ -180,14 +180,15 @@ void KeyEntry::drop_oldest(std::size_t count) {
     return;
   }
   History& history = *history_;
-  const auto end = history.older.begin() + static_cast<std::ptrdiff_t>(count);
-  history.older.erase(history.older.begin(), end);
   history.dropped += count;
-  std::erase_if(history.closed, [&history](const Generation& g) { return g.end <= history.dropped; });
-  if (history.older.empty()) {
+  history.skipped += count;
+  if (history.older().empty()) {
     history_.reset();
-  } else if (history.older.capacity() > 2 * history.older.size() + 8) {
-    history = History(history);  // without exceptions, shrink_to_fit() does nothing
+  } else if (2 * history.skipped >= history.versions.size()) {
+    std::erase_if(history.closed, [&history](const Generation& g) { return g.end <= history.dropped; });
+    history = History{.versions = {history.older().begin(), history.older().end()},
+                      .closed = history.closed,
+                      .dropped = history.dropped};
   }
 }
 

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "base/bytes.h"
@@ -95,15 +96,18 @@ class KeyEntry {
     std::uint64_t end = 0;     ///< ordinal of the generation's tombstone among all versions that the key ever had
   };
   struct History {
-    std::vector<Version> older;      ///< the versions that are not inline, oldest first
+    std::vector<Version> versions;   ///< the versions that are not inline, oldest first, after `skipped` removed ones
     std::vector<Generation> closed;  ///< the finished generations, oldest first
-    std::uint64_t dropped = 0;  ///< number of versions that compaction removed, which is also the ordinal of older[0]
+    std::uint64_t dropped = 0;  ///< number of versions that compaction removed, which is also the ordinal of older()[0]
+    std::size_t skipped = 0;    ///< less than half of `versions`, so that a removal costs only what it removes
+
+    [[nodiscard]] std::span<const Version> older() const { return std::span(versions).subspan(skipped); }
   };
 
   explicit KeyEntry(ByteView key);
   ~KeyEntry() = default;
   [[nodiscard]] const char* bytes() const { return reinterpret_cast<const char*>(this + 1); }
-  [[nodiscard]] std::size_t older_count() const { return history_ ? history_->older.size() : 0; }
+  [[nodiscard]] std::size_t older_count() const { return history_ ? history_->older().size() : 0; }
   /// True if the latest version is a tombstone, and the put before it is inline.
   [[nodiscard]] bool has_deleted() const { return version_ != 0 && latest_.tombstone; }
   [[nodiscard]] Version deleted() const {

@@ -182,6 +182,26 @@ TEST(KeyEntry, finds_versions_across_generations) {
   EXPECT_EQ(entry.before({2, 0}), std::nullopt);
 }
 
+TEST(KeyEntry, removes_many_versions_in_slices_without_moving_the_rest_each_time) {
+  constexpr std::int64_t kVersions = 100'000;
+  Entry holder;
+  KeyEntry& entry = *holder.entry;
+  for (std::int64_t main = 1; main <= kVersions; ++main) {
+    main % 3 == 0 ? entry.erase(version(main, true)) : entry.put(version(main), main - main % 3 + 1, main % 3);
+  }
+  int moves = 0;
+  for (std::int64_t oldest = 100; oldest < kVersions - 1; oldest += 99) {
+    const std::uint64_t before = entry.history_bytes();
+    entry.drop_oldest(99);
+    moves += entry.history_bytes() != before ? 1 : 0;
+    ASSERT_EQ(entry.version_at(0).main, oldest);
+    ASSERT_EQ(entry.info_at(0).create_revision, oldest);
+    ASSERT_EQ(entry.info_at(1).version, 2);
+  }
+  EXPECT_LT(moves, 15);
+  EXPECT_LT(entry.history_bytes(), 10'000U);
+}
+
 TEST(KeyEntry, keeps_what_a_read_at_the_compacted_revision_sees_and_a_deletion_exactly_at_it) {
   Entry holder;
   KeyEntry& entry = *holder.entry;
