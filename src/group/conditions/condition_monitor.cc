@@ -168,6 +168,9 @@ bool ConditionMonitor::measure_writes() {
   own_.write_latency = std::max(reported, std::exchange(write_latency_at_tick_, reported));
   const auto is_faster = [latency](const auto& peer) { return kSlowDiskFactor * peer.second.write_latency <= latency; };
   const auto faster = static_cast<std::size_t>(std::ranges::count_if(peers_, is_faster));
+  if (loop_load_.lacks_cpu() && writes > 0) {
+    return false;  // only a disk that finishes no write can be told from a lack of CPU
+  }
   // A busy loop learns late that a write has ended.
   const Duration min_latency = loop_load_.is_busy() ? kSlowDiskFactor * slow_write() : slow_write();
   return latency >= min_latency && faster > 0 && 2 * faster >= peers_.size();
@@ -180,7 +183,8 @@ bool ConditionMonitor::measure_engine() {
   if (probe_ticks_++ == 0) {
     node_.records.drain(Callback<>::to<&ConditionMonitor::on_probed>(this));
   }
-  stalled_ticks_ = node_.records.stalled() ? stalled_ticks_ + 1 : 0;
+  // Without CPU, compactions fall behind on any disk. The probe still finds one that hangs.
+  stalled_ticks_ = node_.records.stalled() && !loop_load_.lacks_cpu() ? stalled_ticks_ + 1 : 0;
   if (engine_stall() >= own_.engine_stall || ticks_ >= engine_stall_at_ + kTicksToRecover) {
     own_.engine_stall = engine_stall();
     engine_stall_at_ = ticks_;

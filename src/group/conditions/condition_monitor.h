@@ -82,6 +82,7 @@ class ConditionMonitor {
   [[nodiscard]] bool is_reachable_only_for_others(NodeId node) const;
   /// False if round trips must not choose the leader: there are no leader priorities, or this node's loop is busy.
   [[nodiscard]] bool compares_round_trips() const { return config_.leader_priority && !loop_load_.is_busy(); }
+  [[nodiscard]] const LoopLoad& load() const { return loop_load_; }
   /// The round-trip time between any two nodes, this one included; nullopt if they have no link. `own` is this node's
   /// current gossip.
   [[nodiscard]] std::optional<Duration> round_trip(const peer::Gossip& own, NodeId from, NodeId to) const;

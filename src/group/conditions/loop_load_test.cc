@@ -19,5 +19,23 @@ TEST(LoopLoad, ALoopIsBusyOnlyIfItRunsMostOfTheTime) {
   EXPECT_FALSE(is_busy_after_a_second(std::nullopt));
 }
 
+TEST(LoopLoad, AProcessLacksCpuWhileItUsesItsLimit) {
+  using namespace std::chrono_literals;
+  LoopLoad load;
+  Instant now;
+  env::CpuTimes times{.cores = 0.2};
+  const auto lacks_cpu_after_using = [&](Duration used) {
+    times.process += used;
+    load.measure(now += 1s, times);
+    return load.lacks_cpu();
+  };
+  EXPECT_FALSE(lacks_cpu_after_using(10s)) << "the first reading only begins a period";
+  EXPECT_FALSE(lacks_cpu_after_using(170ms));
+  EXPECT_TRUE(lacks_cpu_after_using(195ms));
+  EXPECT_TRUE(lacks_cpu_after_using(0ms));
+  EXPECT_TRUE(lacks_cpu_after_using(0ms));
+  EXPECT_FALSE(lacks_cpu_after_using(0ms));
+}
+
 }  // namespace
 }  // namespace quorate::group

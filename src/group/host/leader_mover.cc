@@ -165,12 +165,13 @@ std::optional<Candidate> LeaderMover::candidate_of(NodeId node, const consensus:
   } else if (condition->has_disk_trouble()) {
     disk_trouble = 1;
   }
+  const bool knows_distances = conditions_.compares_round_trips() && !conditions_.load().lacks_cpu();
   return Candidate{.node = node,
                    .disk_trouble = disk_trouble,
                    .reached_members = static_cast<std::size_t>(std::ranges::count_if(members.all_nodes(), is_reached)),
                    .is_slow = condition->is_slow,
                    .priority = condition->leader_priority,
-                   .cost = conditions_.compares_round_trips() ? kFar - reached : Duration()};
+                   .cost = knows_distances ? kFar - reached : Duration()};
 }
 
 bool LeaderMover::must_wait(const LeaderMove& move, const Led& led) const {

@@ -21,7 +21,7 @@ using namespace std::string_view_literals;
 /// They say that a member does not keep up, but not why.
 constexpr std::array kLagKinds{"not_ready"sv, "member_behind"sv, "member_without_leader"sv, "member_slow"sv};
 constexpr std::array kLagCauseKinds{"disk_full"sv,     "memory_full"sv,  "inodes_full"sv, "engine_hung"sv,
-                                    "log_in_repair"sv, "link_missing"sv, "disk_slow"sv};
+                                    "log_in_repair"sv, "link_missing"sv, "disk_slow"sv,   "cpu_limit_reached"sv};
 constexpr std::array kHistoryKinds{kRollbackFinding, kForkFinding, kQuarantineFinding, kRejoinFinding,
                                    kNewestDiskFinding};
 constexpr std::array kWarningKinds{"member_restarts"sv, kBackupFinding, kBackupFailureFinding, kStandbyFinding};

@@ -256,6 +256,16 @@ void evaluate_node(const NodeReport& node, std::vector<Finding>& findings) {
                         .resolved_message = member + ": the disk is fast again",
                         .member = node.self});
   }
+  if (node.exhausted_millicores > 0) {
+    findings.push_back({.urgency = Urgency::later,
+                        .kind = "cpu_limit_reached",
+                        .headline = member + " lacks CPU: it uses all of its " +
+                                    std::to_string(node.exhausted_millicores) + " millicores",
+                        .impact = "its requests wait, and it sends its clients away if it falls behind",
+                        .advice = "raise its CPU limit, give it more cores, or reduce the load",
+                        .resolved_message = member + " has enough CPU again",
+                        .member = node.self});
+  }
   if (node.responds_slowly) {
     findings.push_back(
         {.urgency = Urgency::later,

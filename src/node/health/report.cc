@@ -130,6 +130,7 @@ void each_field(NodeReport& node, const auto& visit) {
   visit(21, node.max_cluster_version);
   visit(22, node.host_label);
   visit(23, node.has_busy_loop);
+  visit(24, node.exhausted_millicores);
   visit(30, node.advice_to_continue);
 }
 

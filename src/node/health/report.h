@@ -173,6 +173,7 @@ struct NodeReport {
   Version max_cluster_version = 0;         ///< see service::ServiceConfig
   std::string host_label{};                ///< see node::NodeOptions
   bool has_busy_loop = false;              ///< for most of the last minute; set by LoadMeter
+  std::uint64_t exhausted_millicores = 0;  ///< its CPU limit, if it uses all of it; otherwise 0
   std::string advice_to_continue{};        ///< see node::NodeOptions; only set while a service has no leader
 
   // The CLI fills in the next two fields; they are not serialized.

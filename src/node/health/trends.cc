@@ -24,6 +24,9 @@ void Trends::complete(Instant now, NodeReport& report) {
   complete_progress(now, report);
   complete_clocks(now, report);
   complete_restarts(now, report);
+  if (report.exhausted_millicores > 0) {
+    slow_sync_.reset();  // it may have waited for CPU
+  }
   complete_disk(now, report.disk);
   complete_resources(report);
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cmath>
 #include <iterator>
 #include <utility>
 
@@ -119,6 +120,9 @@ health::NodeReport HealthMonitor::report() {
                             .max_cluster_version = node_.options().service.max_cluster_version,
                             .host_label = node_.options().host_label};
   report.disk.has_hung_engine = node_.host().conditions().has_hung_engine();
+  if (const group::LoopLoad& load = node_.host().conditions().load(); load.lacks_cpu()) {
+    report.exhausted_millicores = static_cast<std::uint64_t>(std::llround(1000 * load.cores()));
+  }
   report.resources = data_resources(node_.host().conditions());
   std::ranges::copy(owner_.client_resources(), std::back_inserter(report.resources));
   for (const auto& service : node_.services()) {

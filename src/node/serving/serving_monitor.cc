@@ -112,6 +112,9 @@ service::Obstacle ServingMonitor::obstacle_of(GroupId group, const consensus::Co
   if (status.loss.kind != consensus::Loss::Kind::none || replica.has_untrusted_state()) {
     return service::Obstacle::log_repair;
   }
+  if (conditions.load().lacks_cpu() && !conditions.own().has_slow_disk) {
+    return service::Obstacle::cpu_limit;
+  }
   if (conditions.own().has_slow_disk || conditions.own().write_stall > Duration()) {
     return service::Obstacle::slow_disk;
   }

@@ -40,6 +40,7 @@ std::string_view explanation_of(Obstacle obstacle) {
     case Obstacle::snapshot: return ": it is receiving a snapshot";
     case Obstacle::removal: return ": it was removed";
     case Obstacle::slow_link: return ": its link from the leader is saturated";
+    case Obstacle::cpu_limit: return ": it lacks CPU";
   }
   return {};
 }

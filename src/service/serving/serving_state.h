@@ -38,7 +38,8 @@ enum class Obstacle : std::uint8_t {
   slow_disk,
   snapshot,
   removal,
-  slow_link
+  slow_link,
+  cpu_limit
 };
 
 /// True if the member drops entries, because a resource is exhausted.

@@ -138,8 +138,8 @@ ROWS = [
     Row("few_descriptors", lower_descriptor_limit, r"member n3 uses \d+ of 80 file descriptors", ONE_MORE),
 ]
 
-#: A busy machine may cause the first three at any time. In a Network, the members' client URLs are on loopback.
-NOISE = ("disk_slow", "member_slow", "repeated_elections", "client_url_local")
+#: A busy machine may cause the first four at any time. In a Network, the members' client URLs are on loopback.
+NOISE = ("cpu_limit_reached", "disk_slow", "member_slow", "repeated_elections", "client_url_local")
 QUICKLY = "--timeout=2"
 
 
