@@ -11,6 +11,7 @@ import sys
 import time
 
 import grpc
+from google.protobuf.unknown_fields import UnknownFieldSet
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
 
@@ -41,10 +42,10 @@ def value_of(name, value):
 
 def fields(message, prefix=""):
     """One line for each field that the message's type has, set or not."""
-    assert not len(message.UnknownFields()), f"{type(message).__name__} has fields that proto/ does not know"
+    assert not len(UnknownFieldSet(message)), f"{type(message).__name__} has fields that proto/ does not know"
     for field in message.DESCRIPTOR.fields:
         name = prefix + field.name
-        if field.label == field.LABEL_REPEATED:
+        if field.is_repeated:
             items = list(getattr(message, field.name))
             if field.name == "members":
                 items.sort(key=lambda member: member.name)  # servers order them by id

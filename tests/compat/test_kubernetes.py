@@ -102,7 +102,7 @@ def _strip(message):
         if field.name in ("cluster_id", "member_id", "raft_term", "lease"):
             message.ClearField(field.name)
         elif field.message_type is not None:
-            for each in value if field.label == field.LABEL_REPEATED else [value]:
+            for each in value if field.is_repeated else [value]:
                 _strip(each)
 
 

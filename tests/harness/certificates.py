@@ -34,7 +34,7 @@ class Authority:
         self.directory = pathlib.Path(directory)
         self.directory.mkdir(parents=True, exist_ok=True)
         self.name = name
-        _make(self.directory, name, f"/CN={name}", True, "", [])
+        _make(self.directory, name, f"/CN={name}", True, "keyUsage = critical,keyCertSign,cRLSign", [])
 
     def path(self, name):
         return self.directory / f"{name}.pem"

@@ -156,7 +156,7 @@ def test_the_watchers_of_several_addresses_give_way_to_a_modest_client(tmp_path)
         node = cluster.start().nodes[0]
         for host in range(2, 6):
             links.enter_context(stranger(node.client_port, f"127.0.0.{host}")).sendall(streams)
-        wait_for(lambda: node.metric("quorate_client_memory_bytes") > LIMIT * 3 / 4, 30, "full memory")
+        wait_for(lambda: node.metric('quorate_resource_nearly_full{resource="client_memory"}'), 30, "full memory")
         requests = [pb.WatchRequest(create_request=pb.WatchCreateRequest(key=b"k"))] * 20
         responses = Client(node.endpoint).watch(iter(requests))
         assert not any(next(responses).canceled for _ in requests)

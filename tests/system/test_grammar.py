@@ -23,7 +23,7 @@ FORMS = {"noun verb", "noun verb target", "verb", "verb target", "verb target ve
 SWITCHES = """accept-data-loss all-keys apply assume-stopped digits dry-run ephemeral etcd-only follow full hex insecure-skip-tls-verify insecure-transport
               keep-others keep-revisions mark-compacted no-wait overwrite peer-skip-client-san-verification remove skip-hash-check stages to-end trace ui-write
               unreduced without-quorum yes"""
-NOT_IN_HELP = {("group", "backup")}  # the first line of a file
+NOT_IN_HELP = {("group", "backup"), ("range", "backup")}  # the first line of a file, and the command that wrote old backups
 
 
 @pytest.fixture(scope="module")

@@ -25,17 +25,16 @@ def test_a_member_that_lost_its_directory_is_refused_under_its_old_id(cluster):
     lost.kill()
     shutil.rmtree(lost.data_dir)
     leader.kill()
-    behind.start()
-    lost.start()
-    for node in (behind, lost):
-        wait_for(lambda node=node: "lost data: node" in node.log(), 20, f"{node.name} says that a directory was lost")
-    assert without_a_majority(behind, lost)
-    lost.kill()
-    for _ in range(3):  # until it has more incarnations than the others have met
+    for _ in range(3):  # until it has more incarnations than the others have met. Beside one of them, it would refuse to start
         lost.start()
         wait_for(lambda: lost.get("/health")[0] == 503, 20, f"{lost.name} answers")
         lost.kill()
     lost.start()
+    wait_for(lambda: lost.get("/health")[0] == 503, 20, f"{lost.name} answers")
+    behind.start()
+    for node in (behind, lost):
+        wait_for(lambda node=node: "lost data: node" in node.log(), 20, f"{node.name} says that a directory was lost")
+    assert without_a_majority(behind, lost)
     leader.start()
     wait_for(lambda: any(node.is_leader() for node in (behind, leader)), 20, "the two that have their disks go on")
     assert Client(behind.endpoint).range(b"x").kvs[0].value == b"acknowledged"

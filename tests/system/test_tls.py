@@ -348,7 +348,7 @@ def test_an_authority_that_the_file_rejects_is_not_trusted(tmp_path):
         context.load_cert_chain(tmp_path / f"{name}.crt", tmp_path / f"{name}.key")
         return urllib.request.urlopen(f"https://127.0.0.1:{port}/version", context=context, timeout=60).status
 
-    issue("root", None, "basicConstraints=critical,CA:TRUE")
+    issue("root", None, "basicConstraints=critical,CA:TRUE\nkeyUsage=keyCertSign")
     issue("rejected", "root", "basicConstraints=critical,CA:TRUE")
     issue("server", "root", "subjectAltName=IP:127.0.0.1")
     issue("good", "root", "extendedKeyUsage=clientAuth")

@@ -314,8 +314,8 @@ std::string describe(const DataIdentity& who) {
 }  // namespace
 
 bool is_node_data_name(std::string_view name) {
-  constexpr std::array<std::string_view, 7> kNames{"identity", "identity.new",   "log", "log.new", "met_lives",
-                                                   "engine",   "quorum_recovery"};
+  constexpr std::array<std::string_view, 8> kNames{"identity", "identity.new",    "log",       "log.new", "met_lives",
+                                                   "engine",   "quorum_recovery", "superseded"};
   return std::ranges::find(kNames, name) != kNames.end() || name.starts_with("engine.damaged-");
 }
 
