@@ -111,6 +111,7 @@ TEST_P(PacedTransferTest, EntriesArePacedUnderLoad) {
 
 TEST_P(PacedTransferTest, ASnapshotIsPacedUnderLoad) {
   cluster_.options.tail_entries = 10;
+  cluster_.options.has_compressor = false;  // the time counts from the first slice of sent bytes
   leave_one_behind();
   expect_paced_catch_up();
   EXPECT_EQ(cluster_.traces.counts["group.snapshot_offered"], 1);

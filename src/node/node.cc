@@ -570,6 +570,8 @@ quorum::PhaseSizes Node::quorum_sizes_of(GroupId group) const {
 
 bool Node::is_unlisted(NodeId member) const { return unlisted_ != nullptr && unlisted_->contains(member); }
 
+bool Node::may_be_unlisted(NodeId member) const { return unlisted_ != nullptr && unlisted_->may_contain(member); }
+
 // ---- stop -----------------------------------------------------------------------------------------------
 
 void Node::check_stop(NodeId member, CanStopCheck::Done done) {

@@ -146,6 +146,8 @@ class Node final : public NodeAccess, private group::HostEvents {
   /// True if `member` will be removed, because an authoritative server list does not name it. Services should move
   /// their data off it.
   [[nodiscard]] bool is_unlisted(NodeId member) const;
+  /// Like is_unlisted(), but also if the file may only be half written. Such a member must gain no vote.
+  [[nodiscard]] bool may_be_unlisted(NodeId member) const;
   /// Checks whether `member` can safely stop now. Call only after start(). See CanStopCheck::start_check().
   void check_stop(NodeId member, CanStopCheck::Done done);
 

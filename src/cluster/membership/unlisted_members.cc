@@ -33,7 +33,9 @@ UnlistedMembers::~UnlistedMembers() {
   }
 }
 
-bool UnlistedMembers::contains(NodeId member) const { return std::ranges::count(unlisted_, member) > 0; }
+bool UnlistedMembers::contains(NodeId member) const { return does_list_count_ && may_contain(member); }
+
+bool UnlistedMembers::may_contain(NodeId member) const { return std::ranges::count(unlisted_, member) > 0; }
 
 group::JoinStatus UnlistedMembers::respond_to_job(std::string_view question) {
   const ServerList list = refresh(question);
@@ -46,7 +48,7 @@ group::JoinStatus UnlistedMembers::respond_to_job(std::string_view question) {
     return group.status.is_changing_members || !std::ranges::all_of(group.status.membership.all_nodes(), is_member);
   };
   // A list with other servers is stale, and this node might still add them.
-  const bool is_done = names_all_of(question, list) && find_unlisted(list).empty() && !cluster.is_changing_members &&
+  const bool is_done = names_all_of(question, list) && unlisted_.empty() && !cluster.is_changing_members &&
                        std::ranges::none_of(member_sync_.following(), has_former_member);
   return is_done ? group::JoinStatus::member : group::JoinStatus::awaited;
 }
@@ -81,7 +83,8 @@ ServerList UnlistedMembers::refresh(std::string_view question) {
   if (question == list_query_) {
     list_counts_at_ = now;
   }
-  unlisted_ = now < list_counts_at_ ? std::vector<NodeId>() : find_unlisted(list);
+  does_list_count_ = now >= list_counts_at_;
+  unlisted_ = find_unlisted(list);
   for (const consensus::MemberUrls& member : members_.urls()) {
     if (entry_of(member, members_, list) != nullptr) {
       once_listed_.insert(member.node);
@@ -93,25 +96,24 @@ ServerList UnlistedMembers::refresh(std::string_view question) {
 void UnlistedMembers::on_tick(std::uint64_t) {
   tick_timer_.arm(context_.clock.now() + context_.election_timeout);
   const ServerList list = refresh();
-  if (context_.clock.now() < list_counts_at_ && members_.status().role == consensus::Role::leader) {
-    announce_removals(list);
+  if (!does_list_count_ && members_.status().role == consensus::Role::leader) {
+    announce_removals();
   }
-  const bool may_begin_removal = !unlisted_.empty() && !is_querying_ && removing_ == 0;
+  const bool may_begin_removal = does_list_count_ && !unlisted_.empty() && !is_querying_ && removing_ == 0;
   if (may_begin_removal && members_.status().role == consensus::Role::leader && do_all_vote(list)) {
     ask_others_about(unlisted_.front(), list);
   }
 }
 
-void UnlistedMembers::announce_removals(const ServerList& list) {
-  const std::vector<NodeId> unlisted = find_unlisted(list);
-  if (unlisted.empty() || std::exchange(announced_query_, list_query_) == list_query_) {
+void UnlistedMembers::announce_removals() {
+  if (unlisted_.empty() || std::exchange(announced_query_, list_query_) == list_query_) {
     return;
   }
   const auto name_of = [this](NodeId member) { return members_.published_name(member).value_or(hex(member.value())); };
   context_.notify(
       {.severity = node::Severity::warning,
        .message = "members that are not in the members file will be removed",
-       .fields = {{"members", join(unlisted, ", ", name_of)},
+       .fields = {{"members", join(unlisted_, ", ", name_of)},
                   {"after", std::to_string(kTimeToSettle) + " election timeouts without a change of the file"},
                   {"next", "if the file is incomplete, restore it now"}}});
 }

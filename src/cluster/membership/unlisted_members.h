@@ -44,6 +44,8 @@ class UnlistedMembers {
   /// True if this node's list did not name `member` when it was last read, at most an election timeout ago, and
   /// that list counts (invariant 4).
   [[nodiscard]] bool contains(NodeId member) const;
+  /// Like contains(), but also while the list does not count yet. Another node's may count already.
+  [[nodiscard]] bool may_contain(NodeId member) const;
   /// The response to a bootstrap_request() or a removal_query(). See server_list.h.
   [[nodiscard]] group::JoinStatus respond_to_job(std::string_view question);
 
@@ -54,7 +56,7 @@ class UnlistedMembers {
   /// Reads the list, and updates all that depends on it. `question`: that of a job, or empty.
   ServerList refresh(std::string_view question = {});
   void on_tick(std::uint64_t);
-  void announce_removals(const ServerList& list);
+  void announce_removals();
   void ask_others_about(NodeId member, const ServerList& list);
   void on_responses(NodeId member);
   [[nodiscard]] bool may_be_new(NodeId member) const;
@@ -70,6 +72,7 @@ class UnlistedMembers {
   std::string announced_query_;  ///< the same for the list whose removals were announced
   Instant list_counts_at_;
   std::vector<NodeId> unlisted_;
+  bool does_list_count_ = false;
   std::unique_ptr<peer::MembersQuery> members_query_;
   bool is_querying_ = false;
   std::set<NodeId> once_listed_;  ///< the members that this process has seen in its list

@@ -98,7 +98,7 @@ AdminCommandExecutor::End AdminCommandExecutor::advance(Table::Call& running, St
   }
   const Descriptor& range = entry->descriptor;
   for (const NodeId node : command.step.voters) {
-    if (!range.has_voter(node) && context_.node.is_unlisted(node)) {
+    if (!range.has_voter(node) && context_.node.may_be_unlisted(node)) {
       return fail(ErrorCode::invalid, context_.node.name_of(node) + " is not in the members file, and will be removed");
     }
     if (!range.has_voter(node) && !context_.node.member_sync().members().status().membership.contains(node)) {

@@ -148,7 +148,7 @@ bool PlacementCoordinator::has_ended(ActiveStep& one) const {
   }
   const auto is_up = [this](NodeId node) { return cluster_.health_of(node) == NodeView::Health::up; };
   const auto cannot_join = [&](NodeId node) {
-    return !entry->descriptor.has_voter(node) && (!is_up(node) || context_.node.is_unlisted(node));
+    return !entry->descriptor.has_voter(node) && (!is_up(node) || context_.node.may_be_unlisted(node));
   };
   const auto up = static_cast<std::size_t>(std::ranges::count_if(step.voters, is_up));
   const bool is_stuck = std::ranges::any_of(step.voters, cannot_join) || 2 * up <= step.voters.size() ||

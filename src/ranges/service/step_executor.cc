@@ -78,7 +78,7 @@ Instant StepExecutor::advance_move(const LocalRange& range) {
   node::MoveFacts facts = move_facts_of(range, range_table_.table());
   // The removal of an unlisted member may have been approved already, when no range needed it. It must gain no vote.
   const auto is_leaving = [&](NodeId node) {
-    return !facts.status.membership.is_voter(node) && context_.node.is_unlisted(node);
+    return !facts.status.membership.is_voter(node) && context_.node.may_be_unlisted(node);
   };
   std::erase_if(facts.ready, is_leaving);
   std::erase_if(facts.in_repair, is_leaving);

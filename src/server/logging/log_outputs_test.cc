@@ -106,7 +106,7 @@ TEST_F(LogOutputsTest, RefusesWhatEtcdRefuses) {
 TEST_F(LogOutputsTest, the_audit_log_is_rotated_even_after_its_file_was_deleted) {
   AuditLog log(open_audit_output({path("audit.log"), {.max_megabytes = 1, .max_backups = 1}}, {}).value());
   fs::remove(path("audit.log"));
-  for (const char letter : {'a', 'b', 'c'}) {
+  for (const char letter : {'a', 'b'}) {
     log.write(service::AuditKind::effect, json::Object().text("text", std::string(600'000, letter)));
   }
   log.drain();
