@@ -57,11 +57,13 @@ def test_a_single_node_works_and_doctor_reports_it(release):
 
 
 def package_last_release(release, folder):
-    """Returns its chart, and the image that its own script makes. The build has kept no simulator, and no pod needs one."""
+    """Returns its chart, and an image of it. The build has kept no simulator, and no pod needs one."""
     commit = os.environ["QUORATE_LAST_RELEASE"]  # from tests/verify/steps
     folder.mkdir()
     release.run("git", "-C", ROOT, "archive", f"--output={folder}/sources.tar", commit, "packaging", "LICENSE")
     release.run("tar", "-C", folder, "-xf", folder / "sources.tar")
+    for script in ("package", "sbom.py"):  # its own do not know the runtime libraries of this compiler
+        shutil.copy(ROOT / "packaging" / script, folder / "packaging")
     shutil.copy(ROOT / "build/earlier" / commit / "quorate", folder)
     shutil.copy("/bin/false", folder / "quorate-sim")
     release.run(folder / "packaging/package", folder, "last", "image")

@@ -121,10 +121,11 @@ def test_the_removal_waits_after_what_it_needs_and_before_the_pods_stop():
 @pytest.mark.parametrize("hooks", [{}, {"helmHooks": True}])  # Helm passes its hooks to a post-renderer
 def test_kustomize_builds_the_chart(tmp_path, hooks):
     shutil.copytree(CHART, tmp_path / "charts/quorate")
-    chart = {"name": "quorate", "releaseName": NAME, "namespace": NAMESPACE, "valuesInline": ALL_JOBS | hooks}
+    values = ALL_JOBS | hooks | {"backup": {"zookeeperLoginSecret": "own"}}  # a generated login differs each time
+    chart = {"name": "quorate", "releaseName": NAME, "namespace": NAMESPACE, "valuesInline": values}
     (tmp_path / "kustomization.yaml").write_text(json.dumps({"helmCharts": [chart]}))
     built = subprocess.check_output([KUSTOMIZE, "build", "--enable-helm", f"--helm-command={HELM}", tmp_path])
-    assert by_id(list(yaml.safe_load_all(built))) == by_id(template(ALL_JOBS | hooks))
+    assert by_id(list(yaml.safe_load_all(built))) == by_id(template(values))
 
 
 def test_two_subcharts_are_separate_clusters(tmp_path):
