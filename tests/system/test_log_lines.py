@@ -1,7 +1,6 @@
 """Lines of etcd's log that scripts wait for: each appears in its situation, and in no other."""
 
 import re
-import shutil
 
 from processes import ROOT, Cluster, wait_for
 from test_members import id_of, quorate_member
@@ -54,10 +53,9 @@ def test_another_member_or_another_cluster_at_an_address(tmp_path):
         assert OTHER_MEMBER not in lines(first)
 
         second.kill()
-        shutil.rmtree(second.data_dir)
-        second.extra_flags = ["--initial-cluster-token=other"]
-        wait_for_line(second.start(), OTHER_CLUSTER)
-        assert lines(second) == SERVING | {OTHER_CLUSTER}
+        third.extra_flags = ["--initial-cluster-token=other"]
+        wait_for_line(third.start(), OTHER_CLUSTER)
+        assert lines(third) == SERVING | {OTHER_CLUSTER}
 
 
 def test_a_start_that_fails(tmp_path):
