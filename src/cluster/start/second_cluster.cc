@@ -91,9 +91,6 @@ Status check_no_second_cluster(const StartSettings& settings, ClusterId cluster,
       continue;
     }
     if (report.reply->cluster == cluster && !has_twin(*report.reply, current, strangers)) {
-      if (current.has_always_been_alone() && report.reply->configuration.membership.all_nodes().size() > 1) {
-        return std::unexpected(lost_data_error(settings, "the cluster at " + display_address(report.address)));
-      }
       continue;
     }
     std::vector<std::string>& servers = clusters[report.reply->cluster];

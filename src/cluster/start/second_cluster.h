@@ -22,7 +22,7 @@ namespace quorate::cluster {
 [[nodiscard]] Error lost_data_error(const StartSettings& settings, const std::string& witness);
 
 /// Fails with ErrorCode::foreign if a majority of a cluster other than `cluster` responds, and claims this member too.
-/// A majority of the list goes on beside a single stray server, which stops itself. Also finds lost_data_error().
+/// A majority of the list goes on beside a single stray server, which stops itself.
 [[nodiscard]] Status check_no_second_cluster(const StartSettings& settings, ClusterId cluster,
                                              const CurrentMembers& current, std::span<const PeerReport> reports);
 

@@ -137,6 +137,26 @@ Result<StartPlan> plan_skip(const StartFacts& facts, const Opening& opening) {
   return StartPlan{.step = StartStep::skip_entries};
 }
 
+/// A running member needs no such check: once a peer connects, it is quarantined, or learns that it has lost its data.
+Status check_not_outgrown(const StartSettings& settings, const LogFacts& log, const std::vector<PeerReport>& reports) {
+  if (!log.current.has_always_been_alone()) {
+    return {};
+  }
+  // Standalone servers all derive the same ids, so the address counts too.
+  const auto is_this_member = [&](const consensus::MemberUrls& member) {
+    const ListedServer* const line = find_by_url(settings.listed, member.urls);
+    return member.node == log.current.self && (line == nullptr || line->name == settings.name);
+  };
+  for (const PeerReport& report : reports) {
+    const bool is_grown = report.reply && report.reply->cluster == log.cluster &&
+                          report.reply->configuration.membership.all_nodes().size() > 1;
+    if (is_grown && std::ranges::any_of(report.reply->configuration.member_urls, is_this_member)) {
+      return std::unexpected(lost_data_error(settings, "the cluster at " + display_address(report.address)));
+    }
+  }
+  return {};
+}
+
 /// Holds the settings and the peers against the current members. Returns `plan` if they fit.
 Result<StartPlan> confirm_return(const StartFacts& facts, StartPlan plan) {
   const StartSettings& settings = facts.settings;
@@ -157,6 +177,7 @@ Result<StartPlan> confirm_return(const StartFacts& facts, StartPlan plan) {
   }
   plan.notices = std::move(*notices);
   const std::vector<PeerReport> reports = facts.peers.value_or(std::vector<PeerReport>());
+  QUORATE_TRY(check_not_outgrown(settings, *facts.log, reports));
   QUORATE_TRY(check_no_second_cluster(settings, facts.log->cluster, current, reports));
   if (const Status may_serve = check_may_serve_alone(settings, current, reports);
       !may_serve && plan.step == StartStep::resume) {

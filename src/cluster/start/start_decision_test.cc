@@ -359,6 +359,7 @@ TEST(StartDecisionTest, AFounderThatIsAloneYieldsToTheClusterThatItHadGrown) {
     facts.log = start.read_log({.identity = facts.disk.identity});
     facts.peers = start.ask({"host:2", "host:3"}, "n1");
     facts.peers->front().reply->cluster = facts.log->cluster;
+    facts.peers->front().reply->configuration.member_urls.front().node = facts.disk.identity.self;
     const Result<StartPlan> plan = decide_start(facts);
     ASSERT_FALSE(plan) << settings;
     EXPECT_TRUE(plan.error().text.contains("has lost its data")) << plan.error().text;
