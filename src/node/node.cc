@@ -202,8 +202,13 @@ cluster::LogFacts Node::log_facts() const {
   }
   const consensus::CoreStatus status = member_sync_.members().status();
   const bool has_entries = !status.term.is_none() || !status.last.is_none();
+  cluster::CurrentMembers current = cluster::current_members(identity(), member_sync_.members());
+  // Such a disk may have forgotten members, and has its own way back to them.
+  if (const group::HistoryStatus history = host().history(); history.quarantine || history.is_rejoining) {
+    current.has_lost_members = true;
+  }
   return {.cluster = identity().cluster,
-          .current = cluster::current_members(identity(), member_sync_.members()),
+          .current = std::move(current),
           .has_history = has_entries || status.uncertain_tail || status.loss.kind != consensus::Loss::Kind::none};
 }
 

@@ -411,6 +411,10 @@ def test_a_founder_on_its_first_disk_does_not_go_on_alone(tmp_path):
         start(*others)
         wait_for(lambda: n1.metric("quorate_quarantined"), 60, "the quarantine")
         assert etcd_keys(others[0]) == {"key"}
+        n1.stop()
+        says("member", "rejoin", f"--data-dir={n1.data_dir}")
+        wait_until_repaired(n1.start())
+        assert etcd_keys(n1) == {"key"}
 
 
 @once
