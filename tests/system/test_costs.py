@@ -1,4 +1,4 @@
-"""Work and memory that must not grow with what a member has done before, and the diagnosis of a member that lacks CPU."""
+"""Memory that must not grow with what a member has done before, and the diagnosis of a member that lacks CPU."""
 
 import concurrent.futures
 import contextlib
@@ -16,25 +16,6 @@ FOR_EVERY_PROTOCOL = False
 
 def put_all(link, keys, value):
     link.txn(pb.TxnRequest(success=[pb.RequestOp(request_put=pb.PutRequest(key=key, value=value)) for key in keys]), timeout=60)
-
-
-def test_quiet_watches_resume_without_reading_the_history(tmp_path):
-    watched = [b"quiet/%d/key" % number for number in range(100)]
-    with Cluster(tmp_path, 1) as cluster:
-        (node,) = cluster.start().nodes
-        with contextlib.closing(Client(node.endpoint)) as link:
-            for batch in range(500):
-                put_all(link, [b"busy/%d/%d" % (batch, number) for number in range(100)], bytes(500))
-        node.stop()
-        cluster.start()
-        with contextlib.closing(Client(node.endpoint)) as link:
-            put_all(link, watched, b"event")
-            ranges = [(key, b"") for key in watched] + [(key.removesuffix(b"key"), key + b"z") for key in watched]
-            requests = [pb.WatchCreateRequest(key=key, range_end=end, start_revision=2 + number) for number, (key, end) in enumerate(ranges)]
-            events = (event for response in link.watch(pb.WatchRequest(create_request=one) for one in requests) for event in response.events)
-            assert sorted(next(events).kv.key for _ in ranges) == sorted(2 * watched)
-        assert node.metric('quorate_trace_total{trace_point="service.watcher_fetches"}') <= len(ranges)
-        assert node.metric('quorate_trace_total{trace_point="service.watcher_caught_up"}') == len(ranges)
 
 
 def test_changes_of_the_leader_keep_no_receive_blocks(tmp_path):

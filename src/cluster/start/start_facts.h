@@ -82,7 +82,7 @@ struct CurrentMembers {
   };
 
   std::vector<Member> members{};
-  bool has_lost_members = false;  ///< a member has been removed, or was left behind by a forced start
+  bool has_lost_members = false;  ///< one was removed or left behind, or a quarantined disk may have forgotten one
   NodeId self{};
 
   /// True if this member is the only one, and its log has never had another.

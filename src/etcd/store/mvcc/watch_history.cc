@@ -179,8 +179,9 @@ HistoryPage Reads::history(const HistoryQuery& query, Callback<> ready) {
     advance();
   }
   // An incomplete revision is left for the next page, unless it needs several pages anyway.
-  const bool is_part =
-      at.main == first.main && walk.records > 0 && (walk.is_full() || walk.records >= kRecordsOfPart || first.sub > 0);
+  const bool has_begun_first = at.main == first.main && walk.records > 0;
+  const bool needs_several_pages = walk.is_full() || walk.records >= kRecordsOfPart || first.sub > 0;
+  const bool is_part = has_begun_first && needs_several_pages;
   if (is_part) {
     advance();
   }
