@@ -94,7 +94,8 @@ class CompactionPacer {
       // The index shrinks before its records are erased, and a restart would load those again. So a compaction that has
       // freed scarce memory ends before new keys can fill it.
       urgency_ = headroom.lacks_space ? 1 : urgency_;
-      const double share = env::share_of(env::BackgroundWork::history_compaction, headroom, urgency_);
+      const double urgency = std::max(urgency_, context_.store->index_urgency());
+      const double share = env::share_of(env::BackgroundWork::history_compaction, headroom, urgency);
       schedule(std::max(kMinPause, env::pause_after(took, share)));
       return;
     }

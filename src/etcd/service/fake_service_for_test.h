@@ -25,6 +25,7 @@ class FakeStore final : public store::Store {
   std::map<NodeId, Buffer> members_now;
   std::map<NodeId, Buffer> member_urls_now;
   store::StoreStats stats_now;
+  store::RecordsSize stored_revisions_now;
   store::Failure permission_now = store::Failure::none;
   bool has_large_leases = false;
   bool has_restriction_in_log = false;
@@ -73,6 +74,7 @@ class FakeStore final : public store::Store {
     return store::Failure::none;
   }
   bool compact_step(std::size_t) override { return false; }
+  store::RecordsSize max_stored_revisions() const override { return stored_revisions_now; }
   std::uint64_t size_bytes() const override { return 12'345; }
   std::uint64_t key_count() const override { return 0; }
   const store::StoreStats& stats() const override { return stats_now; }

@@ -39,7 +39,7 @@ etcd::store::SavedIndexOptions draw_saved_index_options(Disk& disk, Random& rand
                     .capacity_bytes = random.chance(1, 8) ? random.between(0, 2000) : UINT64_MAX};
   return {.files = random.chance(5, 6) ? &disk : nullptr,
           .min_bytes = std::uint64_t{1} << random.between(5, 11),
-          .bytes_per_row = random.between(0, 100),
+          .max_appended_percent = 4 * random.between(0, 100),
           .page_rows = std::size_t{1} << random.between(3, 7)};
 }
 

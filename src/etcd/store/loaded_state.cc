@@ -189,7 +189,7 @@ Status LoadedState::add_revision(ByteView key, ByteView value) {
 
 void LoadedState::count(const Version& version) {
   has_compacted_revision = has_compacted_revision || version.main == meta.compact_revision;
-  size_bytes += version.size_bytes;
+  size += {.records = 1, .bytes = version.size_bytes};
 }
 
 KeyEntry& LoadedState::add_row(const IndexRow& row) {
@@ -225,7 +225,7 @@ void LoadedState::add_saved(const IndexRow& row) {
   KeyEntry& entry = add_row(row);
   const std::size_t erased = entry.obsolete_at(saved_index->removed);
   for (std::size_t i = 0; i < erased; ++i) {
-    size_bytes -= entry.version_at(i).size_bytes;
+    size -= {.records = 1, .bytes = entry.version_at(i).size_bytes};
   }
   history_bytes -= entry.history_bytes();
   if (erased == entry.version_count()) {

@@ -22,6 +22,7 @@
 #include "etcd/store/index/version_runs.h"
 #include "etcd/store/lease_table.h"
 #include "etcd/store/records/record.h"
+#include "etcd/store/records/records_size.h"
 #include "etcd/store/records/version_record.h"
 #include "etcd/store/standby.h"
 
@@ -64,7 +65,7 @@ class LoadedState {
   VersionRecord version_record;
   auth::AuthState auth;
   StandbyState standby;
-  std::uint64_t size_bytes = 0;
+  RecordsSize size;
   std::uint64_t history_bytes = 0;  ///< the sum of KeyEntry::history_bytes()
   VersionRuns unindexed;            ///< see Mvcc::unindexed()
   /// True if a record exists at the compacted revision. False after a restore with a bumped revision, until the next

@@ -26,6 +26,7 @@
 #include "etcd/auth/auth_state.h"
 #include "etcd/store/command.h"
 #include "etcd/store/index/key_entry.h"
+#include "etcd/store/records/records_size.h"
 #include "etcd/store/store_stats.h"
 #include "group/state_machine/state_machine.h"
 #include "group/state_machine/streamed_reply.h"
@@ -159,9 +160,9 @@ struct SavedIndexOptions {
   /// callbacks after the store is destroyed.
   env::FileSystem* files = nullptr;
   std::uint64_t min_bytes = 64U << 20;  ///< a smaller store saves no index; see also IndexSaver::is_due()
-  /// The next save is due once this many record bytes have been written for each row of the saved index.
-  std::uint64_t bytes_per_row = 256;
-  std::size_t page_rows = 4096;             ///< maximum versions visited in one step
+  /// The file is rewritten once the appended rows are this many percent of those that it began with.
+  std::uint64_t max_appended_percent = 50;
+  std::size_t page_rows = 4096;             ///< maximum versions saved in one step
   Callback<const Error&> on_failed_save{};  ///< optional error callback; it must not call back into the store
 };
 
@@ -287,6 +288,10 @@ class Store : public group::StateMachine {
   virtual bool compact_step(std::size_t max_records) = 0;
   /// True if enough has been written that the index should be saved.
   [[nodiscard]] virtual bool is_index_due() const { return false; }
+  /// The urgency of a save of the index that is in progress, for env::share_of().
+  [[nodiscard]] virtual double index_urgency() const { return 0; }
+  /// An upper bound of the revision records that the engine has now. It is tight unless a compaction is in progress.
+  [[nodiscard]] virtual RecordsSize max_stored_revisions() const = 0;
   /// Approximate bytes of all live records, for quota and status.
   [[nodiscard]] virtual std::uint64_t size_bytes() const = 0;
   [[nodiscard]] std::uint64_t snapshot_bytes() const override { return size_bytes(); }

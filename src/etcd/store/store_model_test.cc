@@ -156,7 +156,7 @@ class Trial {
                .max_read_bytes = 40 * (seed % 7),
                .max_events = static_cast<std::size_t>(1 + seed % 3),
                .saved_index = {.min_bytes = seed % 4 != 0 ? 200 : UINT64_MAX,
-                               .bytes_per_row = 10 * (seed % 5),
+                               .max_appended_percent = 50 * (seed % 5),
                                .page_rows = static_cast<std::size_t>(2 + seed)},
                .max_unwritten_bytes = 150 * (seed % 5),
                .large_deletion_bytes = 20 * (seed % 3),

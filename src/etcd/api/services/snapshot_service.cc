@@ -60,7 +60,8 @@ void SnapshotService::shut_down() {
 void SnapshotService::on_pinned(std::uint64_t number, group::PinnedRecords records) {
   Stream* stream = find(number);
   stream->store = records.store;
-  stream->file = std::make_shared<backup::FileCursor>(std::move(records.first), std::move(records.second));
+  stream->file = std::make_shared<backup::FileCursor>(std::move(records.first), std::move(records.second),
+                                                      stream->group->service->store().max_stored_revisions());
   resume(*stream);
 }
 

@@ -76,6 +76,7 @@ class SnapshotServiceTest : public ApiTest {
       record.mark_last();
       const ByteView block = record.buffer().view();
       records.emplace(block.substr(0, store::kRevisionKeyBytes), block.substr(store::kRevisionKeyBytes));
+      service.fake_store.stored_revisions_now += {.records = 1, .bytes = block.size()};
     }
   }
   std::int32_t begin() { return unary(kPath, pb::SnapshotRequest()); }

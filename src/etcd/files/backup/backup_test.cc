@@ -97,8 +97,18 @@ class Sink final : public group::RecordSink {
   Records records;
 };
 
-std::string file_of(const Records& records) {
-  FileCursor cursor(std::make_shared<MapCursor>(records), std::make_shared<MapCursor>(records));
+store::RecordsSize revisions_in(const Records& records) {
+  store::RecordsSize size;
+  for (const auto& [key, value] : records) {
+    if (key[group::kSpaceBytes] == static_cast<char>(store::RecordKind::revision)) {
+      size += {.records = 1, .bytes = key.size() + value.size()};
+    }
+  }
+  return size;
+}
+
+std::string file_of(const Records& records, std::optional<store::RecordsSize> max_revisions = std::nullopt) {
+  FileCursor cursor(std::make_shared<MapCursor>(records), std::make_shared<MapCursor>(records), max_revisions);
   std::string file;
   for (; cursor.valid(); cursor.next()) {
     EXPECT_LE(cursor.value().size(), FileCursor::kChunkBytes);
@@ -179,6 +189,40 @@ TEST(Backup, ReturnsTheSameRecords) {
     EXPECT_EQ(stats->revision, 1 + commands);
     EXPECT_EQ(stats->leases, 3U);
   }
+}
+
+TEST(Backup, WithABoundHasTheSameRecordsAndIsHardlyLarger) {
+  for (const std::size_t value_bytes : {0U, 100U, 1300U, 2100U, 4100U, 9000U}) {
+    for (const int commands : {0, 1, 700}) {
+      Records records = records_of(history_of(commands, value_bytes));
+      add_leases(records);
+      const std::string file = file_of(records, revisions_in(records));
+      Sink sink;
+      ASSERT_TRUE(import(ByteView(file).substr(0, file.size() - codec::kSha256Bytes), sink));
+      EXPECT_EQ(sink.records, records);
+      EXPECT_LE(file.size(), file_of(records).size() * 107 / 100 + 4 * bbolt::kPageBytes) << value_bytes;
+    }
+  }
+}
+
+TEST(Backup, WithABoundReadsNoRevisionBeforeItsFirstBytes) {
+  const Records records = records_of(history_of(10, 1'500'000));
+  const auto measured = std::make_shared<MapCursor>(records);
+  FileCursor cursor(measured, std::make_shared<MapCursor>(records), revisions_in(records));
+  cursor.next();
+  cursor.next();
+  EXPECT_FALSE(cursor.value().empty());
+  EXPECT_EQ(measured->key(), std::next(records.begin())->first);
+}
+
+TEST(Backup, FailsIfTheRecordsExceedTheBound) {
+  const Records records = records_of(history_of(100, 1000));
+  FileCursor cursor(std::make_shared<MapCursor>(records), std::make_shared<MapCursor>(records),
+                    store::RecordsSize{.records = 1, .bytes = 1000});
+  while (cursor.valid()) {
+    cursor.next();
+  }
+  EXPECT_FALSE(cursor.status());
 }
 
 TEST(Backup, EndsWithTheChecksum) {

@@ -1,5 +1,7 @@
 #include "etcd/files/backup/exporter.h"
 
+#include <algorithm>
+
 #include "codec/writer.h"
 #include "etcd/auth/status_record.h"
 #include "etcd/files/backup/buckets.h"
@@ -40,6 +42,20 @@ std::string two_fields(std::uint64_t first, std::uint64_t second) {
 std::unexpected<Error> damaged(std::string what) { return fail(ErrorCode::corrupt, std::move(what)); }
 
 }  // namespace
+
+Exporter::Exporter(std::optional<store::RecordsSize> max_revisions, bbolt::Totals totals) : writer_(totals) {
+  if (max_revisions) {
+    // A record has its key, a byte of flags and the KeyValue. An item has etcd's key and the KeyValue.
+    constexpr std::size_t kLongestEtcdKey = 18;
+    constexpr std::size_t kSavedBytes = store::kRevisionKeyBytes + 1 - kLongestEtcdKey;
+    const auto [records, bytes] = *max_revisions;
+    revision_pages_ = bbolt::Writer::max_pages(records, bytes - records * kSavedBytes);
+  }
+}
+
+bool Exporter::is_measured_before(ByteView key) const {
+  return revision_pages_ && key.starts_with(static_cast<char>(store::RecordKind::revision));
+}
 
 Status Exporter::add(ByteView key, ByteView value) {
   if (key.empty()) {
@@ -123,6 +139,25 @@ Status Exporter::add_revision(ByteView key, ByteView value) {
   return {};
 }
 
+Result<bool> Exporter::pad() {
+  constexpr std::uint64_t kPagesAtOnce = 16;
+  if (!revision_pages_) {
+    return false;
+  }
+  if (!begun_.contains(kKeyBucket)) {
+    enter(kKeyBucket);
+  }
+  leave();
+  const std::uint64_t used = writer_.next_page() - first_revision_page_;
+  if (used > *revision_pages_) {
+    return damaged("the revisions take " + std::to_string(used) + " pages, but the key index allows only " +
+                   std::to_string(*revision_pages_));
+  }
+  const std::uint64_t missing = *revision_pages_ - used;
+  writer_.add_free_pages(writer_.is_measuring() ? missing : std::min(missing, kPagesAtOnce));
+  return missing > 0;
+}
+
 Result<bbolt::Totals> Exporter::finish() {
   if (!has_meta_) {
     return damaged("the store has no meta record");
@@ -155,6 +190,9 @@ void Exporter::enter(std::string_view bucket) {
   leave();
   bucket_ = bucket;
   begun_.insert(bucket);
+  if (bucket == kKeyBucket) {
+    first_revision_page_ = writer_.next_page();
+  }
   writer_.begin_bucket(bucket);
 }
 

@@ -11,7 +11,7 @@ void FileCursor::next() {
 }
 
 Status FileCursor::advance() {
-  chunk_.clear();
+  chunk_ = {};
   switch (stage_) {
     case Stage::measuring: return measure();
     case Stage::writing: return write();
@@ -29,12 +29,13 @@ Status FileCursor::add_record(const env::RecordCursor& records) {
 
 Status FileCursor::measure() {
   for (std::size_t bytes = 0; bytes < kStepBytes; measured_->next()) {
-    if (!measured_->valid()) {
+    if (!measured_->valid() || exporter_.is_measured_before(measured_->key().substr(group::kSpaceBytes))) {
       QUORATE_TRY(measured_->status());
+      QUORATE_TRY(exporter_.pad());
       const Result<bbolt::Totals> totals = exporter_.finish();
       QUORATE_TRY(totals);
       totals_ = *totals;
-      exporter_ = Exporter(totals_);
+      exporter_ = Exporter(max_revisions_, totals_);
       measured_.reset();
       stage_ = Stage::writing;
       return {};
@@ -46,26 +47,37 @@ Status FileCursor::measure() {
   return {};
 }
 
-Status FileCursor::write() {
-  while (pending_.size() - offset_ < kChunkBytes && written_ != nullptr) {
-    pending_.erase(0, offset_);
-    offset_ = 0;
+Status FileCursor::export_pages() {
+  while (exporter_.untaken_bytes() < kChunkBytes && written_ != nullptr) {
     if (written_->valid()) {
       QUORATE_TRY(add_record(*written_));
       written_->next();
     } else {
       QUORATE_TRY(written_->status());
-      QUORATE_TRY(exporter_.finish());
-      written_.reset();
+      const Result<bool> has_padded = exporter_.pad();
+      QUORATE_TRY(has_padded);
+      if (!*has_padded) {
+        QUORATE_TRY(exporter_.finish());
+        written_.reset();
+      }
     }
-    pending_ += exporter_.take();
   }
+  pending_ = exporter_.take();
+  offset_ = 0;
+  return {};
+}
+
+Status FileCursor::write() {
   if (offset_ == pending_.size()) {
-    chunk_ = sum_.finish();
+    QUORATE_TRY(export_pages());
+  }
+  if (pending_.empty()) {
+    pending_ = sum_.finish();
+    chunk_ = pending_;
     stage_ = Stage::summing;
     return {};
   }
-  chunk_ = pending_.substr(offset_, kChunkBytes);
+  chunk_ = ByteView(pending_).substr(offset_, kChunkBytes);
   offset_ += chunk_.size();
   sum_.add(chunk_);
   return {};

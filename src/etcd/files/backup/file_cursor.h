@@ -1,9 +1,9 @@
 #pragma once
 // A cursor over the bytes of an etcd snapshot file. It builds each chunk from the records on demand.
 //
-// The file's header contains values that are known only at its end, so the cursor reads the records twice: first to
-// measure, then to write. The file is never stored on disk or in memory, and a slow reader delays only its own cursor.
-// Invariants:
+// The file's header contains values that are known only at its end, so a first pass measures the records. Given a bound
+// of the revisions, that pass reads only leases, users and roles. The file is never stored on disk or in memory, and a
+// slow reader delays only its own cursor. Invariants:
 //   1. A chunk has at most kChunkBytes. The last chunk is the SHA-256 of all others.
 //   2. One step reads about kStepBytes of records.
 //   3. Memory use is bounded by the database writer and the largest record, regardless of the file size.
@@ -25,8 +25,10 @@ class FileCursor final : public env::RecordCursor {
   static constexpr std::size_t kStepBytes = 1U << 20;
 
   /// `measured` and `written` are cursors over the same view of one group's records, for the first and the second pass.
-  FileCursor(std::shared_ptr<env::RecordCursor> measured, std::shared_ptr<env::RecordCursor> written)
-      : measured_(std::move(measured)), written_(std::move(written)) {}
+  /// `max_revisions`: Store::max_stored_revisions() when that view was taken, if the store is running.
+  FileCursor(std::shared_ptr<env::RecordCursor> measured, std::shared_ptr<env::RecordCursor> written,
+             std::optional<store::RecordsSize> max_revisions = std::nullopt)
+      : measured_(std::move(measured)), written_(std::move(written)), max_revisions_(max_revisions) {}
 
   /// The cursor yields the file as records. A first pass only computes the file's size, and yields empty values. After
   /// that, each value is the next chunk of the file. To advance by one record, read a page with a limit of one byte.
@@ -45,16 +47,18 @@ class FileCursor final : public env::RecordCursor {
   [[nodiscard]] Status advance();
   [[nodiscard]] Status measure();
   [[nodiscard]] Status write();
+  [[nodiscard]] Status export_pages();
   [[nodiscard]] Status add_record(const env::RecordCursor& records);
 
   std::shared_ptr<env::RecordCursor> measured_;
   std::shared_ptr<env::RecordCursor> written_;
-  Exporter exporter_;
+  const std::optional<store::RecordsSize> max_revisions_;
+  Exporter exporter_{max_revisions_};
   bbolt::Totals totals_;
   codec::Sha256 sum_;
-  std::string pending_;     ///< bytes that the exporter has produced and the cursor has not returned yet
+  std::string pending_;     ///< the exporter's last pages, or the checksum
   std::size_t offset_ = 0;  ///< the offset of the next chunk in `pending_`
-  std::string chunk_;
+  ByteView chunk_;          ///< in `pending_`
   Stage stage_ = Stage::measuring;
   Status status_;
 };

@@ -25,15 +25,15 @@ inline constexpr std::size_t kMetaSummedBytes = 56;  ///< the checksummed part o
 inline constexpr std::uint16_t kBranchPage = 0x01;
 inline constexpr std::uint16_t kLeafPage = 0x02;
 inline constexpr std::uint16_t kMetaPage = 0x04;
-inline constexpr std::uint16_t kFreelistPage = 0x10;
 
 inline constexpr std::uint32_t kMagic = 0xED0CDAED;
 inline constexpr std::uint32_t kVersion = 2;
 inline constexpr std::uint32_t kBucketElement = 0x01;  ///< a leaf element whose value is a bucket
 
-/// Pages 0 and 1 are the meta pages, 2 is the freelist.
-inline constexpr PageId kFreelist = 2;
-inline constexpr PageId kFirstDataPage = 3;
+/// Pages 0 and 1 are the meta pages.
+inline constexpr PageId kFirstDataPage = 2;
+/// In place of the freelist's page. bbolt then takes all unreachable pages for free ones, as in etcd's own files.
+inline constexpr PageId kNoFreelist = UINT64_MAX;
 
 [[nodiscard]] inline std::uint64_t meta_checksum(ByteView bytes) {
   std::uint64_t hash = 14695981039346656037ULL;

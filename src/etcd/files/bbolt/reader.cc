@@ -58,7 +58,7 @@ Result<Reader> Reader::open(Source& source) {
   if (best.page_bytes == 0) {
     return fail(ErrorCode::corrupt, "not a bbolt database: neither of its two meta pages is valid");
   }
-  if (best.pages <= kFreelist || best.pages > source.size_bytes() / best.page_bytes) {
+  if (best.pages <= kFirstDataPage || best.pages > source.size_bytes() / best.page_bytes) {
     return damaged("it has " + std::to_string(source.size_bytes()) + " bytes and says that it has " +
                    std::to_string(best.pages) + " pages of " + std::to_string(best.page_bytes) + " bytes");
   }

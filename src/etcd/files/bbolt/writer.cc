@@ -7,6 +7,8 @@ namespace quorate::etcd::bbolt {
 namespace {
 
 constexpr std::size_t kMinChildren = 2;
+/// A leaf has at least this many bytes for each byte of padding, unless it is the last of its bucket.
+constexpr std::size_t kLeafBytesPerPadding = 32;
 
 void write_page_header(codec::Writer& out, PageId id, std::uint16_t flags, std::size_t count, std::size_t overflow) {
   out.u64(id);
@@ -15,11 +17,10 @@ void write_page_header(codec::Writer& out, PageId id, std::uint16_t flags, std::
   out.u32(static_cast<std::uint32_t>(overflow));
 }
 
-/// True if writing the leaf now would waste too much space. A leaf that holds one large value can be half padding, so
-/// more values are added to it until at most an eighth is padding.
-bool is_wasteful(std::size_t leaf_bytes, std::size_t first_value_bytes) {
+/// True if a leaf should end before an element of `added_bytes`. Otherwise it grows by overflow pages.
+bool is_leaf_full(std::size_t leaf_bytes, std::size_t added_bytes) {
   const std::size_t padding = (kPageBytes - leaf_bytes % kPageBytes) % kPageBytes;
-  return first_value_bytes > kPageBytes / 2 && 8 * padding > leaf_bytes;
+  return added_bytes > padding && kLeafBytesPerPadding * padding <= leaf_bytes;
 }
 
 }  // namespace
@@ -31,7 +32,7 @@ void Writer::pad() { out_.append((kPageBytes - out_.size() % kPageBytes) % kPage
 /// Writes the start of the file. Its two meta pages are equal except for the transaction number: bbolt opens the one
 /// with the higher number.
 void Writer::write_head(Totals totals) {
-  for (PageId page = 0; page < kFreelist; ++page) {
+  for (PageId page = 0; page < kFirstDataPage; ++page) {
     codec::Writer meta;
     meta.u32(kMagic);
     meta.u32(kVersion);
@@ -39,7 +40,7 @@ void Writer::write_head(Totals totals) {
     meta.u32(0);  // flags
     meta.u64(totals.root);
     meta.u64(0);  // the root bucket's sequence
-    meta.u64(kFreelist);
+    meta.u64(kNoFreelist);
     meta.u64(totals.pages);
     meta.u64(page);  // the transaction id, for which the meta page's own number is used
     QUORATE_ASSERT(meta.size() == kMetaSummedBytes, "a meta page has a fixed size", meta.size());
@@ -49,10 +50,28 @@ void Writer::write_head(Totals totals) {
     out_ += header.take() + meta.take();
     pad();
   }
-  codec::Writer freelist;
-  write_page_header(freelist, kFreelist, kFreelistPage, 0, 0);
-  out_ += freelist.take();
-  pad();
+}
+
+std::uint64_t Writer::max_pages(std::uint64_t items, std::uint64_t item_bytes) {
+  constexpr std::uint64_t kMinBytesOfLeafPage =
+      kPageBytes * kLeafBytesPerPadding / (kLeafBytesPerPadding + 1) - kPageHeaderBytes;
+  constexpr std::uint64_t kMinChildrenOfFullBranch =
+      (kPageBytes - kPageHeaderBytes) / (kElementBytes + 64) - kMinChildren;
+  std::uint64_t level = (item_bytes + items * kElementBytes) / kMinBytesOfLeafPage + 2;
+  std::uint64_t pages = level;
+  while (level > 1) {
+    level = level / kMinChildrenOfFullBranch + 1;
+    pages += level;
+  }
+  return pages;
+}
+
+void Writer::add_free_pages(std::uint64_t count) {
+  QUORATE_ASSERT(!is_in_bucket_, "free pages follow a bucket", name_);
+  next_page_ += count;
+  if (!is_measuring()) {
+    out_.append(static_cast<std::size_t>(count * kPageBytes), '\0');
+  }
 }
 
 void Writer::begin_bucket(ByteView name) {
@@ -102,8 +121,9 @@ void Writer::add_element(std::size_t level, Element element) {
   const std::size_t kept_back = is_leaf ? 0 : kMinChildren;
   // A branch page is written only if at least two children remain for the next branch page.
   const std::size_t count = levels_[level].elements.size();
-  const bool is_full = levels_[level].bytes + bytes > kPageBytes && count >= (is_leaf ? 1 : 2 * kMinChildren);
-  if (is_full && !is_wasteful(levels_[level].bytes, levels_[level].elements.front().value_bytes)) {
+  const bool is_full = is_leaf ? is_leaf_full(levels_[level].bytes, bytes)
+                               : levels_[level].bytes + bytes > kPageBytes && count >= 2 * kMinChildren;
+  if (is_full) {
     std::string first_key = levels_[level].elements.front().key;
     const PageId page = write_page(level, count - kept_back);
     add_element(level + 1, {.key = std::move(first_key), .child = page});
@@ -134,7 +154,6 @@ PageId Writer::write_page(std::size_t level, std::size_t count) {
 void Writer::encode_page(std::size_t level, std::size_t count, PageId id, std::size_t pages) {
   const Level& filled = levels_[level];
   codec::Writer page;
-  page.reserve(pages * kPageBytes);
   write_page_header(page, id, level == 0 ? kLeafPage : kBranchPage, count, pages - 1);
   std::size_t position = count * kElementBytes;  // offset of the data, relative to its element
   for (std::size_t i = 0; i < count; ++i) {
@@ -151,11 +170,11 @@ void Writer::encode_page(std::size_t level, std::size_t count, PageId id, std::s
     }
     position += element.key.size() + element.value_bytes - kElementBytes;
   }
+  out_.reserve(out_.size() + pages * kPageBytes);
+  out_ += page.view();
   for (std::size_t i = 0; i < count; ++i) {
-    page.bytes(filled.elements[i].key);
-    page.bytes(filled.elements[i].value);
+    out_.append(filled.elements[i].key).append(filled.elements[i].value);
   }
-  out_ += page.take();
   pad();
 }
 

@@ -2,10 +2,11 @@
 // Writes a bbolt database sequentially, as buckets with ascending keys.
 //
 // The file's header holds the root page's number, but the root is written last. So a database is written in two passes:
-// the first only computes its Totals, and the second produces the file.
+// the first only computes its Totals, and the second produces the file. The first pass may leave out the items
+// of a large bucket, if both passes fill that bucket up to max_pages() with free pages.
 // Invariants:
 //   1. Memory holds one page per level of the tree, regardless of the database size.
-//   2. Every page is reachable or one of the first three, and the freelist is empty.
+//   2. The file has no freelist. Its free pages are zeros.
 //   3. Every branch page has at least two children, which bbolt requires for deletions.
 //   4. The same input gives the same bytes.
 // A value type, owned by one function or object.
@@ -40,8 +41,17 @@ class Writer {
   void end_bucket();
   Totals finish();
 
+  /// The most pages that a bucket can take. `item_bytes` is the sum of its keys and values. No key may be longer than
+  /// 64 bytes.
+  [[nodiscard]] static std::uint64_t max_pages(std::uint64_t items, std::uint64_t item_bytes);
+  /// Between two buckets.
+  void add_free_pages(std::uint64_t count);
+  [[nodiscard]] PageId next_page() const { return next_page_; }
+  [[nodiscard]] bool is_measuring() const { return promised_ == Totals(); }
+
   /// The complete pages written since the last call.
   [[nodiscard]] std::string take() { return std::exchange(out_, {}); }
+  [[nodiscard]] std::size_t untaken_bytes() const { return out_.size(); }
 
  private:
   /// One entry of a page that is not written yet. Each level of the B+tree has one such page.
@@ -57,7 +67,6 @@ class Writer {
     std::size_t bytes = kPageHeaderBytes;
   };
 
-  [[nodiscard]] bool is_measuring() const { return promised_ == Totals(); }
   void write_head(Totals totals);
   void add_element(std::size_t level, Element element);
   [[nodiscard]] PageId write_page(std::size_t level, std::size_t elements);

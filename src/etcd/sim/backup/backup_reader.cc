@@ -6,7 +6,8 @@ namespace quorate::sim {
 
 void BackupReader::on_pinned(std::uint64_t, group::PinnedRecords records) {
   store_ = records.store;
-  cursor_ = std::make_shared<etcd::backup::FileCursor>(std::move(records.first), std::move(records.second));
+  cursor_ = std::make_shared<etcd::backup::FileCursor>(std::move(records.first), std::move(records.second),
+                                                       state_.max_stored_revisions());
   read_next();
 }
 

@@ -29,7 +29,9 @@ class BackupReader {
   using Done = std::function<void(Result<Backup>)>;
 
   BackupReader(std::uint32_t node, GroupId group, group::Replica& replica, const etcd::store::Store& store, Done done)
-      : backup_{.node = node, .group = group, .min_revision = store.revision(), .file = {}}, done_(std::move(done)) {
+      : backup_{.node = node, .group = group, .min_revision = store.revision(), .file = {}},
+        done_(std::move(done)),
+        state_(store) {
     replica.pin_records(Callback<group::PinnedRecords>::to<&BackupReader::on_pinned>(this));
   }
   BackupReader(const BackupReader&) = delete;
@@ -42,6 +44,7 @@ class BackupReader {
 
   Backup backup_;
   Done done_;
+  const etcd::store::Store& state_;
   env::RecordStore* store_ = nullptr;
   std::shared_ptr<etcd::backup::FileCursor> cursor_;
 };

@@ -76,6 +76,8 @@ class KeyEntry {
   /// The first version at or after revision `at`, including tombstones.
   [[nodiscard]] std::optional<Version> first_from(Revision at) const;
   [[nodiscard]] std::size_t version_count() const;
+  /// The number of versions up to main revision `revision`.
+  [[nodiscard]] std::size_t count_up_to(std::int64_t revision) const;
 
   /// The number of oldest versions that a compaction at `revision` removes. That is all of them if the key was deleted
   /// before `revision` and not recreated.
@@ -113,8 +115,6 @@ class KeyEntry {
   [[nodiscard]] Version deleted() const {
     return {lease_or_deleted_main_, deleted_sub_, deleted_size_bytes_, deleted_checksum_};
   }
-  /// The number of versions up to main revision `revision`.
-  [[nodiscard]] std::size_t count_up_to(std::int64_t revision) const;
   void push_latest_down();
 
   Version latest_;

@@ -7,7 +7,8 @@
 namespace quorate::etcd::store {
 namespace {
 
-constexpr std::uint8_t kIndexFormat = 1;
+constexpr std::uint8_t kFormatWithOneRun = 1;
+constexpr std::uint8_t kIndexFormat = 2;
 
 /// Returns a reader for the bytes before the trailing checksum. On a mismatch, the reader is in the failed state.
 codec::Reader open_checked(ByteView value, std::uint32_t& checksum) {
@@ -40,19 +41,30 @@ Buffer encode_index_head(const std::optional<IndexHead>& head) {
   out.u64(head->size_bytes);
   out.u32(head->checksum);
   out.u8(head->file);
+  out.u64(static_cast<std::uint64_t>(head->first_run_revision));
+  out.u64(head->first_run_rows);
   return out.take_buffer();
 }
 
 std::optional<IndexHead> decode_index_head(ByteView value) {
   codec::Reader in(value);
   const std::uint8_t format = in.u8();
-  const IndexHead head{.revision = static_cast<std::int64_t>(in.u64()),
-                       .removed = static_cast<std::int64_t>(in.u64()),
-                       .rows = in.u64(),
-                       .size_bytes = in.u64(),
-                       .checksum = in.u32(),
-                       .file = in.u8()};
-  return format == kIndexFormat && in.finished() ? std::optional(head) : std::nullopt;
+  IndexHead head{.revision = static_cast<std::int64_t>(in.u64()),
+                 .removed = static_cast<std::int64_t>(in.u64()),
+                 .rows = in.u64(),
+                 .size_bytes = in.u64(),
+                 .checksum = in.u32(),
+                 .file = in.u8()};
+  if (format == kIndexFormat) {
+    head.first_run_revision = static_cast<std::int64_t>(in.u64());
+    head.first_run_rows = in.u64();
+  } else if (format == kFormatWithOneRun) {
+    head.first_run_revision = head.revision;
+    head.first_run_rows = head.rows;
+  } else {
+    return std::nullopt;
+  }
+  return in.finished() ? std::optional(head) : std::nullopt;
 }
 
 void IndexPageWriter::add(const IndexRow& row) {

@@ -3,7 +3,8 @@
 // docs/internals/formats/records.md.
 //
 // Invariants:
-//   1. Rows are sorted by key, then by revision.
+//   1. The file is a sequence of runs. A run has the versions of an interval of revisions, sorted by key and then by
+//      revision. The first run begins with the oldest revision, and each other one where the last has ended.
 //   2. Page checksums are chained, and the head holds the last one. This detects pages that are lost, reordered, or
 //      from another save.
 // Pure.
@@ -24,15 +25,17 @@ struct IndexHead {
   std::int64_t revision = 0;  ///< the pages contain the versions up to this revision
   std::int64_t removed = 0;   ///< compaction has finished erasing records from the engine up to this revision
   std::uint64_t rows = 0;
-  std::uint64_t size_bytes = 0;  ///< file size
-  std::uint32_t checksum = 0;    ///< checksum of the last page
-  std::uint8_t file = 0;         ///< 0 or 1; saves alternate between two files
+  std::uint64_t size_bytes = 0;         ///< file size
+  std::uint32_t checksum = 0;           ///< checksum of the last page
+  std::uint8_t file = 0;                ///< 0 or 1; rewrites alternate between two files
+  std::int64_t first_run_revision = 0;  ///< `revision` after the first run
+  std::uint64_t first_run_rows = 0;
 };
 
 /// Each page is prefixed with its length.
 using IndexPageSize = std::uint32_t;
 
-/// The seed of the checksum chain. A file from another revision thus fails at its first page.
+/// The seed of the checksum chain, from IndexHead::first_run_revision. Another file thus fails at its first page.
 [[nodiscard]] constexpr std::uint32_t first_checksum(std::int64_t revision) {
   return static_cast<std::uint32_t>(revision);
 }
@@ -56,6 +59,7 @@ class IndexPageWriter {
   /// Appends a row to the page. Its key must stay valid until the next add().
   void add(const IndexRow& row);
   [[nodiscard]] std::size_t size_bytes() const { return out_.size(); }
+  [[nodiscard]] std::uint64_t rows() const { return rows_; }
   /// Returns the page, and updates the row count, size and checksum in `head`.
   [[nodiscard]] Buffer finish(IndexHead& head);
 

@@ -12,7 +12,8 @@ void Mvcc::adopt(LoadedState& loaded) {
   revision_ = loaded.meta.revision;
   compact_revision_ = loaded.meta.compact_revision;
   revision_without_records_ = loaded.has_compacted_revision ? -1 : compact_revision_;
-  size_bytes_ = loaded.size_bytes;
+  size_ = loaded.size;
+  removed_ = {};
   history_bytes_ = loaded.history_bytes;
   unindexed_ = std::move(loaded.unindexed);
   added_bytes_ = loaded.read_bytes;
@@ -152,7 +153,7 @@ void Mvcc::add_change(NewRecord record, const Version& at, Event event) {
   Buffer block = record.buffer();
   event.key = block.slice_of(record.user_key());
   event.value = block.slice_of(record.user_value());
-  size_bytes_ += record.size_bytes();
+  size_ += {.records = 1, .bytes = record.size_bytes()};
   added_bytes_ += record.size_bytes();
   if (events_.size() >= max_events_ || event_bytes_ >= kMaxEventBytes) {
     observer_.on_first_events(revision_ + 1, events_);
@@ -203,10 +204,9 @@ void Mvcc::remove_oldest(KeyEntry& entry, std::size_t count) {
     QUORATE_ASSERT(erased + 1 == count && kept.tombstone, "only a tombstone leaves the index early", erased, count);
     unindexed_.add(kept);
   }
-  stats_.compacted_records += erased;
   history_bytes_ -= entry.history_bytes();
   for (std::size_t i = 0; i < erased; ++i) {
-    size_bytes_ -= entry.version_at(i).size_bytes;
+    count_removed({.records = 1, .bytes = entry.version_at(i).size_bytes});
   }
   if (count == entry.version_count()) {
     index_.remove(entry.key());
@@ -228,9 +228,14 @@ void Mvcc::erase_records(const ObsoleteRecords::Erasure& erasure, LogIndex index
 void Mvcc::remove_unindexed(std::int64_t revision, LogIndex index) {
   unindexed_.remove_before(revision, [&](Revision first, const VersionRuns::Run& run) {
     write_buffer_.erase_revisions(index, first, run.end);
-    size_bytes_ -= run.size_bytes;
-    stats_.compacted_records += static_cast<std::uint64_t>(run.end.sub - first.sub);
+    count_removed({.records = static_cast<std::uint64_t>(run.end.sub - first.sub), .bytes = run.size_bytes});
   });
+}
+
+void Mvcc::count_removed(const RecordsSize& size) {
+  size_ -= size;
+  removed_ += size;
+  stats_.compacted_records += size.records;
 }
 
 }  // namespace quorate::etcd::store

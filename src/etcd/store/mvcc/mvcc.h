@@ -59,7 +59,10 @@ class Mvcc {
   /// After a restore with a bumped revision: the compacted revision, which has no records because no command created
   /// it. Otherwise -1.
   [[nodiscard]] std::int64_t revision_without_records() const { return revision_without_records_; }
-  [[nodiscard]] std::uint64_t size_bytes() const { return size_bytes_; }
+  [[nodiscard]] const RecordsSize& size() const { return size_; }
+  [[nodiscard]] std::uint64_t size_bytes() const { return size_.bytes; }
+  /// size(), and the removed versions whose records the engine may still have.
+  [[nodiscard]] RecordsSize max_stored_size() const { return RecordsSize(size_) += removed_; }
   [[nodiscard]] std::uint64_t memory_bytes() const {
     return index_.memory_bytes() + history_bytes_ + leases_.memory_bytes();
   }
@@ -90,8 +93,11 @@ class Mvcc {
   void erase_records(const ObsoleteRecords::Erasure& erasure, LogIndex index);
   /// Erases the records of unindexed() that are obsolete at `revision`.
   void remove_unindexed(std::int64_t revision, LogIndex index);
+  /// Call it when the engine has the erasures of all removed versions.
+  void on_removed_versions_erased() { removed_ = {}; }
 
  private:
+  void count_removed(const RecordsSize& size);
   [[nodiscard]] Version make_version(const NewRecord& record, bool tombstone) const;
   void note_lease(const KeyEntry& entry);
   void add_change(NewRecord record, const Version& at, Event event);
@@ -107,7 +113,8 @@ class Mvcc {
   std::int64_t revision_ = 1;
   std::int64_t compact_revision_ = -1;
   std::int64_t revision_without_records_ = -1;
-  std::uint64_t size_bytes_ = 0;
+  RecordsSize size_;
+  RecordsSize removed_;
   std::uint64_t history_bytes_ = 0;  ///< the sum of KeyEntry::history_bytes()
   std::uint64_t added_bytes_ = 0;
 

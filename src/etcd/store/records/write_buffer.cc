@@ -20,6 +20,7 @@ void WriteBuffer::restart(group::RecordSpace space, const Meta& state, Buffer in
   recent_.restart(state.revision + 1);
   states_.clear();
   ops_.clear();
+  ops_up_to_last_erasure_ = 0;
   failed_ = {};
   collected_ = state.applied;
   collected_state_ = state;
@@ -53,6 +54,7 @@ void WriteBuffer::erase_revisions(LogIndex index, Revision first, Revision end) 
     return Buffer::copy_of({key.data(), key.size()});
   };
   ops_.push_back({index, {Op::Kind::erase_range, key_of(first), key_of(end)}});
+  ops_up_to_last_erasure_ = ops_.size();
 }
 
 /// Moves buffered records to `batch`. A large revision takes several batches, and only the last one advances the
@@ -102,6 +104,7 @@ void WriteBuffer::add_meta(env::RecordBatch& batch) const {
 }
 
 void WriteBuffer::forget_changes(std::size_t count) {
+  ops_up_to_last_erasure_ -= std::min(count, ops_up_to_last_erasure_);
   for (; count > 0; --count) {
     ops_.pop_front();
   }

@@ -45,6 +45,8 @@ class WriteBuffer {
   }
   void erase(LogIndex index, Buffer key) { ops_.push_back({index, {Op::Kind::erase, std::move(key), {}}}); }
   void erase_revisions(LogIndex index, Revision first, Revision end);
+  /// False if all changes of erase_revisions() have left the buffer.
+  [[nodiscard]] bool has_erasures() const { return ops_up_to_last_erasure_ > 0; }
   /// Sets the encoded IndexHead, which identifies the file with the saved key index. It is written to the meta record
   /// once collect() has taken the log entry at `index` and all earlier changes.
   void set_index_head(LogIndex index, Buffer head) { put(index, {}, std::move(head)); }
@@ -77,6 +79,7 @@ class WriteBuffer {
   RecentRecords recent_;
   RingBuffer<Meta> states_;
   RingBuffer<IndexedOp> ops_;
+  std::size_t ops_up_to_last_erasure_ = 0;
   LogIndex collected_;
   Meta collected_state_;
   Buffer index_head_;

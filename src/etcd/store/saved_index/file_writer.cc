@@ -5,7 +5,10 @@
 namespace quorate::etcd::store {
 namespace {
 
-constexpr std::size_t kIndexPageBytes = 256U << 10;  ///< a page ends with the row that exceeds this
+constexpr std::size_t kStepBytes = 256U << 10;  ///< a step ends with the row that exceeds this
+constexpr std::size_t kMaxPageBytes = 16 * kStepBytes;
+/// A step may pass this many unchanged keys for each row that it may add.
+constexpr std::size_t kKeysPerRow = 4;
 
 /// Builds the row for the key's i-th version. The index stores only the lease of the latest version, so older versions
 /// get lease 0. That is enough, because recovery also loads the later versions, which set the lease.
@@ -19,9 +22,21 @@ IndexRow row_of(const KeyEntry& entry, std::size_t i) {
 }  // namespace
 
 IndexFileWriter::IndexFileWriter(const KeyIndex& index, env::FileSystem& files, std::string name, IndexHead head,
-                                 std::size_t page_rows)
-    : index_(index), files_(files), name_(std::move(name)), page_rows_(page_rows), head_(head) {
-  files_.prepare_async(name_, 0, Callback<Status>::to<&IndexFileWriter::on_created>(this));
+                                 std::int64_t revision, std::size_t page_rows)
+    : index_(index),
+      files_(files),
+      name_(std::move(name)),
+      page_rows_(page_rows),
+      after_revision_(head.revision),
+      head_(head) {
+  head_->revision = revision;
+  if (is_first_run()) {
+    head_->first_run_revision = revision;
+    head_->checksum = first_checksum(revision);
+    files_.prepare_async(name_, 0, Callback<Status>::to<&IndexFileWriter::on_created>(this));
+  } else {
+    on_created(0, {});
+  }
 }
 
 void IndexFileWriter::on_created(std::uint64_t, Status status) { on_written(0, status ? open() : status); }
@@ -42,33 +57,55 @@ void IndexFileWriter::on_written(std::uint64_t, Status status) {
 }
 
 void IndexFileWriter::step() {
-  if (is_writing_ || is_done()) {
+  if (!head_) {
     return;
   }
+  if (!is_scanned_ && rows_.size_bytes() < kMaxPageBytes) {
+    is_scanned_ = fill();
+  }
+  const bool is_worth_a_write = rows_.rows() >= page_rows_ || rows_.size_bytes() >= kStepBytes;
+  if (!is_writing_ && (is_worth_a_write || (is_scanned_ && rows_.rows() > 0))) {
+    write_page();
+  }
+}
+
+void IndexFileWriter::write_page() {
   is_writing_ = true;
-  IndexPageWriter page;
-  is_last_page_ = fill(page);
   const std::uint64_t offset = head_->size_bytes;
-  page_ = page.finish(*head_);
+  page_ = std::exchange(rows_, {}).finish(*head_);
+  if (is_first_run()) {
+    head_->first_run_rows = head_->rows;
+  }
   page_view_ = page_.view();
   file_->write_durably(offset, {&page_view_, 1}, Callback<Status>::to<&IndexFileWriter::on_written>(this));
 }
 
-bool IndexFileWriter::fill(IndexPageWriter& page) {
-  std::size_t work = 0;
-  std::size_t& i = next_version_;
-  for (KeyIndex::Cursor at = index_.lower_bound(next_key_); at.valid(); at.next(), i = 0) {
+bool IndexFileWriter::fill() {
+  const std::uint64_t end_rows = rows_.rows() + page_rows_;
+  const std::size_t end_bytes = rows_.size_bytes() + kStepBytes;
+  KeyIndex::Cursor at = index_.lower_bound(next_key_);
+  for (std::size_t keys = 0; at.valid(); at.next_changed_after(after_revision_), ++keys) {
     const KeyEntry& entry = at.entry();
-    for (; i < entry.version_count(); ++i) {
-      if (work++ >= page_rows_ || page.size_bytes() >= kIndexPageBytes) {
+    if (keys >= kKeysPerRow * page_rows_) {
+      next_key_.assign(entry.key());
+      return false;
+    }
+    if (entry.latest().main <= after_revision_) {
+      continue;
+    }
+    // A compaction may remove the key's earlier versions between two steps, so the position is a revision.
+    const std::size_t end = entry.count_up_to(head_->revision);
+    for (std::size_t i = entry.count_up_to(key_written_to_); i < end; ++i) {
+      const IndexRow row = row_of(entry, i);
+      const bool has_done_enough = rows_.rows() >= end_rows || rows_.size_bytes() >= end_bytes;
+      if (has_done_enough && row.info.at.main > key_written_to_) {
         next_key_.assign(entry.key());
         return false;
       }
-      if (entry.version_at(i).main > head_->revision) {
-        break;
-      }
-      page.add(row_of(entry, i));
+      rows_.add(row);
+      key_written_to_ = row.info.at.main;
     }
+    key_written_to_ = after_revision_;
   }
   return true;
 }

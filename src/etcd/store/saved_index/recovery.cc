@@ -29,7 +29,7 @@ bool add_pages(env::FileSystem& files, GroupId group, LoadedState& loaded) {
   if (!file) {
     return false;
   }
-  std::uint32_t checksum = first_checksum(head.revision);
+  std::uint32_t checksum = first_checksum(head.first_run_revision);
   std::uint64_t rows = 0;
   for (std::uint64_t offset = 0; offset < head.size_bytes;) {
     const std::string bytes = read_index_page(**file, offset, head.size_bytes);

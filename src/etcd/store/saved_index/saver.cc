@@ -11,6 +11,8 @@ void IndexSaver::restart(const LoadedState& loaded) {
   }
   saved_ = loaded.saved_index;
   added_bytes_at_save_ = saved_ ? std::optional<std::uint64_t>(0) : std::nullopt;
+  saved_added_bytes_ = 0;
+  has_saved_since_start_ = false;
   stats_.saved_index_revision = saved_ ? saved_->revision : 0;
 }
 
@@ -21,13 +23,28 @@ bool IndexSaver::is_due() const {
   if (options_.files == nullptr || (saved_ ? mvcc_.revision() == saved_->revision : !may_save())) {
     return false;
   }
-  const std::uint64_t rows = saved_ ? saved_->rows : mvcc_.index().size();
-  const std::uint64_t allowed = std::max(4 * options_.min_bytes, rows * options_.bytes_per_row);
-  return !added_bytes_at_save_ || mvcc_.added_bytes() - *added_bytes_at_save_ >= allowed;
+  return !added_bytes_at_save_ || mvcc_.added_bytes() - *added_bytes_at_save_ >= bytes_between_saves();
 }
 
-void IndexSaver::try_to_begin(LogIndex index) {
-  if (writer_ || is_head_new_ || running_flushes_ > 0) {
+double IndexSaver::urgency() const {
+  constexpr double kMissedSavesForFullSpeed = 2;
+  if (!is_saving()) {
+    return 0;
+  }
+  const auto unsaved_bytes = static_cast<double>(mvcc_.added_bytes() - saved_added_bytes_);
+  return (unsaved_bytes / static_cast<double>(bytes_between_saves()) - 1) / kMissedSavesForFullSpeed;
+}
+
+/// The rows of later runs load more slowly than those of the first, and compacted ones are loaded in vain.
+bool IndexSaver::needs_rewrite() const {
+  const std::uint64_t appended_rows = saved_->rows - saved_->first_run_rows;
+  return 100 * appended_rows >= options_.max_appended_percent * saved_->first_run_rows ||
+         saved_->rows >= 2 * mvcc_.size().records;
+}
+
+void IndexSaver::try_to_begin(LogIndex index, bool is_compacting) {
+  const bool has_nothing_to_append_to = is_compacting && !saved_;
+  if (writer_ || is_head_new_ || running_flushes_ > 0 || has_nothing_to_append_to) {
     return;
   }
   added_bytes_at_save_ = mvcc_.added_bytes();
@@ -35,10 +52,15 @@ void IndexSaver::try_to_begin(LogIndex index) {
     set_head(std::nullopt, index);
     return;
   }
-  const std::uint8_t file = saved_ && saved_->file == 0 ? 1 : 0;
-  const IndexHead head{.revision = mvcc_.revision(), .checksum = first_checksum(mvcc_.revision()), .file = file};
-  remove_file(file);
-  writer_.emplace(mvcc_.index(), *options_.files, index_file_name(group_, file), head, options_.page_rows);
+  IndexHead head;
+  if (saved_ && (is_compacting || !has_saved_since_start_ || !needs_rewrite())) {
+    head = *saved_;
+  } else {
+    head.file = saved_ && saved_->file == 0 ? 1 : 0;
+    remove_file(head.file);
+  }
+  writer_.emplace(mvcc_.index(), *options_.files, index_file_name(group_, head.file), head, mvcc_.revision(),
+                  options_.page_rows);
 }
 
 bool IndexSaver::end_if_done(LogIndex index) {
@@ -48,7 +70,13 @@ bool IndexSaver::end_if_done(LogIndex index) {
   if (!writer_->status() && options_.on_failed_save) {
     options_.on_failed_save(writer_->status().error());
   }
-  set_head(writer_->head(), index);
+  std::optional<IndexHead> head = writer_->head();
+  if (head && !writer_->is_first_run()) {
+    head->removed = saved_->removed;  // a compaction may have ended meanwhile
+  }
+  set_head(head, index);
+  saved_added_bytes_ = added_bytes_at_save_.value_or(0);
+  has_saved_since_start_ = true;
   writer_.reset();
   return true;
 }
@@ -82,8 +110,9 @@ void IndexSaver::set_head(const std::optional<IndexHead>& head, LogIndex index) 
     remove_file(0);
     remove_file(1);
   }
+  const bool is_same_file = head && saved_ && head->file == saved_->file;
+  is_head_new_ = !is_same_file;
   saved_ = head;
-  is_head_new_ = true;
   stats_.saved_index_revision = head ? head->revision : 0;
 }
 
@@ -91,7 +120,10 @@ void IndexSaver::set_head(const std::optional<IndexHead>& head, LogIndex index) 
 /// index head) is written. A change stays buffered if its log entry has not been passed to the engine yet; the runtime
 /// later writes and flushes both together.
 void IndexSaver::write() {
-  if (writer_) {
+  // A busy loop has few iterations, so shorter pauses alone would not speed a save up.
+  constexpr double kMaxExtraSteps = 15;
+  const auto extra_steps = static_cast<int>(kMaxExtraSteps * std::clamp(urgency(), 0.0, 1.0));
+  for (int step = 0; writer_ && step <= extra_steps; ++step) {
     writer_->step();
   }
   write_buffer_.write_late_changes();

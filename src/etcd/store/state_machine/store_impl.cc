@@ -108,6 +108,8 @@ class StoreImpl final : public Store {
   }
   bool compact_step(std::size_t max_records) override;
   bool is_index_due() const override { return saver_.is_due(); }
+  double index_urgency() const override { return saver_.urgency(); }
+  RecordsSize max_stored_revisions() const override { return mvcc_.max_stored_size(); }
   std::uint64_t size_bytes() const override;
   std::uint64_t record_bytes(ByteView key) const override { return mvcc_.record_bytes(key); }
   std::uint64_t key_count() const override { return mvcc_.index().live_count(); }
@@ -139,6 +141,7 @@ class StoreImpl final : public Store {
   [[nodiscard]] group::WorkStatus run(ApplyTask& task, group::Work& work);
   void adopt_loaded();
   void retire_loaded();
+  void note_erasures();
   void release_retired(std::size_t max_keys);
   void load_deferred();
 
@@ -291,12 +294,10 @@ bool StoreImpl::compact_step(std::size_t max_records) {
   // trigger save after save, and nothing would be removed.
   const bool pass_needs_save =
       !has_saved && !compactor_.is_in_pass() && mvcc_.compact_revision() > saver_.removable_revision();
-  // In a pass, the index lacks records that the engine still has. Only the removal of a saved index cannot wait.
-  const bool may_begin_save = !compactor_.is_in_pass() || !mvcc_.unindexed().empty();
-  if (pass_needs_save || (saver_.is_due() && may_begin_save)) {
-    saver_.try_to_begin(index);
+  if (pass_needs_save || saver_.is_due()) {
+    saver_.try_to_begin(index, compactor_.is_in_pass());
   }
-  const bool must_wait = pass_needs_save || saver_.is_saving() || records_.is_saturated();
+  const bool must_wait = pass_needs_save || saver_.is_rewriting() || records_.is_saturated();
   if (compactor_.is_active() && !must_wait && !reads_.holds_compaction()) {
     compactor_.step(max_records, saver_.removable_revision());
     if (!compactor_.is_in_pass()) {
@@ -304,10 +305,17 @@ bool StoreImpl::compact_step(std::size_t max_records) {
     }
   }
   saver_.write();
+  note_erasures();
   if (compactor_.is_active() || hash_job_.is_active()) {
     return true;
   }
   return saver_.is_saving() || saver_.is_due() || !retired_.empty();
+}
+
+void StoreImpl::note_erasures() {
+  if (!compactor_.is_in_pass() && !write_buffer_.has_erasures()) {
+    mvcc_.on_removed_versions_erased();
+  }
 }
 
 /// Returns the size that counts toward the quota. After a restart `mvcc_.size_bytes()` may be too high, because a saved
@@ -354,6 +362,7 @@ void StoreImpl::release_retired(std::size_t max_keys) {
 
 LogIndex StoreImpl::collect(LogIndex durable, env::RecordBatch& batch) {
   release_retired(kKeysReleasedAtOnce);
+  note_erasures();  // those of the last batch, because the engine does not have this one yet
   return write_buffer_.collect(std::min(applied_, durable), batch);
 }
 
