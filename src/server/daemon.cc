@@ -606,8 +606,12 @@ std::string Daemon::metrics_text() const {
                     {{"reason", std::string(AuditLog::kDropReasons[reason])}});
   }
   add_client_memory_metrics(metrics, client_memory_);
-  metrics.gauge("quorate_client_queued_requests", "Client requests that wait in the fair queues.",
-                static_cast<double>(admission_.waiting()));
+  metrics.gauge("quorate_client_queued_requests",
+                "Client requests that wait in the fair queues, or behind others of their connection.",
+                static_cast<double>(admission_.waiting() + client_memory_.backlog.waiting_calls));
+  metrics.counter("quorate_client_late_requests_total",
+                  "Client requests that were refused because they would have missed their deadline.",
+                  static_cast<double>(admission_.late_count() + client_memory_.backlog.late_calls));
   add_node_metrics(metrics, {.self = identity_.self,
                              .version = core.version,
                              .max_cluster_version = options_.replication.max_cluster_version,

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "etcd/api/grpc_errors.h"
+
 namespace quorate::etcd {
 namespace {
 
@@ -30,7 +32,8 @@ Methods::Methods(std::span<const Method> table) : table_(table) {
                         .client_streams = row.traits.kind == CallKind::bidi_stream,
                         .server_streams = row.traits.kind != CallKind::unary,
                         .id = static_cast<std::uint32_t>(methods_.size()),
-                        .is_long_lived = row.traits.is_long_lived});
+                        .is_long_lived = row.traits.is_long_lived,
+                        .overload_text = row.traits.estimate != nullptr ? kTooManyRequests.text : ""});
     by_path_.emplace(row.path, &methods_.back());
     needs_operator_.push_back(!is_for_all(row));
     MethodStats& stats = stats_.emplace_back();

@@ -32,6 +32,11 @@ service::Admission::Demand demand_of(Request& request, const Method& method) {
           .response_bytes = estimate.response_bytes};
 }
 
+void refuse_as_late(Request& request) {
+  request.grant.permit.give_back();
+  request.finish(request.api.clock.now() >= request.call.deadline() ? kDeadlinePassed : kTooManyRequests);
+}
+
 }  // namespace
 
 void Request::reply(std::int64_t revision, Buffer body) {
@@ -67,11 +72,16 @@ bool Requests::admit(Request& request, ByteView user, Continuation then) {
   }
   const service::Admission::Client client{user, request.call.remote()};
   const service::Admission::Demand demand = demand_of(request, method);
+  if (admission->would_be_too_late(client, demand.kind, request.call.began(), request.call.deadline())) {
+    refuse_as_late(request);
+    return false;
+  }
   request.grant = admission->try_admit(client, demand);
   if (request.grant) {
     return true;
   }
   Slot& slot = occupy(std::move(request), Purpose::response, then);
+  slot.kind = demand.kind;
   admission->enqueue(client, demand, slot.waiter, Callback<service::Admission::Grant>::to<&Slot::on_admitted>(&slot));
   return false;
 }
@@ -86,6 +96,8 @@ void Requests::Slot::on_admitted(std::uint64_t, service::Admission::Grant grant)
     admitted.finish(kDeadlinePassed);
   } else if (leaderless > 5 * admitted.api.config.election_timeout) {
     admitted.finish(kNoLeader);
+  } else if (admitted.api.config.admission->is_too_late(kind, admitted.call.began(), admitted.call.deadline())) {
+    refuse_as_late(admitted);
   } else {
     then(admitted, {});
   }

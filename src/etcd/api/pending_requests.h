@@ -68,7 +68,7 @@ class Requests {
     slot.ticket = begin(*slot.request, service::ResponseCallback::to<&Slot::on_response>(&slot));
   }
   /// Returns true if the request may run now. Otherwise it waits for its turn and for memory, and `then` gets it, with
-  /// an empty response.
+  /// an empty response. A request that would miss its deadline is refused instead.
   [[nodiscard]] bool admit(Request& request, ByteView user, Continuation then);
   [[nodiscard]] std::size_t count() const { return slots_.size() - free_.size(); }
 
@@ -84,6 +84,7 @@ class Requests {
     Continuation then = nullptr;
     Ticket ticket = 0;
     service::Admission::Waiter waiter;
+    service::Admission::Kind kind{};  ///< of the waiter's demand
   };
 
   [[nodiscard]] Slot& occupy(Request&& request, Purpose purpose, Continuation then);

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstddef>
+#include <cstdint>
 
 #include "net/rpc/memory/memory_accounts.h"
 #include "net/rpc/shared_bytes.h"
@@ -27,6 +28,13 @@ class ClientMemory final : public MemoryAccounts {
     const std::size_t kept = bytes(Account::kept);
     return kept - std::min(kept, request_bytes());
   }
+
+  /// The HTTP/2 calls behind the limit of their connection. Also for client threads.
+  struct Backlog {
+    std::atomic<std::size_t> waiting_calls = 0;
+    std::atomic<std::uint64_t> late_calls = 0;  ///< were refused because of their deadline
+  };
+  Backlog backlog;
 
  private:
   [[nodiscard]] std::size_t shared_bytes() const override { return shared_.bytes(); }

@@ -60,6 +60,9 @@ struct Method {
   /// True if a call may last as long as its client wants, such as a wait for a lock. Streaming calls are always
   /// long-lived.
   bool is_long_lived = false;
+  /// The text of the RESOURCE_EXHAUSTED for a call that would miss its deadline behind the other calls of its
+  /// connection (env/overload.h). The handler never sees such a call. If it is empty, the call waits.
+  std::string_view overload_text{};
 };
 
 /// Receives the calls. Implemented by the layer above, called on the loop.

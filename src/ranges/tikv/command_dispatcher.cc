@@ -165,9 +165,23 @@ bool CommandDispatcher::admit(Slot& slot, const DecodedCommand& decoded) {
   if (context_.admission == nullptr) {
     return !refuse_above(1);
   }
+  const service::Admission::Demand demand = demand_of(decoded, slot.message.size(), slot.needed_bytes);
+  if (slot.grant && context_.clock.now() >= slot.call->deadline()) {
+    end_call(slot, rpc::Code::deadline_exceeded, "context deadline exceeded");
+    return false;
+  }
+  // The deadline of a stream is not that of its commands.
+  const Instant deadline = slot.stream == nullptr ? slot.call->deadline() : Instant::max();
+  const service::Admission::Client client{slot.call->peer_common_name(), slot.call->remote()};
+  const bool is_late = slot.grant
+                           ? context_.admission->is_too_late(demand.kind, slot.call->began(), deadline)
+                           : context_.admission->would_be_too_late(client, demand.kind, slot.call->began(), deadline);
+  if (is_late) {
+    slot.grant.permit.give_back();
+    redirect(slot, not_ready(slot.range, "quorate: this node has too many requests to meet the deadline"));
+    return false;
+  }
   if (!slot.grant) {
-    const service::Admission::Client client{slot.call->peer_common_name(), slot.call->remote()};
-    const service::Admission::Demand demand = demand_of(decoded, slot.message.size(), slot.needed_bytes);
     // The second half of the limits is for clients without a backlog.
     if (weight_ > kMaxCommands && refuse_above(context_.admission->has_backlog(client, demand.kind) ? 1 : 2)) {
       return false;
@@ -178,9 +192,6 @@ bool CommandDispatcher::admit(Slot& slot, const DecodedCommand& decoded) {
                                   Callback<service::Admission::Grant>::to<&Slot::on_admitted>(&slot));
       return false;
     }
-  } else if (context_.clock.now() >= slot.call->deadline()) {
-    end_call(slot, rpc::Code::deadline_exceeded, "context deadline exceeded");
-    return false;
   }
   if (decoded.lock_wait > Duration()) {
     slot.grant.permit.settle({});  // it may wait for a commit, which must not queue behind it

@@ -16,6 +16,10 @@ constexpr Duration kPageWindow = 16 * Admission::kCostOfPage;
 /// No event says that an address has read its pages. So a page without room waits this long, and then queues up again.
 constexpr Duration kPagePause = std::chrono::milliseconds(50);
 
+bool may_be_late(Admission::Kind kind, Instant deadline) {
+  return (kind == Admission::Kind::request || kind == Admission::Kind::scan) && deadline != Instant::max();
+}
+
 constexpr FairQueueOptions with_fixed_window(Duration window) { return {.min_window = window, .max_window = window}; }
 
 }  // namespace
@@ -55,6 +59,33 @@ FairQueue& Admission::queue_of(Kind kind) {
 std::size_t Admission::waiting() const {
   return requests_.waiting() + scans_.waiting() + chunks_.waiting() + renewals_.waiting() + commands_.waiting() +
          passwords_.waiting() + tasks_.waiting() + calls_.waiting() + messages_.waiting() + pages_.waiting();
+}
+
+bool Admission::is_too_late(Kind kind, Instant began, Instant deadline) {
+  if (!may_be_late(kind, deadline)) {
+    return false;
+  }
+  // A request that has hardly waited always runs. So a node without a backlog refuses nothing, and keeps measuring.
+  const Instant now = clock_.now();
+  const bool has_waited = now - began > env::unseen_delay(deadline - began);
+  const bool is_late = has_waited && env::misses_deadline(began, deadline, now, queue_of(kind).latency());
+  late_count_ += is_late ? 1 : 0;
+  return is_late;
+}
+
+bool Admission::would_be_too_late(const Client& client, Kind kind, Instant began, Instant deadline) {
+  if (is_too_late(kind, began, deadline)) {
+    return true;  // it has waited behind the limit of its connection
+  }
+  FairQueue& queue = queue_of(kind);
+  const bool is_far_from_overload = queue.waiting() == 0 && queue.latency() < (deadline - began) / 8;
+  if (!may_be_late(kind, deadline) || is_far_from_overload) {
+    return false;
+  }
+  const Duration delay = queue.delay_behind_backlog(*queue.flow_of(client.user, client.connection));
+  const bool is_late = delay > Duration() && env::misses_deadline(began, deadline, clock_.now(), delay);
+  late_count_ += is_late ? 1 : 0;
+  return is_late;
 }
 
 bool Admission::has_backlog(const Client& client, Kind kind) {

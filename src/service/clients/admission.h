@@ -5,7 +5,8 @@
 // needs. It gets both as one Grant.
 //
 // Invariants:
-//   1. The admission refuses nothing. A request that waits holds only the bytes that its connection counts.
+//   1. The admission refuses only what would miss its deadline (env/overload.h). A request that waits holds only the
+//   bytes that its connection counts.
 //   2. Each kind has a window of its own, so it never queues behind another kind.
 //   3. A request keeps its turn while it waits for memory. So memory is granted in the fair order too.
 //   4. A request with a small message and a small response never waits for memory. For others, see MemoryWaiter.
@@ -109,6 +110,15 @@ class Admission {
   [[nodiscard]] Grant try_admit(const Share& share, Duration cost) { return {requests_.try_admit(*share, cost)}; }
   void enqueue(const Share& share, Duration cost, Waiter& waiter, Callback<Grant> admitted);
 
+  /// True if a request would probably miss its deadline, because of a backlog of its connection. The API must then
+  /// refuse it before any effect, so that the node's time goes to requests that can still succeed. Ask before
+  /// try_admit(). `began`: when the request arrived. Only reads and writes are ever too late.
+  [[nodiscard]] bool would_be_too_late(const Client& client, Kind kind, Instant began, Instant deadline);
+  /// The same for a request that has waited for its grant.
+  [[nodiscard]] bool is_too_late(Kind kind, Instant began, Instant deadline);
+  /// How often one of these two has returned true.
+  [[nodiscard]] std::uint64_t late_count() const { return late_count_; }
+
   /// True if requests of this client and kind wait for their turn.
   [[nodiscard]] bool has_backlog(const Client& client, Kind kind);
   /// The number of requests that wait for their turn.
@@ -140,6 +150,7 @@ class Admission {
   FairQueue messages_;
   FairQueue pages_;
   std::uint64_t demand_count_ = 0;
+  std::uint64_t late_count_ = 0;
 };
 
 }  // namespace quorate::service

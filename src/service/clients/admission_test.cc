@@ -1,6 +1,7 @@
 #include "service/clients/admission.h"
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <string>
 
@@ -79,6 +80,120 @@ class AdmissionTest : public ::testing::Test {
   std::map<std::uint64_t, Sent> sent;
   std::uint64_t last_number = 0;
 };
+
+TEST_F(AdmissionTest, OnlyAReadOrWriteThatHasWaitedIsTooLate) {
+  const Instant began = loop.now();
+  EXPECT_FALSE(admission.is_too_late(Kind::request, began, began + 1ms));
+  loop.pass(700ms);
+  EXPECT_FALSE(admission.is_too_late(Kind::request, began, began + 1s));
+  loop.pass(100ms);
+  EXPECT_TRUE(admission.is_too_late(Kind::request, began, began + 1s));
+  EXPECT_TRUE(admission.is_too_late(Kind::scan, began, began + 1s));
+  EXPECT_FALSE(admission.is_too_late(Kind::renewal, began, began + 1s));
+  EXPECT_FALSE(admission.is_too_late(Kind::command, began, began + 1s));
+  EXPECT_FALSE(admission.is_too_late(Kind::request, began, Instant::max()));
+}
+
+TEST_F(AdmissionTest, OneSlowRequestMakesNoOtherTooLate) {
+  const auto is_too_late_after_a_slow_request = [this] {
+    send("a:1", {Kind::request, kCostOfWrite});
+    loop.pass(2s);
+    complete();
+    return admission.is_too_late(Kind::request, loop.now() - 2s, loop.now() + 3s);
+  };
+  EXPECT_FALSE(is_too_late_after_a_slow_request());
+  EXPECT_TRUE(is_too_late_after_a_slow_request());
+}
+
+TEST_F(AdmissionTest, OnlyTheConnectionWithABacklogWouldWaitTooLong) {
+  for (int i = 0; i < 2; ++i) {
+    send("a:1", {Kind::request, kCostOfWrite});
+    loop.pass(100ms);
+    complete();
+  }
+  const auto would_wait_too_long = [this](std::string_view connection, Duration timeout) {
+    return admission.would_be_too_late({{}, connection}, Kind::request, loop.now(), loop.now() + timeout);
+  };
+  for (int i = 0; i < 200; ++i) {
+    send("a:1", {Kind::request, 10ms});  // twenty windows
+  }
+  EXPECT_TRUE(would_wait_too_long("a:1", 1s));
+  EXPECT_FALSE(would_wait_too_long("a:1", 1min));
+  EXPECT_FALSE(would_wait_too_long("a:2", 1s));
+  EXPECT_EQ(admission.late_count(), 1U);
+}
+
+/// A log that completes two requests a millisecond, in order, gets six. A client gives up after a second, but its
+/// request stays in the log. The parameter is the latency of the idle node, which sets the window.
+class OverloadTest : public AdmissionTest, public ::testing::WithParamInterface<Duration> {
+ protected:
+  struct Put {
+    Instant began;
+    Admission::Grant grant{};
+    Admission::Waiter waiter{};
+  };
+
+  void offer(const std::string& connection) {
+    const Admission::Client client{{}, connection};
+    if (admission.would_be_too_late(client, Kind::request, loop.now(), loop.now() + 1s)) {
+      return;
+    }
+    Put& put = puts[++last_number];
+    put.began = loop.now();
+    if (Admission::Grant grant = admission.try_admit(client, {Kind::request, kCostOfWrite})) {
+      propose(last_number, std::move(grant));
+    } else {
+      admission.enqueue(client, {Kind::request, kCostOfWrite}, put.waiter,
+                        Callback<Admission::Grant>::to<&OverloadTest::propose>(this, last_number));
+    }
+  }
+  void propose(std::uint64_t number, Admission::Grant grant) {
+    Put& put = puts.at(number);
+    if (admission.is_too_late(Kind::request, put.began, put.began + 1s)) {
+      grant.permit.give_back();
+      puts.erase(number);
+    } else {
+      put.grant = std::move(grant);
+      log.push_back(number);
+    }
+  }
+  /// Returns the number of puts that succeed.
+  std::size_t run_millisecond() {
+    for (int i = 0; i < 6; ++i) {
+      offer("a:" + std::to_string(++offered % 30));
+    }
+    while (!puts.empty() && puts.begin()->second.began + 1s < loop.now()) {
+      puts.begin()->second.grant.permit.abandon();
+      puts.erase(puts.begin());
+    }
+    std::size_t succeeded = 0;
+    for (int i = 0; i < 2 && !log.empty(); ++i, log.pop_front()) {
+      succeeded += puts.erase(log.front());
+    }
+    loop.pass(1ms);
+    return succeeded;
+  }
+
+  std::map<std::uint64_t, Put> puts;
+  std::deque<std::uint64_t> log;
+  int offered = 0;
+};
+
+TEST_P(OverloadTest, ThreeTimesTheCapacityLowersNoThroughput) {
+  send("a:0", {Kind::request, kCostOfWrite});
+  loop.pass(GetParam());
+  complete();
+  constexpr std::size_t kMilliseconds = 12'000;
+  for (std::size_t ms = 0; ms < kMilliseconds; ++ms) {
+    run_millisecond();  // a large window lets a backlog into the log, before the latency shows it
+  }
+  std::size_t succeeded = 0;
+  for (std::size_t ms = 0; ms < kMilliseconds; ++ms) {
+    succeeded += run_millisecond();
+  }
+  EXPECT_GE(succeeded, 2 * kMilliseconds * 95 / 100);
+}
+INSTANTIATE_TEST_SUITE_P(Windows, OverloadTest, ::testing::Values(1ms, 10ms, 50ms));
 
 TEST_F(AdmissionTest, AnAddressUsesEverythingOnlyWhileItIsAlone) {
   const auto flood = [this](const std::string& host, int connections) {

@@ -36,11 +36,13 @@ struct FairQueue::Flow {
   std::uint32_t generation = 0;
   Duration generation_age{};
   std::uint32_t lingering = 0;
+  Duration overdue{};  ///< its part of FairQueue::overdue_
   std::uint64_t round = 0;
   Duration spent{};  ///< in `round`
 
   Waiter* first = nullptr;
   Waiter* last = nullptr;
+  Duration queued{};  ///< the estimates of its waiting requests
   bool is_ready = false;
   Ready::iterator entry{};        ///< valid while the flow is ready
   Ready::node_type spare_node{};  ///< otherwise, so that it need not be allocated again
@@ -80,6 +82,26 @@ const std::shared_ptr<FairQueue::Flow>& FairQueue::flow_of(std::string_view user
 
 bool FairQueue::has_waiting(const Flow& flow) { return flow.first != nullptr; }
 
+/// By Little's law, the requests in progress are replaced once in each latency.
+Duration FairQueue::delay_behind_backlog(const Flow& flow) const {
+  const std::int64_t shares = active_users_ * *flow.active_flows;
+  if (flow.first == nullptr && (flow.charged() + flow.overdue) * shares < options_.min_window) {
+    return {};
+  }
+  const auto ratio = [](Duration a, Duration b) {
+    return static_cast<double>(a.count()) / static_cast<double>(b.count());
+  };
+  // A window that is too large for a starved CPU is a queue too, so the latency follows the load. That is not so
+  // while round trips dominate it, hence the limit.
+  constexpr double kMaxGrowth = 2;
+  const Duration load = charged_ + overdue_;
+  const double growth = std::min(kMaxGrowth, ratio(load, std::max(load_of_last_sample_, options_.min_window)));
+  // The other flows get their shares meanwhile, as far as they have waiting requests.
+  const Duration ahead = std::min(flow.queued * shares, queued_);
+  const double latencies = growth * (1 + ratio(ahead, std::max(window_, charged_)));
+  return std::chrono::duration_cast<Duration>(latencies * latency());
+}
+
 // ---- admission
 
 FairQueue::Permit FairQueue::try_admit(Flow& flow, Duration estimate) {
@@ -104,6 +126,11 @@ FairQueue::Permit FairQueue::admit(Flow& flow, Duration estimate) {
   if (may_probe_ && charged_ == Duration() && waiting_ == 0) {
     permit.held_.is_probe = true;
     probe_began_ = clock_.now();
+  }
+  if (sampler_.is_idle()) {
+    permit.held_.is_sample = true;
+    sampler_.begin(clock_.now());
+    load_of_sample_ = charged_ + overdue_;
   }
   Flow::Generation& generation = flow.recent[flow.generation % 2];
   generation.charged += permit.held_.charge;
@@ -149,6 +176,8 @@ void FairQueue::enqueue(Flow& flow, Duration estimate, Waiter& waiter, Callback<
   waiter.previous_ = std::exchange(flow.last, &waiter);
   (waiter.previous_ == nullptr ? flow.first : waiter.previous_->next_) = &waiter;
   ++waiting_;
+  flow.queued += estimate;
+  queued_ += estimate;
   update(flow);
 }
 
@@ -163,6 +192,8 @@ void FairQueue::Waiter::cancel() {
     flow->queue.leave_ready(*flow);  // the next request has another finish time
   }
   --flow->queue.waiting_;
+  flow->queued -= estimate_;
+  flow->queue.queued_ -= estimate_;
   flow->queue.update(*flow);
 }
 
@@ -203,6 +234,7 @@ void FairQueue::age(std::uint64_t) {
       const Flow::Generation oldest = std::exchange(flow->recent[++flow->generation % 2], {});
       charged_ -= oldest.charged;
       overdue_ += oldest.charged;
+      flow->overdue += oldest.charged;
       flow->lingering += oldest.requests;
       update(*flow);
     }
@@ -249,8 +281,12 @@ void FairQueue::Permit::leave_window(Duration cost) {
   Flow& flow = *held_.flow;
   FairQueue& queue = flow.queue;
   const Duration charge = std::exchange(held_.charge, {});
+  if (std::exchange(held_.is_sample, false)) {
+    queue.end_sample(/*has_run=*/cost > Duration());
+  }
   if (flow.generation - held_.generation >= 2) {  // it lingers already
     queue.overdue_ -= charge;
+    flow.overdue -= charge;
     return;
   }
   Flow::Generation& generation = flow.recent[std::exchange(held_.generation, flow.generation - 2) % 2];
@@ -276,6 +312,15 @@ void FairQueue::Permit::release() {
   leave_window(held_.estimate);
   if (Flow& flow = *held_.flow; flow.lingering-- == flow.queue.options_.max_lingering) {
     flow.queue.update(flow);
+  }
+}
+
+void FairQueue::end_sample(bool has_run) {
+  if (has_run) {
+    sampler_.end(clock_.now());
+    load_of_last_sample_ = load_of_sample_;
+  } else {
+    sampler_.discard();
   }
 }
 

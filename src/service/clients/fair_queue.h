@@ -22,6 +22,7 @@
 #include <utility>
 
 #include "env/clock.h"
+#include "env/overload.h"
 #include "env/timer.h"
 
 namespace quorate::service {
@@ -62,6 +63,11 @@ class FairQueue {
       held_.estimate = {};
       settle({});
     }
+    /// Releases the permit of a request that does not run. The flow's estimates stay as they are.
+    void give_back() {
+      held_.estimate = {};
+      *this = {};
+    }
     /// Call it if the client has cancelled the request, which may run anyway. The queue keeps the permit for as long as
     /// that may take.
     void abandon();
@@ -75,7 +81,8 @@ class FairQueue {
       Duration charge{};
       std::uint32_t generation = 0;
       std::uint16_t number = 0;  ///< counts admissions
-      bool is_probe = false;     ///< this request's latency is measured
+      bool is_probe = false;     ///< this request's latency is measured for the window
+      bool is_sample = false;    ///< the same for latency()
     };
     void leave_window(Duration cost);
     void release();
@@ -113,6 +120,11 @@ class FairQueue {
   void enqueue(Flow& flow, Duration estimate, Waiter& waiter, Callback<Permit> admitted);
 
   [[nodiscard]] std::size_t waiting() const { return waiting_; }
+  /// The time that admitted requests have taken lately.
+  [[nodiscard]] Duration latency() const { return sampler_.latency(); }
+  /// About how long a new request of the flow would take, with its wait. Zero for a flow without a backlog: it has no
+  /// waiting request, and less than its share of the smallest window in progress.
+  [[nodiscard]] Duration delay_behind_backlog(const Flow& flow) const;
   [[nodiscard]] static bool has_waiting(const Flow& flow);
 
  private:
@@ -123,6 +135,7 @@ class FairQueue {
   /// Call it after any change of `flow`.
   void update(Flow& flow);
   void leave_ready(Flow& flow);
+  void end_sample(bool has_run);
   void measure_latency(Duration cost);
   void dispatch_soon();
   void dispatch(std::uint64_t);
@@ -137,6 +150,7 @@ class FairQueue {
   std::size_t sweep_at_ = 0;  ///< idle flows are forgotten when there are this many flows
   std::int64_t active_users_ = 0;
   std::size_t waiting_ = 0;
+  Duration queued_{};  ///< the estimates of all waiting requests
   std::uint16_t last_number_ = 0;
 
   Ready ready_;  ///< the flows whose next request waits only for its turn, by its virtual finish time
@@ -150,6 +164,9 @@ class FairQueue {
   Duration idle_latency_{};
   Instant probe_began_;
   bool may_probe_ = true;
+  env::LatencySampler sampler_;
+  Duration load_of_sample_{};  ///< the cost in progress when the current sample began
+  Duration load_of_last_sample_{};
   env::Timer dispatch_timer_;
   env::Timer aging_timer_;
   env::Timer abandoned_timer_;

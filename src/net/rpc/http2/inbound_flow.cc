@@ -19,6 +19,7 @@ void InboundFlow::continue_calls() {
   continue_decompressing();
   begin_waiting_calls();
   deliver_held();
+  memory_.set_waiting_calls(waiting_.size());
 }
 
 bool InboundFlow::can_continue() const {
@@ -148,13 +149,27 @@ bool InboundFlow::may_begin(const ServerCall& call) const {
   return outbound_.has_room() && served_calls_ < limits_.max_served_calls;
 }
 
+bool InboundFlow::would_wait_too_long(const ServerCall& call) const {
+  if (call.method_->overload_text.empty() || served_calls_ < limits_.max_served_calls) {
+    return false;
+  }
+  // The served calls are replaced once in each latency.
+  const auto calls = static_cast<std::int64_t>(waiting_.size() + served_calls_);
+  const Duration expected = sampler_.latency() * calls / limits_.max_served_calls;
+  return env::misses_deadline(call.began_, call.deadline_, framing_.now(), expected);
+}
+
 void InboundFlow::begin_or_wait(ServerCall& call) {
   const bool is_overtaking = call.is_short_lived() && !waiting_.empty();
   if (may_begin(call) && !is_overtaking) {
     begin_call(call);
+  } else if (would_wait_too_long(call)) {
+    memory_.count_late_call();
+    refuse(call, Code::resource_exhausted, call.method_->overload_text);
   } else {
     call.waits_for_slot_ = true;
     waiting_.insert(call.stream_);
+    memory_.set_waiting_calls(waiting_.size());
   }
 }
 
@@ -166,6 +181,10 @@ void InboundFlow::begin_call(ServerCall& call) {
                    "calls begin in order, and within their limit", served_calls_, call.stream_);
     call.is_counted_ = true;
     ++served_calls_;
+    if (sampler_.is_idle()) {
+      sampler_.begin(framing_.now());
+      sampled_stream_ = call.stream_;
+    }
   }
   if (call.http_ != nullptr) {
     pass_request(call);
@@ -193,6 +212,10 @@ void InboundFlow::begin_waiting_calls() {
 
 void InboundFlow::release_slot(ServerCall& call) {
   memory_.end_reservation(call);
+  if (call.stream_ == sampled_stream_) {
+    sampled_stream_ = 0;
+    call.code_ == Code::resource_exhausted ? sampler_.discard() : sampler_.end(framing_.now());
+  }
   served_calls_ -= std::exchange(call.is_counted_, false) ? 1 : 0;
   decompressed_bytes_ -= std::exchange(call.decompressed_bytes_, 0);
 }
@@ -220,6 +243,7 @@ void InboundFlow::forget(ServerCall& call) {
   }
   if (call.waits_for_slot_) {
     waiting_.erase(call.stream_);
+    memory_.set_waiting_calls(waiting_.size());
   }
   if (call.waits_to_decompress_) {
     compressed_.erase(call.stream_);

@@ -16,6 +16,7 @@
 #include <span>
 #include <string_view>
 
+#include "env/overload.h"
 #include "net/rpc/http2/framing.h"
 #include "net/rpc/http2/outbound_flow.h"
 #include "net/rpc/http2/request_memory.h"
@@ -109,6 +110,7 @@ class InboundFlow {
   void continue_decompressing();
   [[nodiscard]] bool has_room_to_decompress() const;
   [[nodiscard]] bool may_begin(const ServerCall& call) const;
+  [[nodiscard]] bool would_wait_too_long(const ServerCall& call) const;
   void begin_or_wait(ServerCall& call);
   void begin_call(ServerCall& call);
   void begin_waiting_calls();
@@ -122,6 +124,8 @@ class InboundFlow {
   RequestMemory memory_;
   std::size_t served_calls_ = 0;        ///< running calls, without the long-lived ones
   std::size_t decompressed_bytes_ = 0;  ///< sum of ServerCall::decompressed_bytes_ over all calls
+  env::LatencySampler sampler_;         ///< for how long a call is served, unless it is refused
+  std::int32_t sampled_stream_ = 0;
   /// The work that MessageReader::decompress() may still do; each flush renews it.
   std::ptrdiff_t decompression_budget_ = 0;
   // The next three sets hold stream ids, which sort in order of arrival.

@@ -52,6 +52,32 @@ TEST_F(InboundFlowTest, CallsBeginInOrderAndOnlyAStreamOvertakes) {
   EXPECT_EQ(handler.messages, (Messages{"1", "stream", "2", "3", "4"}));
 }
 
+TEST_F(InboundFlowTest, ACallThatWouldWaitBeyondItsDeadlineIsRefusedIfItsMethodAllows) {
+  connect({.max_served_calls = 1});
+  for (int i = 0; i < 3; ++i) {
+    client.unary(kHoldPath, "slow");
+    run();
+    ASSERT_TRUE(pass(1s));
+    if (i < 2) {
+      finish_oldest();
+    }
+  }
+  const auto is_refused = [this](const char* timeout) {
+    const std::int32_t stream = client.unary(kHoldPath, "waits", {{"grpc-timeout", timeout}});
+    run();
+    return client.response(stream).is_closed;
+  };
+  EXPECT_FALSE(is_refused("3S"));
+  handler.methods.find(kHoldPath)->second.overload_text = "too many";
+  EXPECT_TRUE(is_refused("3S"));
+  EXPECT_FALSE(is_refused("4S"));
+  EXPECT_EQ(handler.begun, 3);
+  EXPECT_EQ(memory.backlog.late_calls, 1U);
+  EXPECT_EQ(memory.backlog.waiting_calls, 2U);
+  session.reset();
+  EXPECT_EQ(memory.backlog.waiting_calls, 0U);
+}
+
 TEST_F(InboundFlowTest, TheHandlerNeverSeesACallThatWasCancelledWhileItWaited) {
   connect({.max_served_calls = 1});
   client.unary(kHoldPath, "1");

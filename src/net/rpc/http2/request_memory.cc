@@ -84,6 +84,19 @@ void RequestMemory::set_transient_bytes(std::size_t bytes) {
   }
 }
 
+void RequestMemory::set_waiting_calls(std::size_t count) {
+  const std::size_t change = count - std::exchange(waiting_calls_, count);  // may wrap around
+  if (memory_ != nullptr && change != 0) {
+    memory_->backlog.waiting_calls.fetch_add(change, std::memory_order_relaxed);
+  }
+}
+
+void RequestMemory::count_late_call() {
+  if (memory_ != nullptr) {
+    memory_->backlog.late_calls.fetch_add(1, std::memory_order_relaxed);
+  }
+}
+
 // ---- reservations
 
 void RequestMemory::reserve_if_large(ServerCall& call) {

@@ -25,7 +25,10 @@ class RequestMemory {
  public:
   RequestMemory(Framing& framing, const ServerLimits& limits, Output& output)
       : framing_(framing), limits_(limits), output_(output), memory_(output.memory()) {}
-  ~RequestMemory() { set_transient_bytes(0); }
+  ~RequestMemory() {
+    set_transient_bytes(0);
+    set_waiting_calls(0);
+  }
   RequestMemory(const RequestMemory&) = delete;
   RequestMemory& operator=(const RequestMemory&) = delete;
 
@@ -41,6 +44,9 @@ class RequestMemory {
   /// The call must have no reservation any more.
   void forget(const ServerCall& call);
 
+  /// Reports this connection's part of ClientMemory::Backlog::waiting_calls.
+  void set_waiting_calls(std::size_t count);
+  void count_late_call();
   /// Finds the calls that wait for the client, and checks the totals.
   void survey(std::span<const std::unique_ptr<ServerCall>> calls);
   /// Sets only the fields for requests.
@@ -55,12 +61,13 @@ class RequestMemory {
   Framing& framing_;
   const ServerLimits& limits_;
   Output& output_;
-  ClientMemory* const memory_;         ///< may be null
-  std::size_t buffered_bytes_ = 0;     ///< the memory of the calls, their headers, and requests without a reservation
-  std::size_t reserved_bytes_ = 0;     ///< sum of ServerCall::reserved_bytes_ over all calls
-  std::size_t incomplete_bytes_ = 0;   ///< MemoryUse::incomplete, at the last survey()
-  std::size_t transient_bytes_ = 0;    ///< its part of ClientMemory::transient_bytes()
-  std::size_t lasting_bytes_ = 0;      ///< the part of buffered_bytes_ that long-lived calls keep, at the last survey()
+  ClientMemory* const memory_;        ///< may be null
+  std::size_t buffered_bytes_ = 0;    ///< the memory of the calls, their headers, and requests without a reservation
+  std::size_t reserved_bytes_ = 0;    ///< sum of ServerCall::reserved_bytes_ over all calls
+  std::size_t incomplete_bytes_ = 0;  ///< MemoryUse::incomplete, at the last survey()
+  std::size_t transient_bytes_ = 0;   ///< its part of ClientMemory::transient_bytes()
+  std::size_t lasting_bytes_ = 0;     ///< the part of buffered_bytes_ that long-lived calls keep, at the last survey()
+  std::size_t waiting_calls_ = 0;
   std::set<std::int32_t> unreserved_;  ///< streams that wait for a reservation
   bool awaits_reservation_ = false;    ///< Output::reserve() has returned false, and on_reserved() is due
 };
