@@ -21,11 +21,12 @@ import sys
 import tempfile
 import threading
 import time
+from collections.abc import Callable
 
 import disk_rows
 import old_reads
 from go_load import load, scheme_of
-from pairs import MEASURING_SECONDS, ROOT, Row, common_arguments, compare, counted, parse, print_heading
+from pairs import MEASURING_SECONDS, ROOT, Row, common_arguments, compare, counted, parse, print_heading, thread_seconds
 
 sys.path.insert(0, str(ROOT / "tests" / "harness"))
 
@@ -109,7 +110,7 @@ def h2load(node, path, body, operations, connections, streams, directory, thread
 
 GO_ROWS = ("put-1", "put-1000", "put-1000-tls", "range-1", "watch", "watch-raw", "put-long",
            "put-512", "put-512-tls", "put-512-few", "watch-lag", "watch-steady", "watch-tls",
-           "steady", "steady-spread", "steady-kill", "steady-stop", "flush", *(row.name for row in disk_rows.rows(1)))
+           "steady", "steady-4k", "steady-spread", "steady-kill", "steady-stop", "flush", *(row.name for row in disk_rows.rows(1)))
 PUT = "/etcdserverpb.KV/Put"
 RANGE = "/etcdserverpb.KV/Range"
 TXN = "/etcdserverpb.KV/Txn"
@@ -147,6 +148,25 @@ def steady_puts(nodes, operations):
 def steady(operations, is_spread=False):
     return lambda cluster, leader, directory: counted(
         cluster, lambda: steady_puts(cluster.nodes if is_spread else [leader], operations))
+
+
+def steady_with_compactions(seconds: int) -> Callable[[Cluster, Node, pathlib.Path], dict[str, float]]:
+    """Two rounds, each followed by a compaction. Only the second counts, when the store has history to remove."""
+    def measure(cluster, leader, directory):
+        from etcd_client import Client
+
+        def one_round():
+            figures = load([leader], "put", 1000 * seconds, 6, 60, "-rate=1000", "-value=4096", "-content=random", "-keys=100000")
+            client.compact(client.status().header.revision, physical=True, timeout=60)
+            return figures
+
+        client = Client(leader.endpoint)
+        one_round()
+        before = sum(thread_seconds(cluster, "log-sync").values())
+        figures = counted(cluster, one_round)
+        return figures | {"sync_threads_us": 1e6 * (sum(thread_seconds(cluster, "log-sync").values()) - before) / figures["operations"]}
+
+    return measure
 
 
 def follower_lost(how):
@@ -263,6 +283,7 @@ def rows(scale):
         Row("put-512-few", "the same, 8 connections x 8", writers(int(50_000 * scale), 8, 64)),
         Row("put-512-tls", "put-512 over TLS", writers(int(100_000 * scale), 100, 1000), has_tls=True),
         Row("steady", "2,000 puts a second at the leader", steady(int(20_000 * scale))),
+        Row("steady-4k", "1,000 puts a second of 4 KB on 100,000 keys, with compactions", steady_with_compactions(int(60 * scale))),
         Row("steady-spread", "the same, over all members", steady(int(20_000 * scale), is_spread=True)),
         Row("steady-kill", "steady, with kill -9 of a follower", follower_lost(signal.SIGKILL)),
         Row("steady-stop", "steady, with SIGSTOP of a follower", follower_lost(signal.SIGSTOP)),

@@ -14,8 +14,12 @@ def reports(nodes, kind, operations, connections, clients, *flags):
     command = ["timeout", "--foreground", "15m", os.environ["QUORATE_PEER_LOAD"], f"-endpoints={endpoints}", f"-kind={kind}",
                f"-total={operations}", f"-connections={connections}", f"-clients={clients}", *flags]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as client:
-        for line in client.stdout:
-            yield {name: float(value) for name, value in (pair.split("=") for pair in line.split())}
+        try:
+            for line in client.stdout:
+                yield {name: float(value) for name, value in (pair.split("=") for pair in line.split())}
+        except GeneratorExit:  # the caller has seen enough
+            client.terminate()
+            raise
     if client.returncode != 0:
         raise RuntimeError(f"load: exit code {client.returncode}")
 

@@ -34,6 +34,7 @@ KEYS_PER_PAGE = 500  # as kubectl asks
 PATIENCE_SECONDS = 3600
 CALM_SECONDS = 20  # four flushes, after which RocksDB compacts
 STEADY_TRANSACTIONS = 40  # a second: 16 MB
+KILLS = 5
 STEADY_SECONDS = 45  # enough for several of RocksDB's compactions
 
 
@@ -131,13 +132,30 @@ def written_bytes(node):
     return field_of(node, "io", "wchar")
 
 
-def start(node, keys):
-    node.kill()
+def seconds_to_start(node: Node, keys: int) -> float:
     forget_cached_files(node.data_dir)
     began = time.monotonic()
     node.start()
     wait_until(node, lambda client: client.range(key_of(keys - 1)).kvs, "it serves")
-    return {"start after kill -9, s": time.monotonic() - began, "memory after it, MB": own_memory_bytes(node) / 1e6}
+    return time.monotonic() - began
+
+
+def start(node, keys):
+    node.kill()
+    return {"start after kill -9, s": seconds_to_start(node, keys), "memory after it, MB": own_memory_bytes(node) / 1e6}
+
+
+def starts(node: Node, keys: int) -> dict[str, float]:
+    """Kills the member at several points of full-speed writes, and then stops it cleanly."""
+    after_kills = []
+    for part in range(KILLS):
+        write(node, range(part * keys // KILLS, keys)[:KEYS_PER_GIGABYTE * (part + 2) // 10])
+        node.kill()
+        after_kills.append(seconds_to_start(node, keys))
+    write(node, range(keys)[:KEYS_PER_GIGABYTE // 2])
+    node.stop()
+    return {"slowest start after kill -9 under writes, s": max(after_kills), "fastest such start, s": min(after_kills),
+            "start after a clean stop, s": seconds_to_start(node, keys)}
 
 
 def calm(node, _keys):
@@ -211,8 +229,8 @@ def new_member(node, _keys):
     return figures
 
 
-ROWS = {"start": start, "calm": calm, "list": list_all, "backup": backup, "compaction": compaction, "hash": hash_all,
-        "member": new_member, "writes": steady_writes}
+ROWS = {"start": start, "starts": starts, "calm": calm, "list": list_all, "backup": backup, "compaction": compaction,
+        "hash": hash_all, "member": new_member, "writes": steady_writes}
 
 
 def measure(system, binary, keys, rows, memory_gib):

@@ -1,6 +1,9 @@
 """A modest client beside a flood of lists, of writes, and of hung readers: Quorate, etcd and ZooKeeper, with three members each.
 
 The modest client makes a write and a read, 50 times a second, on the member that is flooded. A request fails after 5 s.
+
+`--sustained MINUTES` measures throughput instead. Three members with a small CPU limit get three times the puts that they can serve,
+in an open loop and with deadlines. Their history is compacted meanwhile. That needs cgroups (tests/harness/cgroups.py).
 """
 
 import argparse
@@ -10,7 +13,9 @@ import pathlib
 import struct
 import sys
 import tempfile
+import threading
 import time
+from collections.abc import Callable, Iterator
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests" / "harness"))
 
@@ -18,14 +23,19 @@ import grpc
 
 from beside_etcd import EtcdNode, peer_version
 from beside_zookeeper import Server, ZookeeperServer
+from cgroups import cpu_limit
 from etcd_client import Client, pb
 from floods import grpc_flood, hung_grpc, zookeeper_flood
-from processes import Cluster
+from go_load import reports
+from pairs import alternate, print_table
+from processes import Cluster, Node
 from zookeeper_wire import OPEN_ACL, Link, acl, data, text, transaction
 
 TIMEOUT = 5
 WARM_UP_SECONDS = 2
 ANY_VERSION = struct.pack(">i", -1)
+COMPACTION_SECONDS = 15
+INTERVAL_SECONDS = 10
 
 
 def etcd_load(node):
@@ -81,11 +91,69 @@ def measure(options, load, flood, seconds):
         return 1e3 * sorted(latencies)[len(latencies) * 99 // 100], len(latencies) - successes, len(latencies)
 
 
+@contextlib.contextmanager
+def repeating(action: Callable[[], object], pause_seconds: float) -> Iterator[list[float]]:
+    """Runs the action again and again on a thread. Yields the seconds of each run, also of those that fail."""
+    took: list[float] = []
+    is_over = threading.Event()
+
+    def run() -> None:
+        while not is_over.wait(pause_seconds):
+            began = time.monotonic()
+            try:
+                action()
+                took.append(time.monotonic() - began)
+            except grpc.RpcError:
+                took.append(float("inf"))
+
+    thread = threading.Thread(target=run)
+    thread.start()
+    try:
+        yield took
+    finally:
+        is_over.set()
+        thread.join()
+
+
+def capacity_of(nodes: list[Node]) -> float:
+    """The puts per second of a closed loop, in the intervals after the first compaction."""
+    intervals = reports(nodes, "put", 10**8, 6, 1200, "-keys=100000", f"-interval={COMPACTION_SECONDS}s", "-timeout=1m")
+    with contextlib.closing(intervals):
+        return sum([next(intervals)["rate"] for _ in range(3)][1:]) / 2
+
+
+def sustained(options: dict[str, object], minutes: float, cores: float, connections: int) -> dict[str, float]:
+    with contextlib.ExitStack() as stack:
+        prefixes = [stack.enter_context(cpu_limit(cores)) for _ in range(3)]
+        cluster = stack.enter_context(Cluster(pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory())) / "cluster", **options))
+        for node, prefix in zip(cluster.nodes, prefixes):
+            node.prefix = prefix
+        client = Client(cluster.start().leader().endpoint)
+        stack.enter_context(repeating(lambda: client.compact(client.status().header.revision), COMPACTION_SECONDS))
+        capacity = capacity_of(cluster.nodes)
+        offered = int(3 * capacity)
+        with repeating(lambda: client.put(b"modest", b"x", timeout=TIMEOUT), 0.1) as modest:
+            *intervals, whole = reports(cluster.nodes, "put-open", int(60 * minutes * offered), connections, 1, "-keys=100000",
+                                        f"-rate={offered}", "-timeout=1s", f"-interval={INTERVAL_SECONDS}s")
+        return {"capacity, puts/s": capacity, "succeeded, % of the capacity": 100 * whole["rate"] / capacity,
+                f"the same in the worst {INTERVAL_SECONDS} s": 100 * min(one["rate"] for one in intervals) / capacity,
+                "refused, puts/s": whole["refused"], "timed out, puts/s": whole["timed_out"],
+                "modest client's slowest put, ms": 1000 * max(modest)}
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seconds", type=float, default=10)
     parser.add_argument("--alone", action="store_true", help="measure only Quorate")
+    parser.add_argument("--sustained", type=float, metavar="MINUTES", help="measure the throughput at three times the capacity")
+    parser.add_argument("--cores", type=float, default=0.1, help="the CPU limit of each member, with --sustained (0.1)")
+    parser.add_argument("--connections", type=int, default=6, help="of the open loop, with --sustained (6)")
     arguments = parser.parse_args()
+    if arguments.sustained:
+        systems = {"quorate": {}} | ({} if arguments.alone else {"etcd": {"binary": os.environ["QUORATE_PEER_ETCD"], "node_type": EtcdNode}})
+        print_table("three times the capacity", alternate(
+            systems, 1, lambda options: sustained(options, arguments.sustained, arguments.cores, arguments.connections)))
+        return
     print(f"{'API':<12} {'flood':<7} {'p99, ms':>8} {'failed':>11} {'original':>9} {'failed':>11} {'ratio':>6}")
     for name, load, ours, theirs in [
             (f"etcd {peer_version()}", etcd_load, {}, {"binary": os.environ["QUORATE_PEER_ETCD"], "node_type": EtcdNode}),

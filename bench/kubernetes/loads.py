@@ -45,6 +45,11 @@ IDLE_NODES_COMPACTED = dataclasses.replace(IDLE_NODES.scaled(rate=0.8), period_s
 LARGE_COMPACTED = dataclasses.replace(LARGE, period_seconds=60, list_periods=2.5)
 
 
+def idle_nodes(nodes: int, period_seconds: float) -> Load:
+    """A longer period makes each compaction remove more history."""
+    return dataclasses.replace(IDLE_NODES.scaled(size=nodes / 100_000, rate=nodes / 100_000), period_seconds=period_seconds)
+
+
 def huge(gigabytes):
     """The rates of the large cluster, on a store that is half pods and half history."""
     half = int(gigabytes * 1e9 / 2)

@@ -10,6 +10,7 @@ Row = collections.namedtuple("Row", "what load run members systems", defaults=(3
 
 AWAY_SECONDS = 90
 AFTERMATH_SECONDS = 8  # clients reconnect within 6 s, and members can be changed 5 s after they have connected
+COMPACTION_PERIODS = 30, 90, 300  # in seconds; the last is that of Kubernetes
 SEARCH_PRECISION = 1.2
 MIN_FACTOR = 1 / 8
 
@@ -138,6 +139,8 @@ def rows(gigabytes):
         "size": Row("the large store on one member, at rest", loads.LARGE, size, members=1),
         "idle-nodes": Row("the leases of 100,000 nodes, with one watcher", loads.IDLE_NODES, idle_nodes),
         "maintenance-idle": Row("8,000 leases a second, through four compactions", loads.IDLE_NODES_COMPACTED, maintenance),
+        **{f"maintenance-{seconds}s": Row(f"80,000 idle nodes, with a compaction every {seconds} s", loads.idle_nodes(80_000, seconds), maintenance)
+           for seconds in COMPACTION_PERIODS},
         "maintenance-large": Row("5,000 nodes, through four compactions", loads.LARGE_COMPACTED, maintenance),
         "search": Row("the largest sustained rate on the medium store", loads.MEDIUM, search),
         "huge": Row(f"{gigabytes:g} GB, half of it history; a killed leader and a replaced member", loads.huge(gigabytes), huge, systems=["quorate"]),

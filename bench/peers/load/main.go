@@ -7,6 +7,7 @@
 // -clients watchers of one stream that cannot keep up). Prints one line of key=value pairs: operations, seconds, rate,
 // p50, p99, p999 and worst in microseconds, errors. With -interval, such a line for each interval precedes it.
 // With -rate, a latency counts from the time when the operation was due, so that a stall counts for all that it delays.
+// The kind put-open has other figures: see open_loop.go.
 package main
 
 import (
@@ -32,7 +33,7 @@ var (
 	endpoints   = flag.String("endpoints", "127.0.0.1:2379", "comma-separated host:port; with https:// before it, over TLS")
 	connections = flag.Int("connections", 1, "gRPC connections")
 	clients     = flag.Int("clients", 1, "concurrent clients over all connections")
-	kind        = flag.String("kind", "put", "put, range, serializable, watch, watch-raw or watch-lag")
+	kind        = flag.String("kind", "put", "put, put-open, range, serializable, watch, watch-raw or watch-lag")
 	total       = flag.Int64("total", 10000, "operations; for watch: puts of the watched key")
 	valueSize   = flag.Int("value", 256, "bytes of a value")
 	keySpace    = flag.Int64("keys", 0, "distinct keys; 0: every key is new and random")
@@ -42,6 +43,7 @@ var (
 	keyFile     = flag.String("key", "", "its key")
 
 	content  = flag.String("content", "constant", "of values: constant or random (incompressible)")
+	timeout  = flag.Duration("timeout", 10*time.Second, "of each operation")
 	interval = flag.Duration("interval", 0, "also report the operations that ended in each interval of this length")
 )
 
@@ -49,6 +51,8 @@ func main() {
 	flag.Parse()
 	pool := connect()
 	switch *kind {
+	case "put-open":
+		openLoop()
 	case "watch":
 		watch(pool)
 	case "watch-raw":
@@ -97,7 +101,7 @@ func key(random *rand.Rand) string {
 }
 
 func one(client *clientv3.Client, random *rand.Rand, value func() string) error {
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), *timeout)
 	defer cancel()
 	var err error
 	switch *kind {
@@ -139,7 +143,7 @@ func pace() <-chan time.Time {
 func operate(pool []*clientv3.Client) {
 	var left, failed atomic.Int64
 	left.Store(*total)
-	took := latencies{all: make([]time.Duration, 0, *total), intervalBegan: time.Now()}
+	took := latencies{all: make([]time.Duration, 0, min(*total, 10_000_000)), intervalBegan: time.Now()}
 	var group sync.WaitGroup
 	turns := pace()
 	began := time.Now()
