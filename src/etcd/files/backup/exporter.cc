@@ -150,8 +150,9 @@ Result<bool> Exporter::pad() {
   leave();
   const std::uint64_t used = writer_.next_page() - first_revision_page_;
   if (used > *revision_pages_) {
-    return damaged("the revisions take " + std::to_string(used) + " pages, but the key index allows only " +
-                   std::to_string(*revision_pages_));
+    // The records are intact, so the error must not lead to a repair.
+    return fail(ErrorCode::invalid, "the revisions take " + std::to_string(used) +
+                                        " pages, but the key index allows only " + std::to_string(*revision_pages_));
   }
   const std::uint64_t missing = *revision_pages_ - used;
   writer_.add_free_pages(writer_.is_measuring() ? missing : std::min(missing, kPagesAtOnce));
