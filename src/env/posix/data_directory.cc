@@ -368,7 +368,11 @@ Result<std::string> DataDirectory::process_using(const std::string& path) {
   if (!lock.is_open()) {
     return errno == ENOENT ? Result<std::string>("") : refused("open '" + path + "/lock'", errno);
   }
-  return ::flock(lock.get(), LOCK_SH | LOCK_NB) == 0 ? "" : holder_of(directory.get(), path);
+  if (::flock(lock.get(), LOCK_SH | LOCK_NB) == 0) {
+    return "";
+  }
+  return errno == EWOULDBLOCK ? Result<std::string>(holder_of(directory.get(), path))
+                              : refused("lock '" + path + "/lock'", errno);
 }
 
 Result<DataDirectory> DataDirectory::open(const std::string& path, const DataIdentity& identity,

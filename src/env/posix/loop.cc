@@ -60,10 +60,11 @@ int wait_for_events(int epoll, epoll_event* events, Duration timeout) {
     limit.tv_sec = seconds.count();
     limit.tv_nsec = (timeout - seconds).count();
     const int count = ::epoll_pwait2(epoll, events, kEventsPerWait, &limit, nullptr);
-    if (count >= 0 || errno != ENOSYS) {
+    if (count >= 0 || errno == EINTR) {
       return count;
     }
-    has_fine_timeout.store(false, std::memory_order_relaxed);  // the kernel is older than 5.11
+    // The kernel is older than 5.11, or a seccomp profile is. Such a profile may choose any error; most choose EPERM.
+    has_fine_timeout.store(false, std::memory_order_relaxed);
   }
   const auto millis = std::chrono::ceil<std::chrono::milliseconds>(timeout).count();
   return ::epoll_wait(epoll, events, kEventsPerWait, static_cast<int>(std::min<std::int64_t>(millis, INT_MAX)));

@@ -25,13 +25,16 @@ std::int64_t quota_of_cgroup(const std::string& folder) {
   return quota > 0 && period > 0 ? std::max<std::int64_t>(quota * 1000 / period, 1) : INT64_MAX;
 }
 
-/// The memory limit of the cgroup in `folder`; INT64_MAX or nearly that if it has none.
+/// The memory limit of the cgroup in `folder`; INT64_MAX or nearly that if it has none. Above memory.high, the kernel
+/// kills nothing, but throttles a process until it hardly runs.
 std::int64_t memory_of_cgroup(const std::string& folder) {
-  std::int64_t bytes = 0;
-  if (!(std::ifstream(folder + "/memory.max") >> bytes)) {
-    std::ifstream(folder + "/memory.limit_in_bytes") >> bytes;
+  std::int64_t limit = INT64_MAX;
+  for (const char* file : {"/memory.max", "/memory.high", "/memory.limit_in_bytes"}) {
+    std::int64_t bytes = 0;
+    std::ifstream(folder + file) >> bytes;  // fails for "max"
+    limit = bytes > 0 ? std::min(limit, bytes) : limit;
   }
-  return bytes > 0 ? bytes : INT64_MAX;
+  return limit;
 }
 
 /// The minimum of `limit_of` over the process's cgroup and its ancestors.

@@ -42,6 +42,11 @@ TEST(ProcessLimits, TheSmallestLimitOfACgroupAndItsAncestorsCounts) {
   EXPECT_EQ(cgroup_memory_bytes(root), std::nullopt);
   write("sys/fs/cgroup/pod/memory.max", "2000\n");
   EXPECT_EQ(cgroup_memory_bytes(root), 2000U);
+  write("sys/fs/cgroup/pod/memory.high", "3000\n");
+  write("sys/fs/cgroup/pod/container/memory.high", "max\n");
+  EXPECT_EQ(cgroup_memory_bytes(root), 2000U);
+  write("sys/fs/cgroup/pod/memory.high", "1500\n");
+  EXPECT_EQ(cgroup_memory_bytes(root), 1500U);
   write("sys/fs/cgroup/memory/memory.limit_in_bytes", "1000\n");
   EXPECT_EQ(cgroup_memory_bytes(root), 1000U);
   std::filesystem::remove_all(root);

@@ -204,11 +204,15 @@ class WalDirectory {
   }
 
   Result<posix::Descriptor> lock(const fs::path& place) const {
-    posix::Descriptor file(::open((place / "owner").c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
+    // NFS grants an exclusive lock only on a file that is open for writing: flock(2).
+    posix::Descriptor file(::open((place / "owner").c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW));
     if (!file.is_open()) {
       return refused("open '" + (place / "owner").string() + "'");
     }
     if (::flock(file.get(), LOCK_EX | LOCK_NB) != 0) {
+      if (errno != EWOULDBLOCK) {
+        return refused("lock '" + (place / "owner").string() + "'");
+      }
       return fail(ErrorCode::busy, "the log in '" + place.string() +
                                        "' is in use by another process; was data directory '" + data_.string() +
                                        "' copied? Each member needs its own log");

@@ -7,6 +7,7 @@
 #include <fstream>
 #include <string>
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
 
 #include "server/data/unused_directory.h"
@@ -54,6 +55,13 @@ TEST_F(WalDirectoryTest, TheLogIsInTheDataDirectoryIfNothingElseIsSaid) {
   EXPECT_EQ(start(""), "");
   EXPECT_TRUE(fs::is_directory(fs::symlink_status(data_ + "/log")));
   EXPECT_EQ(start(data_ + "/log/"), "") << "the same directory";
+}
+
+TEST_F(WalDirectoryTest, TheLockedFileIsOpenForWritingAsNfsRequires) {
+  const Result<posix::Descriptor> lock = prepare_wal_directory(data_, fast_, kDataDirId);
+  ASSERT_TRUE(lock);
+  EXPECT_EQ(::fcntl(lock->get(), F_GETFL) & O_ACCMODE, O_RDWR);
+  expect_refusal(fast_, "is in use by another process");
 }
 
 TEST_F(WalDirectoryTest, AnotherDirectoryIsFoundAgainWithoutTheFlag) {
