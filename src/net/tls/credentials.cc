@@ -148,15 +148,19 @@ Result<std::unique_ptr<Credentials>> Credentials::load(Settings settings) {
   return credentials;
 }
 
-Status Credentials::refresh() {
+Status Credentials::refresh(std::chrono::steady_clock::time_point now) {
   const std::lock_guard lock(mutex_);
-  std::string now = fingerprint();
-  if (now == seen_) {
+  const std::string before = std::exchange(seen_, fingerprint());
+  const bool is_retry = seen_ == before;
+  if (is_retry && (!retry_at_ || now < *retry_at_)) {
     return {};
   }
-  seen_ = std::move(now);
   Result<std::shared_ptr<LoadedFiles>> files = read_files(files_->client != nullptr);
-  QUORATE_TRY(files);
+  if (!files) {
+    retry_at_ = now + kRetryInterval;
+    return is_retry ? Status() : std::unexpected(files.error());
+  }
+  retry_at_.reset();
   files_ = std::move(*files);
   reported_expired_.clear();
   return {};

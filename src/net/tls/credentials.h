@@ -4,10 +4,12 @@
 // Invariants:
 //   1. A connection uses the files as they are when its handshake begins. This differs from etcd, which reloads CAs
 //      only on restart.
-//   2. If changed files are unusable, the previous ones stay in use, and the error is returned once.
+//   2. If changed files are unusable, the previous ones stay in use, and the error is returned once. They are read
+//      again until they are usable, because the cause may be elsewhere, such as a lack of descriptors.
 //   3. A change invalidates all session tickets, so every client is checked against the new files.
 // This class does file I/O, so after load() only handshake threads use it. Thread-safe.
 
+#include <chrono>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -31,11 +33,14 @@ struct LoadedFiles {
 
 class Credentials {
  public:
+  static constexpr std::chrono::seconds kRetryInterval{1};
+
   /// Reads all files, and fails if one cannot be used or if settings contradict each other.
   [[nodiscard]] static Result<std::unique_ptr<Credentials>> load(Settings settings);
 
-  /// Reads the files again if one has changed. After an error the previously loaded ones stay in use.
-  [[nodiscard]] Status refresh();
+  /// Reads the files again if one has changed. After an error the previously loaded ones stay in use, and a
+  /// call after kRetryInterval tries again.
+  [[nodiscard]] Status refresh(std::chrono::steady_clock::time_point now = std::chrono::steady_clock::now());
   /// The files of this node's own certificates that have expired. Each is returned once after it was read. No I/O.
   [[nodiscard]] std::vector<std::string> take_expired_files();
 
@@ -51,7 +56,8 @@ class Credentials {
 
   const Settings settings_;
   mutable std::mutex mutex_;
-  std::string seen_;  ///< the fingerprint of the files that were read last
+  std::string seen_;                                               ///< the fingerprint of the files that were read last
+  std::optional<std::chrono::steady_clock::time_point> retry_at_;  ///< set if those files were unusable
   std::shared_ptr<LoadedFiles> files_;
   std::set<std::string> reported_expired_;
 };

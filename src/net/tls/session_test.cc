@@ -11,6 +11,7 @@
 
 #include <gtest/gtest.h>
 #include <openssl/x509v3.h>
+#include <sys/resource.h>
 
 #include "net/tls/certificate_rules.h"
 #include "net/tls/certificates_for_test.h"
@@ -277,6 +278,31 @@ TEST_F(SessionPair, ChangedFilesAreUsedAndBrokenOnesAreNot) {
   ASSERT_TRUE(server_files->refresh());
   reconnect();
   EXPECT_FALSE(shake_hands());
+}
+
+TEST_F(SessionPair, AFailedReloadIsRepeatedAlthoughTheFilesStayTheSame) {
+  begin(files.server(), files.client());
+  const auto old_files = server_files->for_server();
+  files.issue("server", {.hosts = {"127.0.0.1"}});
+  const auto now = std::chrono::steady_clock::now();
+
+  rlimit usual{};
+  ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &usual), 0);
+  const rlimit no_descriptors{.rlim_cur = 0, .rlim_max = usual.rlim_max};
+  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &no_descriptors), 0);
+  const Status first = server_files->refresh(now);
+  const Status second = server_files->refresh(now + Credentials::kRetryInterval);
+  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &usual), 0);
+  EXPECT_FALSE(first);
+  EXPECT_TRUE(second) << "reported once";
+
+  EXPECT_TRUE(server_files->refresh(now + Credentials::kRetryInterval));
+  EXPECT_EQ(server_files->for_server(), old_files) << "not each handshake pays for an attempt";
+  EXPECT_TRUE(server_files->refresh(now + 2 * Credentials::kRetryInterval));
+  const auto new_files = server_files->for_server();
+  EXPECT_NE(new_files, old_files);
+  EXPECT_TRUE(server_files->refresh(now + 9 * Credentials::kRetryInterval));
+  EXPECT_EQ(server_files->for_server(), new_files);
 }
 
 // ---- certificates that Go accepts and OpenSSL alone does not
