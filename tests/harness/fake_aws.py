@@ -47,7 +47,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.end_headers()
             self.wfile.write({"truncate": body[:len(body) // 2], "garble": body[::-1]}.get(fault, body))
 
-    do_GET = do_PUT = do_POST = do_DELETE = serve
+    do_GET = do_PUT = do_POST = do_DELETE = do_CONNECT = serve
 
     def s3(self):
         objects, (name, _, query) = self.server.objects, self.path.removeprefix("/bucket/").partition("?")

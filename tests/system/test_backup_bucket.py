@@ -6,6 +6,8 @@ import pathlib
 import random
 import re
 import subprocess
+import urllib.parse
+from xml.sax.saxutils import escape
 
 import pytest
 
@@ -76,6 +78,49 @@ def test_the_data_is_exact_although_each_request_fails_first(tmp_path, aws):
 
     aws.fault = lambda request: error(503, "SlowDown")
     assert "503 SlowDown" in bucket.run("list", "--wait=1", code=1)
+
+
+def pages_of_one_name(aws, element, parameter):
+    """A fault: each page of a listing has one name. It names the next page in `element`, and `parameter` asks for that."""
+    def page(request):
+        query = dict(urllib.parse.parse_qsl(request.path.partition("?")[2]))
+        if not query:
+            return None
+        prefix, after = query["prefix"], query.get(parameter, "<&>").removeprefix("<&>")
+        names = sorted({prefix + one.removeprefix(prefix).split("/")[0] for one in aws.objects if one.startswith(prefix)})
+        names = [name for name in names if name > after]
+        more = f"<{element}>{escape('<&>' + names[0], {'>': '&#x3E;'})}</{element}>" if element and names[1:] else ""
+        keys = "".join(f"<Key>{name}</Key>" for name in names[:1])
+        return 200, f"<ListBucketResult><IsTruncated>{str(len(names) > 1).lower()}</IsTruncated>{more}{keys}</ListBucketResult>"
+
+    return page
+
+
+def test_a_listing_is_complete_or_an_error(aws, cluster):
+    bucket = aws.repository()
+    backups = [bucket.create(cluster) for _ in range(3)]
+    for element, parameter in ("NextContinuationToken", "continuation-token"), ("NextMarker", "marker"):
+        aws.fault = pages_of_one_name(aws, element, parameter)
+        listed = bucket.run("list")
+        assert all(backup in listed for backup in backups), element
+    aws.fault = pages_of_one_name(aws, None, None)
+    for verb in "list", "check", "verify":
+        assert "is cut off after 1 names" in bucket.run(verb, code=1)
+
+
+def test_a_permanent_error_is_not_retried(aws):
+    bucket = aws.repository()
+    aws.fault = lambda request: (400, "<Error><Code>AuthorizationHeaderMalformed</Code><Region>eu-west-1</Region></Error>")
+    assert "set AWS_REGION to eu-west-1" in bucket.run("list", code=1)
+    assert aws.requests == {"GET": 1}
+
+    aws.fault = lambda request: (407, "")
+    bucket.variables |= {"AWS_ENDPOINT_URL": "https://s3.invalid", "https_proxy": aws.url, "no_proxy": "", "NO_PROXY": ""}
+    assert "407" in bucket.run("list", "--wait=1", code=1)
+    assert aws.requests == {"GET": 1, "credentials": 1}
+
+    bucket.location = "s3://bucket/../other"
+    assert "must not have . or .." in bucket.run("list", code=1)
 
 
 def test_an_idle_cluster_rarely_uploads(aws, cluster):

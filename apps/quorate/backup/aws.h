@@ -16,16 +16,19 @@ namespace quorate::backup_cli {
 /// For example "s3.us-east-1.amazonaws.com".
 [[nodiscard]] std::string aws_host_of(const std::string& service);
 
-/// The texts of all XML elements with this tag. Our names and tokens have no characters that XML escapes.
+/// The texts of all XML elements with this tag. They are still escaped; no plain name has such characters.
 [[nodiscard]] std::vector<std::string_view> elements_of(std::string_view xml, const std::string& tag);
+/// The text of the element with this tag, without XML's escapes. Empty if there is none.
 [[nodiscard]] std::string element_of(std::string_view xml, const std::string& tag);
 
 struct ListingPage {
   std::vector<std::string_view> names{};  ///< they point into the XML
-  std::string next_token{};               ///< empty on the last page
+  bool is_truncated = false;              ///< more names follow
+  std::string next_token{};               ///< asks for the next page
+  std::string next_marker{};              ///< does so on a server that has only the first version of ListObjects
 };
-/// The plain names (node/archive/object_store.h) after `prefix` in a response to ListObjectsV2. None if it is no such
-/// response.
+/// The plain names (node/archive/object_store.h) after `prefix` in a response to ListObjectsV2 or ListObjects. None if
+/// it is no such response.
 [[nodiscard]] std::optional<ListingPage> parse_listing(std::string_view xml, std::string_view prefix);
 
 /// Makes one attempt, and returns the body. The error codes are those of archive::bucket_error_of().

@@ -1,5 +1,6 @@
 // A repository in an S3 bucket. Objects are small, so each takes one request.
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <chrono>
@@ -44,6 +45,19 @@ std::string checksum_header_of(ByteView bytes) {
   return md5.empty() ? "x-amz-checksum-sha256: " + encoded_digest(EVP_sha256(), bytes) : "Content-MD5: " + md5;
 }
 
+/// Asks for the page after `previous`. libcurl 7 signs the parameters as they are, so they must be in alphabetical
+/// order.
+std::string listing_query(const std::string& prefix, const ListingPage& previous) {
+  const std::string last = "prefix=" + percent_encoded(prefix);
+  if (!previous.next_token.empty()) {
+    return "?continuation-token=" + percent_encoded(previous.next_token) + "&delimiter=%2F&list-type=2&" + last;
+  }
+  if (!previous.next_marker.empty()) {
+    return "?delimiter=%2F&marker=" + percent_encoded(previous.next_marker) + "&" + last;
+  }
+  return "?delimiter=%2F&list-type=2&" + last;
+}
+
 class BucketStore final : public archive::ObjectStore {
  public:
   /// `bucket` has what all requests share. `prefix` is empty, or ends with a slash.
@@ -74,22 +88,25 @@ class BucketStore final : public archive::ObjectStore {
   Result<std::vector<std::string>> list_folder(const std::string& folder) override {
     const std::string prefix = prefix_ + folder + "/";
     std::vector<std::string> names;
-    std::string token;
+    std::string query = listing_query(prefix, {});
     for (std::size_t pages = 0; pages < kMaxListedPages && names.size() <= archive::kMaxListedNames; ++pages) {
-      // The signature needs the parameters in alphabetical order.
-      const Result<std::string> page =
-          send("GET", (token.empty() ? "?" : "?continuation-token=" + percent_encoded(token) + "&") +
-                          "delimiter=%2F&list-type=2&prefix=" + percent_encoded(prefix));
+      const Result<std::string> page = send("GET", query);
       QUORATE_TRY(page);
       const std::optional<ListingPage> listed = parse_listing(*page, prefix);
       if (!listed) {
         return fail(ErrorCode::invalid, bucket_.url + " does not respond like an S3 bucket", "check AWS_ENDPOINT_URL");
       }
       names.insert(names.end(), listed->names.begin(), listed->names.end());
-      if (listed->next_token.empty()) {
+      if (!listed->is_truncated) {
         return names;
       }
-      if (std::exchange(token, listed->next_token) == listed->next_token) {
+      if (listed->next_token.empty() && listed->next_marker.empty()) {
+        return fail(ErrorCode::invalid,
+                    "the listing of " + bucket_.url + prefix + " is cut off after " + std::to_string(names.size()) +
+                        " names, and the server does not say how to continue it",
+                    "use a server that supports ListObjectsV2");
+      }
+      if (const std::string next = listing_query(prefix, *listed); std::exchange(query, next) == next) {
         break;
       }
     }
@@ -162,6 +179,10 @@ Result<StorePointer> open_bucket(std::string_view bucket_and_prefix, std::chrono
   const std::vector<std::string_view> words = split_items(bucket_and_prefix, '/');
   if (words.empty() || percent_encoded(join(words, "")).contains('%')) {
     return fail(ErrorCode::invalid, "s3://BUCKET/PREFIX needs a bucket, and may have only letters, digits and -._~/");
+  }
+  // libcurl resolves these in a path, so objects would be stored under other names than those that are listed.
+  if (std::ranges::any_of(words, [](std::string_view word) { return word == "." || word == ".."; })) {
+    return fail(ErrorCode::invalid, "s3://BUCKET/PREFIX must not have . or .. between its slashes");
   }
   const Result<AwsCredentials::Source> source = AwsCredentials::select_source();
   QUORATE_TRY(source);

@@ -8,8 +8,36 @@
 #include <curl/curl.h>
 
 #include "base/assert.h"
+#include "net/tls/system_authorities.h"
 
 namespace quorate {
+namespace {
+
+/// True for the failures of the network, the server or this machine's resources: libcurl-errors(3). All others, also
+/// those that a later libcurl adds, come from the request or the settings, and would only happen again.
+bool may_pass(CURLcode code) {
+  switch (code) {
+    case CURLE_COULDNT_RESOLVE_PROXY:
+    case CURLE_COULDNT_RESOLVE_HOST:
+    case CURLE_COULDNT_CONNECT:
+    case CURLE_PROXY:
+    case CURLE_SSL_CONNECT_ERROR:  // also a connection that ends during the handshake
+    case CURLE_SSL_SHUTDOWN_FAILED:
+    case CURLE_SEND_ERROR:
+    case CURLE_SEND_FAIL_REWIND:
+    case CURLE_RECV_ERROR:
+    case CURLE_GOT_NOTHING:
+    case CURLE_PARTIAL_FILE:
+    case CURLE_WEIRD_SERVER_REPLY:
+    case CURLE_OPERATION_TIMEDOUT:
+    case CURLE_OUT_OF_MEMORY:
+    case CURLE_FAILED_INIT:  // also a resolver that gets no thread or descriptor
+    case CURLE_UNRECOVERABLE_POLL: return true;
+    default: return false;
+  }
+}
+
+}  // namespace
 
 /// libcurl's handle, and everything that it points to during a call.
 struct HttpClient::Transfer {
@@ -24,9 +52,18 @@ struct HttpClient::Transfer {
   void set_text(CURLoption option, const std::string& text) { set(option, text.empty() ? nullptr : text.c_str()); }
   void prepare(const HttpCall& next);
   void prepare_for_member(const client::Endpoint& member);
+  /// Empty: the host's CAs. libcurl's own default is a path of the machine that it was built on.
   void trust_only(const std::string& ca_file) {
-    set_text(CURLOPT_CAINFO, ca_file);
-    set_text(CURLOPT_CAPATH, "");
+    const tls::SystemAuthorities trusted =
+        ca_file.empty() ? tls::find_system_authorities() : tls::SystemAuthorities{.file = ca_file};
+    set_text(CURLOPT_CAINFO, trusted.file);
+    set_text(CURLOPT_CAPATH, trusted.directories);
+  }
+  /// True if a proxy has refused the tunnel, and would do so again.
+  [[nodiscard]] bool is_refused_by_proxy() const {
+    long code = 0;
+    curl_easy_getinfo(curl.get(), CURLINFO_HTTP_CONNECTCODE, &code);
+    return code == 403 || code == 407;
   }
   [[nodiscard]] int status() const {
     long code = 0;
@@ -60,12 +97,14 @@ void HttpClient::Transfer::prepare(const HttpCall& next) {
     curl_slist_append(headers.get(), line.c_str());
   }
   set_text(CURLOPT_CUSTOMREQUEST, call.method);
-  set_text(CURLOPT_AWS_SIGV4, call.aws_scope.empty() ? "" : "aws:amz:" + call.aws_scope);
-  set_text(CURLOPT_USERPWD, call.aws_credentials);
+  // A libcurl that was built without signatures would send the secret itself.
+  if (!call.aws_scope.empty() && set(CURLOPT_AWS_SIGV4, ("aws:amz:" + call.aws_scope).c_str())) {
+    set_text(CURLOPT_USERPWD, call.aws_credentials);
+  }
   set(CURLOPT_PROTOCOLS_STR, "http,https");
   set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
   set(CURLOPT_HTTPHEADER, headers.get());
-  set(CURLOPT_PATH_AS_IS, 1L);
+  set(CURLOPT_PATH_AS_IS, call.aws_scope.empty() ? 1L : 0L);  // libcurl 8.14 and later do not sign such a path
   set(CURLOPT_NOSIGNAL, 1L);
   set(CURLOPT_ERRORBUFFER, reason.data());
   set(CURLOPT_PREREQFUNCTION, &on_connected);
@@ -85,9 +124,10 @@ void HttpClient::Transfer::prepare(const HttpCall& next) {
   set_text(CURLOPT_NOPROXY, call.bypasses_proxy ? "*" : "");
   set(CURLOPT_LOW_SPEED_LIMIT, 1L);
   set(CURLOPT_LOW_SPEED_TIME, call.timeout_ms / 1000 + 1L);
-  if (!call.ca_file.empty()) {
-    trust_only(call.ca_file);
-  }
+  trust_only(call.ca_file);
+  const tls::SystemAuthorities system = tls::find_system_authorities();
+  set_text(CURLOPT_PROXY_CAINFO, system.file);
+  set_text(CURLOPT_PROXY_CAPATH, system.directories);
 }
 
 void HttpClient::Transfer::prepare_for_member(const client::Endpoint& member) {
@@ -100,11 +140,14 @@ void HttpClient::Transfer::prepare_for_member(const client::Endpoint& member) {
     set(cache, 0L);
   }
   if (member.security) {
-    trust_only(member.security->ca_file);
     set(CURLOPT_SSL_VERIFYPEER, member.security->skip_verify ? 0L : 1L);
     if (set(CURLOPT_SSL_CTX_FUNCTION, &on_tls) && set(CURLOPT_SSL_CTX_DATA, this)) {
-      set(CURLOPT_SSL_VERIFYHOST, 0L);  // configure_tls() checks the host
-    } else {                            // this libcurl does not use OpenSSL
+      // configure_tls() checks the host, and loads the system's CAs if there is no file.
+      set_text(CURLOPT_CAINFO, member.security->ca_file);
+      set_text(CURLOPT_CAPATH, "");
+      set(CURLOPT_SSL_VERIFYHOST, 0L);
+    } else {  // this libcurl does not use OpenSSL
+      trust_only(member.security->ca_file);
       set(CURLOPT_SSL_VERIFYHOST, member.security->skip_verify ? 0L : 2L);
       set_text(CURLOPT_SSLCERT, member.security->cert_file);
       set_text(CURLOPT_SSLKEY, member.security->key_file);
@@ -127,9 +170,8 @@ Result<HttpResult> HttpClient::send(const HttpCall& call) {
     return fail(ErrorCode::corrupt, "the response has more than " + std::to_string(call.max_response_bytes) + " bytes");
   }
   if (code != CURLE_OK) {
-    const bool is_misconfigured = code == CURLE_URL_MALFORMAT || code == CURLE_UNSUPPORTED_PROTOCOL ||
-                                  code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE;
-    return fail(is_misconfigured && !call.member ? ErrorCode::invalid : ErrorCode::io,
+    const bool is_permanent = !may_pass(code) || transfer_->is_refused_by_proxy();
+    return fail(is_permanent && !call.member ? ErrorCode::invalid : ErrorCode::io,
                 transfer_->reason.front() != 0 ? transfer_->reason.data() : curl_easy_strerror(code));
   }
   return HttpResult{transfer_->status(), std::move(transfer_->body)};

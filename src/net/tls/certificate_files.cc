@@ -10,6 +10,7 @@
 
 #include "env/posix/input/text_file.h"
 #include "net/tls/key_store.h"
+#include "net/tls/system_authorities.h"
 
 namespace quorate::tls {
 namespace {
@@ -108,6 +109,20 @@ Result<KeyStore> read_identity(const std::string& cert_file, const std::string& 
   return identity;
 }
 
+Status use_system_authorities(SSL_CTX& context) {
+  const SystemAuthorities system = find_system_authorities();
+  if (!system.file.empty() && SSL_CTX_load_verify_file(&context, system.file.c_str()) != 1) {
+    return fail(ErrorCode::invalid,
+                "the system's certificate authorities in '" + system.file + "': " + take_openssl_error(),
+                "set SSL_CERT_FILE to a PEM file");
+  }
+  if (!system.directories.empty() && SSL_CTX_load_verify_dir(&context, system.directories.c_str()) != 1) {
+    return fail(ErrorCode::invalid,
+                "the system's certificate authorities in '" + system.directories + "': " + take_openssl_error());
+  }
+  return {};
+}
+
 }  // namespace
 
 BioOwner pem_reader(std::string_view bytes) {
@@ -163,9 +178,7 @@ Status use_certificate(SSL_CTX& context, const std::string& cert_file, const std
 Status use_authorities(SSL_CTX& context, const std::string& ca_file, const std::string& password) {
   X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(&context), X509_V_FLAG_PARTIAL_CHAIN | X509_V_FLAG_TRUSTED_FIRST);
   if (ca_file.empty()) {
-    return SSL_CTX_set_default_verify_paths(&context) == 1
-               ? Status()
-               : fail(ErrorCode::invalid, "the system's certificate authorities: " + take_openssl_error());
+    return use_system_authorities(context);
   }
   const Result<std::vector<Certificate>> authorities = read_authorities(ca_file, password);
   QUORATE_TRY(authorities);

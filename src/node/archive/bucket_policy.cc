@@ -19,10 +19,17 @@ constexpr std::pair<std::string_view, ErrorCode> kBucketCodes[] = {
     {"BadDigest", ErrorCode::io},
     {"IDPCommunicationError", ErrorCode::io},
     {"IncompleteBody", ErrorCode::io},
-    {"InvalidIdentityToken", ErrorCode::io},  // STS also says this if it cannot fetch the issuer's keys
+    {"InvalidIdentityToken", ErrorCode::io},     // STS also says this if it cannot fetch the issuer's keys
+    {"KMS.ThrottlingException", ErrorCode::io},  // a bucket that is encrypted with KMS
     {"OperationAborted", ErrorCode::io},
+    {"PriorRequestNotComplete", ErrorCode::io},
+    {"RequestLimitExceeded", ErrorCode::io},
+    {"RequestThrottled", ErrorCode::io},
     {"RequestTimeout", ErrorCode::io},
+    {"SlowDown", ErrorCode::io},
+    {"TemporaryRedirect", ErrorCode::io},  // until DNS knows a new bucket
     {"Throttling", ErrorCode::io},
+    {"ThrottlingException", ErrorCode::io},
     {"XAmzContentSHA256Mismatch", ErrorCode::io},
 };
 
@@ -39,7 +46,8 @@ ErrorCode bucket_error_of(int status, std::string_view code) {
     case 403: return ErrorCode::permission_denied;
     case 408:
     case 429: return ErrorCode::io;
-    case 501: return ErrorCode::invalid;
+    case 501:
+    case 505: return ErrorCode::invalid;
     case 507: return ErrorCode::no_space;
     default: return status >= 500 ? ErrorCode::io : ErrorCode::invalid;
   }

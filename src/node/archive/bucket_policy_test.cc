@@ -12,6 +12,10 @@ using namespace std::chrono_literals;
 TEST(BucketPolicy, RetriesOnlyWhatMaySucceedLater) {
   EXPECT_EQ(bucket_error_of(503, "SlowDown"), ErrorCode::io);
   EXPECT_EQ(bucket_error_of(400, "RequestTimeout"), ErrorCode::io);
+  EXPECT_EQ(bucket_error_of(400, "ThrottlingException"), ErrorCode::io);
+  EXPECT_EQ(bucket_error_of(307, "TemporaryRedirect"), ErrorCode::io);
+  EXPECT_EQ(bucket_error_of(301, "PermanentRedirect"), ErrorCode::invalid);
+  EXPECT_EQ(bucket_error_of(505, ""), ErrorCode::invalid);
   EXPECT_EQ(bucket_error_of(400, "ExpiredToken"), ErrorCode::permission_denied);
   EXPECT_EQ(bucket_error_of(403, "QuotaExceeded"), ErrorCode::no_space);
   EXPECT_EQ(bucket_error_of(404, "NoSuchKey"), ErrorCode::not_found);
