@@ -88,19 +88,20 @@ void warn_of_new_cluster(const MemberOptions& member, ClusterId cluster, EventLo
 // ---- start ----------------------------------------------------------------------------------------------
 
 Daemon::Daemon(const ServerOptions& options, std::span<Product* const> products, const consensus::Protocol& protocol,
-               cluster::Opening opening, NodeResources resources, EventLog& log)
+               cluster::Opening opening, NodeResources resources, EventLog& log, SystemdNotifier& systemd)
     : options_(options),
       products_(products),
       protocol_(protocol),
       opening_(std::move(opening)),
       log_(log),
+      systemd_(systemd),
       resources_(std::move(resources)),
       loop_(*resources_.loop) {}
 
 Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::span<Product* const> products,
                                              const consensus::Protocol& protocol,
                                              const cluster::StartSettings& settings, cluster::Opening opening,
-                                             EventLog& log) {
+                                             EventLog& log, SystemdNotifier& systemd) {
   Result<NodeResources> resources = open_node_resources(options.member, opening.identity, protocol, log);
   QUORATE_TRY(resources);
   if (is_rejoin_requested(options.member.data_dir) && !has_open_fork(options.member.data_dir)) {
@@ -111,7 +112,7 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
     opening.identity.cluster = ClusterId(posix::SystemEntropy().between(1, UINT64_MAX - 1));
   }
   std::unique_ptr<Daemon> daemon(
-      new Daemon(options, products, protocol, std::move(opening), std::move(*resources), log));
+      new Daemon(options, products, protocol, std::move(opening), std::move(*resources), log, systemd));
   QUORATE_TRY(daemon->open_audit_log());
   daemon->ended_ = daemon->open_node(settings);
   if (!daemon->has_damaged_records()) {
@@ -172,6 +173,10 @@ Status Daemon::open_audit_log() {
 
 void Daemon::on_second(std::uint64_t) {
   audit_log_->tick();
+  if (systemd_.is_enabled() && !node_->is_stopping()) {
+    const std::string reason = node_->health().report().not_ready;
+    systemd_.set_activity(reason.empty() ? "" : "not ready: " + reason);
+  }
   if (was_ready_) {
     last_members_.update(node_->log_facts().current);
   }
@@ -403,6 +408,8 @@ Status Daemon::run() {
   on_second(0);
   watch_for_stop(0);
   loop_.run();
+  systemd_.leave_loop();
+  systemd_.set_activity("closing its files");
   if (ended_) {
     if (was_ready_) {
       last_members_.update(node_->log_facts().current);
@@ -422,7 +429,7 @@ void Daemon::on_ready() {
     log_.info("published local member to cluster through raft", {{"local-member-id", hex(identity_.self.value())}});
   }
   log_.info("ready to serve client requests", {{"clients", urls_text(options_.clients.listen_urls)}});
-  resources_.systemd->ready();
+  systemd_.ready();
   was_ready_ = true;
   crash_record_.end_later();
 }
@@ -633,6 +640,7 @@ std::string Daemon::metrics_text() const {
 
 /// Polls the flag that the signal handler sets, since a handler cannot safely do more.
 void Daemon::watch_for_stop(std::uint64_t) {
+  systemd_.note_loop_heartbeat();
   record_cluster_version();  // also if the engine never asks, so that an older program always leaves all files alone
   if (is_rejoin_requested(options_.member.data_dir)) {
     if (node_->host().history().quarantine) {
@@ -659,8 +667,9 @@ void Daemon::begin_graceful_stop() {
     why = "signal";
   }
   log_.info("stopping", {{"why", why}});
+  systemd_.set_activity("stopping");
   if (exits) {
-    resources_.systemd->stopping();
+    systemd_.stopping();
   }
   stop_began_ = loop_.now();
   for (ServiceFrontend* front : frontends_) {
@@ -673,6 +682,7 @@ void Daemon::begin_graceful_stop() {
 /// Shuts the node down once leadership is transferred, requests are done and clients have disconnected, or on timeout.
 /// It waits for the clients because requests that they sent before reading GOAWAY may still arrive.
 void Daemon::end_when_drained(std::uint64_t) {
+  systemd_.note_loop_heartbeat();
   const Duration passed = loop_.now() - stop_began_;
   const bool has_clients = std::ranges::any_of(frontends_, &ServiceFrontend::has_clients);
   if (node_->leads_others()) {
@@ -696,6 +706,7 @@ Result<bool> Daemon::finish(std::unique_ptr<Daemon> daemon) {
     const NodeId member = daemon->identity_.self;
     EventLog& log = daemon->log_;
     service::StoredUrls known = daemon->node_->member_sync().members().stored_urls();
+    daemon->systemd_.set_activity("removed from the cluster; waiting to be added again");
     daemon.reset();
     QUORATE_TRY(wait_until_added_again(options, member, std::move(known), log));
   }

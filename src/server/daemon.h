@@ -21,6 +21,7 @@
 #include "server/members/last_members.h"
 #include "server/metrics/trace_counts.h"
 #include "server/process/crash_record.h"
+#include "server/process/systemd_notifier.h"
 #include "server/product.h"
 #include "server/resource_monitor.h"
 
@@ -29,12 +30,10 @@ namespace quorate::server {
 class Daemon final : private node::NodeEvents, private TraceSink {
  public:
   /// Locks the data directory and opens the node, for a Starter. It succeeds with damaged records too: see log_facts().
-  /// `options`, `products` and `log` outlive the daemon. An error says what failed, why, and what to do.
-  [[nodiscard]] static Result<std::unique_ptr<Daemon>> open(const ServerOptions& options,
-                                                            std::span<Product* const> products,
-                                                            const consensus::Protocol& protocol,
-                                                            const cluster::StartSettings& settings,
-                                                            cluster::Opening opening, EventLog& log);
+  /// `options`, `products`, `log` and `systemd` outlive the daemon. An error says what failed, why, and what to do.
+  [[nodiscard]] static Result<std::unique_ptr<Daemon>> open(
+      const ServerOptions& options, std::span<Product* const> products, const consensus::Protocol& protocol,
+      const cluster::StartSettings& settings, cluster::Opening opening, EventLog& log, SystemdNotifier& systemd);
   ~Daemon() override { close(); }
   Daemon(const Daemon&) = delete;
   Daemon& operator=(const Daemon&) = delete;
@@ -71,7 +70,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   };
 
   Daemon(const ServerOptions& options, std::span<Product* const> products, const consensus::Protocol& protocol,
-         cluster::Opening opening, NodeResources resources, EventLog& log);
+         cluster::Opening opening, NodeResources resources, EventLog& log, SystemdNotifier& systemd);
 
   // node::NodeEvents
   void on_notice(const node::Notice& notice) override { log_.log_notice(notice); }
@@ -117,6 +116,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   const cluster::Opening opening_;
   const ClusterIdentity& identity_ = opening_.identity;
   EventLog& log_;
+  SystemdNotifier& systemd_;
   // The following members are constructed in this order, and destroyed in reverse order.
   std::unique_ptr<AuditLog> audit_log_;
   NodeResources resources_;

@@ -23,6 +23,7 @@
 #include "server/logging/event_log.h"
 #include "server/members/other_data.h"
 #include "server/process/log_signals.h"
+#include "server/process/systemd_notifier.h"
 #include "server/starter.h"
 
 namespace quorate::server {
@@ -119,14 +120,14 @@ Result<bool> run_node(Starter& starter) {
   return Daemon::finish(std::move(*daemon));
 }
 
-int serve(const Program& program, const ServerOptions& options, EventLog& log) {
+int serve(const Program& program, const ServerOptions& options, EventLog& log, SystemdNotifier& systemd) {
   report_crashes();
   posix::raise_descriptor_limit();
   // PID 1 ignores signals that have no handler. Install one now, so that SIGTERM can end a slow startup.
   if (::getpid() == 1) {
     std::signal(SIGTERM, [](int) { std::_Exit(0); });
   }
-  Starter starter(options, program.products, log);
+  Starter starter(options, program.products, log, systemd);
   Result<bool> goes_on = true;
   while (goes_on && *goes_on) {
     goes_on = run_node(starter);
@@ -206,6 +207,7 @@ int serve_main(const Program& program, std::span<const std::string> arguments) {
   if (parsed->check) {
     return check(program, flags, *parsed, options);
   }
+  SystemdNotifier systemd([](const char* name) { return std::getenv(name); });
   const LogOptions& wanted = options.log;
   Result<LogSinks> outputs =
       open_log_outputs(wanted.outputs, wanted.rotates ? std::optional(wanted.rotation) : std::nullopt);
@@ -221,7 +223,7 @@ int serve_main(const Program& program, std::span<const std::string> arguments) {
                                 {"commit", std::string(program.commit)},
                                 {"settings", changed_settings(flags, *parsed, settings_of_products(program))}});
   log_flag_warnings(*parsed, program, options.clients, log);
-  return serve(program, options, log);
+  return serve(program, options, log, systemd);
 }
 
 }  // namespace quorate::server

@@ -94,6 +94,23 @@ std::string describe_step(const cluster::StartPlan& plan, const cluster::StartSe
   return "resume as " + member + " with the data in " + directory;
 }
 
+/// For `systemctl status`.
+std::string activity_of(StartStep step) {
+  switch (step) {
+    case StartStep::ask_peers:
+    case StartStep::ask_to_join:
+    case StartStep::search_peers:
+    case StartStep::check_order:
+    case StartStep::wait: return "waiting for other members";
+    case StartStep::take_over: return "preparing the data directory";
+    case StartStep::migrate: return "migrating the data of an earlier release";
+    case StartStep::read_log: return "reading the log and the store";
+    case StartStep::repair: return "setting the damaged store aside";
+    case StartStep::skip_entries: return "skipping log entries";
+    default: return "starting the services";
+  }
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Daemon>> Starter::start() {
@@ -104,6 +121,7 @@ Result<std::unique_ptr<Daemon>> Starter::start() {
     facts_.may_ask_again = waits_ < kWaitsToJoin;
     const Result<cluster::StartPlan> plan = cluster::decide_start(facts_);
     QUORATE_TRY(plan);
+    systemd_.set_activity("starting: " + activity_of(are_products_prepared_ ? plan->step : StartStep::take_over));
     if (!are_products_prepared_) {
       QUORATE_TRY(prepare_products());
     } else if (!cluster::is_final(plan->step)) {
@@ -161,7 +179,7 @@ Status Starter::carry_out(const cluster::StartPlan& plan) {
 
 Status Starter::read_log(const cluster::Opening& opening) {
   Result<std::unique_ptr<Daemon>> opened =
-      Daemon::open(options_, products_, *protocol_, facts_.settings, opening, log_);
+      Daemon::open(options_, products_, *protocol_, facts_.settings, opening, log_, systemd_);
   QUORATE_TRY(opened);
   daemon_ = std::move(*opened);
   facts_.log = daemon_->log_facts();

@@ -14,8 +14,8 @@ namespace quorate::server {
 class Starter {
  public:
   /// `options` must have passed complete_options(). All arguments outlive this object and its daemons.
-  Starter(const ServerOptions& options, std::span<Product* const> products, EventLog& log)
-      : options_(options), products_(products), log_(log) {}
+  Starter(const ServerOptions& options, std::span<Product* const> products, EventLog& log, SystemdNotifier& systemd)
+      : options_(options), products_(products), log_(log), systemd_(systemd) {}
 
   /// Returns a daemon that listens, and is ready to run. It may wait for other members without a time limit. An error
   /// says what failed, why, and what to do. Call it again for each restart within the process.
@@ -33,6 +33,7 @@ class Starter {
   const ServerOptions& options_;
   const std::span<Product* const> products_;
   EventLog& log_;
+  SystemdNotifier& systemd_;
   bool are_products_prepared_ = false;
 
   // The state of one start.

@@ -6,6 +6,7 @@ import os
 import pathlib
 import re
 import shutil
+import ssl
 import subprocess
 import sys
 import time
@@ -16,7 +17,9 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 PACKAGES = ROOT / "build" / "package"
 sys.path.insert(0, str(ROOT / "tests" / "harness"))
 
+from certificates import Authority  # noqa: E402
 from containers import Image  # noqa: E402
+from fake_aws import FakeAws  # noqa: E402
 from library_members import check_counter  # noqa: E402
 from processes import free_ports  # noqa: E402
 
@@ -95,6 +98,11 @@ def check_share(share, ending):
         assert (share / name).stat().st_size > 0
 
 
+def check_units(root):
+    for name, source in ("quorate", "quorate"), ("quorate-backup", "quorate.quorate-backup"):
+        assert (root / f"lib/systemd/system/{name}.service").read_text() == (ROOT / f"packaging/debian/{source}.service").read_text()
+
+
 def test_debian_package(tmp_path):
     package = the_package("quorate_*_amd64.deb")
     said = subprocess.run(["lintian", "--fail-on", "error", package], capture_output=True, text=True)
@@ -102,6 +110,7 @@ def test_debian_package(tmp_path):
     run("dpkg", "-x", package, tmp_path / "root")
     assert (tmp_path / "root/usr/bin/etcd").readlink() == pathlib.Path("quorate")
     check_share(tmp_path / "root/usr/share", ".1.gz")
+    check_units(tmp_path / "root")
     assert f"libstdc++.so.6 => {tmp_path}/root/" in run("ldd", tmp_path / "root/usr/bin/quorate"), "Debian's is too old"
     client, flags = serve_flags(tmp_path / "data")
     write_and_read([tmp_path / "root/usr/bin/quorate", *flags], client, tmp_path / "log")
@@ -154,8 +163,47 @@ def test_the_tarball_searches_no_other_folder_for_libraries(standalone):
         assert "PATH" not in run("readelf", "--dynamic", file), file.name
 
 
-def test_tarball_has_manual_pages_and_completions(standalone):
+def test_tarball_has_manual_pages_completions_and_units(standalone):
     check_share(standalone / "share", ".1")
+    check_units(standalone)
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="chroot needs root")
+def test_tarball_finds_the_certificate_authorities_of_each_distribution(standalone, tmp_path):
+    """S3 is reached through libcurl, and a member through OpenSSL."""
+    authority, stranger = Authority(tmp_path / "certificates"), Authority(tmp_path / "certificates", "stranger")
+    authority.issue("server", "server")
+    certificate, key = authority.path("server"), authority.path("server-key")
+    hashed_name = run("openssl", "x509", "-hash", "-noout", "-in", authority.path("ca")).strip() + ".0"
+    aws, context = FakeAws(), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(certificate, key)
+    aws.socket, aws.url = context.wrap_socket(aws.socket, server_side=True), aws.url.replace("http:", "https:")
+    plain, flags = serve_flags(tmp_path / "data")
+    secure = f"https://127.0.0.1:{free_ports(1)[0]}"
+    flags = [f"{flag},{secure}" if flag.startswith("--listen-client-urls") else flag for flag in flags]
+
+    def trusts(files, **variables):
+        shutil.rmtree(standalone / "etc")
+        for path, owner in files.items():
+            (standalone / path).parent.mkdir(parents=True, exist_ok=True)
+            (standalone / path).write_text(owner.text)
+        commands = ["backup", "check", "s3://bucket"], ["member", "list", f"--endpoints={secure}"]
+        done = [subprocess.run([shutil.which("chroot"), standalone, "/bin/quorate", *words], env=aws.repository().variables | variables,
+                               capture_output=True, text=True, timeout=120) for words in commands]
+        assert done[0].returncode == done[1].returncode, done
+        assert "retrying" not in done[0].stderr
+        return done[0].returncode == 0
+
+    debian = "etc/ssl/certs/ca-certificates.crt"
+    with aws, running_member([standalone / "bin/quorate", *flags, f"--cert-file={certificate}", f"--key-file={key}"], plain, tmp_path / "log"):
+        for path in (debian, "etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", "etc/pki/tls/certs/ca-bundle.crt", "etc/ssl/ca-bundle.pem",
+                     "etc/ssl/cert.pem", f"etc/ssl/certs/{hashed_name}"):
+            assert trusts({path: authority}), path
+        assert not trusts({debian: stranger})
+        assert trusts({debian: stranger, "etc/own.pem": authority}, SSL_CERT_FILE="/etc/own.pem")
+        assert not trusts({debian: authority, "etc/own.pem": stranger}, SSL_CERT_FILE="/etc/own.pem")
+        assert not trusts({debian: authority}, SSL_CERT_FILE="/etc/missing.pem")
+        assert trusts({f"etc/own/{hashed_name}": authority}, SSL_CERT_DIR="/etc/none:/etc/own")
 
 
 def test_the_checksums_cover_every_package():

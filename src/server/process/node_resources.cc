@@ -1,6 +1,5 @@
 #include "server/process/node_resources.h"
 
-#include <cstdlib>
 #include <utility>
 
 #include <fmt/format.h>
@@ -79,8 +78,6 @@ Result<NodeResources> open_node_resources(const MemberOptions& options, ClusterI
   resources.instance = {resources.directory->incarnation(), resources.directory->data_dir_id(),
                         posix::SystemEntropy().next()};
   log_starting(options, identity, protocol, *resources.directory, log);
-  resources.systemd = std::make_unique<SystemdNotifier>([](const char* name) { return std::getenv(name); },
-                                                        *resources.loop, *resources.loop);
   return resources;
 }
 

@@ -12,7 +12,6 @@
 #include "server/config/options.h"
 #include "server/logging/event_log.h"
 #include "server/members/identity.h"
-#include "server/process/systemd_notifier.h"
 
 namespace quorate::server {
 
@@ -23,7 +22,6 @@ struct NodeResources {
   posix::Descriptor log_lock;  ///< open if the WAL is in a separate directory
   std::unique_ptr<posix::PosixFiles> files;
   peer::ProcessInstance instance;  ///< identifies this run of the process
-  std::unique_ptr<SystemdNotifier> systemd;
 };
 
 /// Opens and locks the data directory, which determines the cluster's id in `identity`. Logs the node's identity.
