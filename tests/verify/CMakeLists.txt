@@ -32,6 +32,7 @@ step(fetch/peers         gate RUN provide_peers)
 step(fetch/browser-tools all  RUN fetch_browser_tools)
 step(fetch/chart-tools   gate NEEDS fetch/peers RUN fetch_chart_tools)
 step(fetch/kubernetes    all  NEEDS fetch/chart-tools RUN provide_kubernetes)
+step(fetch/newest        all  RUN fetch_newest_libraries)
 step(build/go-clients    gate RUN build_go_clients)
 
 # One build at a time, because each starts as many compilers as the machine can bear.
@@ -52,6 +53,7 @@ step(build/next-version  all  LOCK compiler NEEDS build/injected-bugs RUN build_
 step(build/etcd-client   all  LOCK compiler RUN python3 tests/compat/full_speed/client_programs.py go)
 step(build/other-clients all  LOCK compiler NEEDS build/go-clients RUN build_other_clients)
 step(build/etcd          all  LOCK compiler RUN go build -C bench/peers -buildvcs=false -o ${root}/build/peers/ ./etcd)
+step(build/newest        all  LOCK compiler NEEDS fetch/newest RUN build_newest)
 step(build/last-release  all  LOCK compiler RUN build_last_release)
 
 # ---- Unit tests. Some use real threads and clocks.
@@ -132,6 +134,10 @@ foreach(protocol IN LISTS other_protocols)
   step(${protocol}/nemesis all LONG ${nemesis} --consensus ${protocol})
 endforeach()
 
+# conda-forge's newest libraries and compiler. All other steps have Debian 12's, which are the oldest that are supported.
+step(newest/main-job all NEEDS build/newest fetch/peers RUN verify_main_job ${root}/build/newest/quorate)
+step(newest/package  all NEEDS build/packages fetch/newest fetch/peers RUN verify_package_with_newest_libcurl)
+
 step(diagnosis all LONG NEEDS build/server RUN run_pytest tests/system/diagnosis)
 
 foreach(part history growth bank)
@@ -183,6 +189,10 @@ modules_of(modules web)
 foreach(module IN LISTS modules)
   module_step(web/${module} NEEDS build/server fetch/browser-tools RUN run_pytest tests/web/test_${module}.py)
 endforeach()
+
+set(systemd NEEDS build/packages RUN run_pytest --noconftest tests/packages/test_systemd.py -k)
+step(packages/systemd         gate ${systemd} "not outside_its_loop")
+step(packages/systemd-removal all  ${systemd} outside_its_loop) # the members take long to remove one of them
 
 modules_of(modules packages)
 foreach(module IN LISTS modules)
