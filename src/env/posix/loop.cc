@@ -47,6 +47,13 @@ struct Slot {
 
 SourceId id_of(std::uint32_t slot, std::uint32_t use) { return static_cast<SourceId>(use) << 32 | slot; }
 
+#if defined(__GLIBC__) && __GLIBC_MINOR__ < 35  // such as conda-forge's, and that of RHEL 9
+int epoll_pwait2(int epoll, epoll_event* events, int count, const timespec* timeout, std::nullptr_t /*signals*/) {
+  constexpr long kSystemCall = 441;  // on amd64 and arm64; the kernel's headers may be too old to have it
+  return static_cast<int>(::syscall(kSystemCall, epoll, events, count, timeout, nullptr, 0));
+}
+#endif
+
 /// epoll_wait with the finest timeout resolution that the kernel supports. Rounds up, so that a timer never fires
 /// early.
 int wait_for_events(int epoll, epoll_event* events, Duration timeout) {
@@ -59,7 +66,7 @@ int wait_for_events(int epoll, epoll_event* events, Duration timeout) {
     timespec limit{};
     limit.tv_sec = seconds.count();
     limit.tv_nsec = (timeout - seconds).count();
-    const int count = ::epoll_pwait2(epoll, events, kEventsPerWait, &limit, nullptr);
+    const int count = epoll_pwait2(epoll, events, kEventsPerWait, &limit, nullptr);
     if (count >= 0 || errno == EINTR) {
       return count;
     }
