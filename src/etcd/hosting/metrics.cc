@@ -115,6 +115,9 @@ void add_store(server::Metrics& metrics, const EtcdMetricSources& sources) {
                 static_cast<double>(stats.saved_index_revision));
   metrics.gauge("quorate_start_read_bytes", "Bytes of keys and values read at startup to build the key index.",
                 number(stats.start_read_bytes));
+  metrics.counter("quorate_watch_history_records_total",
+                  "Records read from the history for watchers that catch up, including those of other keys.",
+                  number(stats.history_records));
   metrics.gauge("etcd_mvcc_db_open_read_transactions", "The number of currently open read transactions", 0);
   metrics.counter("etcd_mvcc_put_total", "Total number of puts seen by this member.", number(stats.puts));
   metrics.counter("etcd_mvcc_delete_total", "Total number of deletes seen by this member.", number(stats.deletes));

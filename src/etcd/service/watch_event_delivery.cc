@@ -400,7 +400,7 @@ void Watchers::resync_all() {
 void Watchers::become_synced(Watcher& watcher) {
   index_.add(watcher.key.view(), watcher.end.view(), watcher.id);
   watcher.is_synced = true;
-  watcher.is_wide = false;
+  watcher.changes.reset();
   watcher.unsynced_siblings = 1;
   --unsynced_count_;
 }
@@ -546,7 +546,9 @@ store::HistoryQuery Watchers::query_of(const Watcher& watcher) const {
                             .max_events = watcher.slice_events,
                             .max_bytes = context_.settings.watch_slice_bytes,
                             .counts_previous = watcher.prev_kv,
-                            .is_wide = watcher.is_wide};
+                            .changes = watcher.changes,
+                            .max_listed = std::clamp<std::size_t>(kListedChanges / (unsynced_count_ + 1),
+                                                                  watcher.slice_events, kLongestList)};
   if (watcher.large != nullptr) {
     watcher.large->narrow(query);
     query.counts_previous = watcher.prev_kv && watcher.large->is_measured();
@@ -560,7 +562,8 @@ bool Watchers::shares_last_slice(const Watcher& watcher) const {
   }
   store::HistoryQuery query = query_of(watcher);
   query.max_events = last_slice_->query.max_events;
-  query.is_wide = last_slice_->query.is_wide;
+  query.changes = last_slice_->query.changes;
+  query.max_listed = last_slice_->query.max_listed;
   return query == last_slice_->query;
 }
 
@@ -571,7 +574,7 @@ std::shared_ptr<Watchers::Slice> Watchers::read_slice(Watcher& watcher) {
   }
   const store::HistoryQuery query = query_of(watcher);
   store::HistoryPage page = context_.store->history(query, Callback<>::to<&Watchers::on_fetched>(this, watcher.id));
-  watcher.is_wide = page.is_wide;
+  watcher.changes = std::move(page.changes);
   if (page.pending) {
     wait_for_engine(watcher, query.max_bytes / 2);  // an estimate: the sizes of the records are unknown
     // Skip the revisions that were already searched without finding a matching event.

@@ -65,6 +65,9 @@ class Watchers final : public WatchHub {
   static constexpr std::size_t kFirstSlice = 64;  ///< initial events per slice; doubled while the events are small
   static constexpr std::size_t kLargestSlice = 1024;
   static constexpr std::size_t kMaxUnsyncedSiblings = 16;
+  /// The changes that the unsynced watchers list ahead of their slices: all together, and each of them.
+  static constexpr std::size_t kListedChanges = 1U << 19;
+  static constexpr std::size_t kLongestList = 1U << 14;
   // In units of KvConfig::watch_slice_bytes:
   static constexpr std::size_t kLiveSlices = 4;  ///< the most that a synced watcher gets in one loop iteration
   static constexpr std::size_t kFetchedSlices = 4;
@@ -88,7 +91,6 @@ class Watchers final : public WatchHub {
     bool is_queued = false;    ///< true if the watcher is in queue_
     bool is_fetching = false;  ///< waiting for records to be read from the storage engine
     bool had_events = false;   ///< events were sent since the last progress notification was due
-    bool is_wide = false;      ///< see store::HistoryPage; until the watcher is synced
     bool prev_kv = false;
     bool no_put = false;
     bool no_delete = false;
@@ -109,8 +111,9 @@ class Watchers final : public WatchHub {
     Buffer key;
     Buffer end;
     Buffer user;
-    std::shared_ptr<Slice> slice;          ///< events kept while their previous values (prev_kv) are being fetched
-    std::unique_ptr<LargeRevision> large;  ///< set if revision `next` needs several slices
+    std::shared_ptr<Slice> slice;  ///< events kept while their previous values (prev_kv) are being fetched
+    std::shared_ptr<store::RangeChanges> changes;  ///< see store::HistoryPage
+    std::unique_ptr<LargeRevision> large;          ///< set if revision `next` needs several slices
   };
 
   struct Hit {

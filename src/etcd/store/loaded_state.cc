@@ -200,7 +200,7 @@ KeyEntry& LoadedState::add_row(const IndexRow& row) {
   if (at.tombstone) {
     leases.attach(entry, 0);
     entry.erase(at);
-    index.set_live(entry.key(), false);
+    index.set_live(entry.key(), false, at.main);
   } else {
     entry.put(at, row.info.create_revision, row.info.version);
     leases.attach(entry, row.lease);

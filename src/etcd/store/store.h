@@ -198,6 +198,8 @@ struct StoreOptions {
   ErasureOptions erasure{};
 };
 
+class RangeChanges;
+
 struct HistoryQuery {
   Revision from;  ///< must not be compacted
   std::int64_t last = INT64_MAX;
@@ -209,7 +211,9 @@ struct HistoryQuery {
   bool counts_previous = false;  ///< the previous versions count toward `max_bytes`
   /// Reads as if this were the compacted revision. If it is below the real one, it must be pinned.
   std::optional<std::int64_t> compacted{};
-  bool is_wide = false;  ///< HistoryPage::is_wide of an earlier page, which saves the same search
+  /// HistoryPage::changes of an earlier page of the same keys, which saves a search of the index.
+  std::shared_ptr<RangeChanges> changes{};
+  std::size_t max_listed = 1024;  ///< the most changes that a new search lists, at up to 32 bytes each; at least 1
   friend bool operator==(const HistoryQuery&, const HistoryQuery&) = default;
 };
 
@@ -219,8 +223,8 @@ struct HistoryPage {
   std::int64_t next_revision = 0;  ///< where to resume; above the current revision once all events were read
   std::int64_t next_sub = 0;       ///< > 0 if the page ends partway through the large revision next_revision
   bool pending = false;            ///< records are being fetched; retry after the callback
-  /// So many keys of the range have changed that all records are read, instead of those that the index lists.
-  bool is_wide = false;
+  /// What the index says about the following pages, or a search that they continue. May be null.
+  std::shared_ptr<RangeChanges> changes{};
 };
 
 class IncrementalScan;

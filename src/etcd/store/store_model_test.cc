@@ -276,8 +276,16 @@ class Trial {
     for (World* world : {&rich_, &poor_}) {
       std::vector<test::SeenEvent> got;
       Revision next{from, 0};
+      std::shared_ptr<RangeChanges> changes;
       world->until_done([&](Callback<> ready) {
-        const HistoryPage page = world->store->history({.from = next, .key = key, .end = end, .max_events = 3}, ready);
+        const HistoryPage page = world->store->history({.from = next,
+                                                        .key = key,
+                                                        .end = end,
+                                                        .max_events = 3,
+                                                        .changes = changes,
+                                                        .max_listed = world == &rich_ ? 7U : 2U},
+                                                       ready);
+        changes = page.changes;
         if (page.pending) {
           EXPECT_TRUE(page.events.empty());
           next = {page.next_revision, page.next_sub};

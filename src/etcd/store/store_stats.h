@@ -21,6 +21,7 @@ struct StoreStats {
   std::uint64_t txns = 0;  ///< transactions with at least two operations
   std::uint64_t put_bytes = 0;
   std::uint64_t compacted_records = 0;
+  std::uint64_t history_records = 0;      ///< records read for watchers that catch up, whether they are events or not
   std::int64_t saved_index_revision = 0;  ///< 0 if the store has no saved index
   std::uint64_t start_read_bytes = 0;     ///< size of the revision records read at startup
   std::uint64_t slow_commands = 0;        ///< commands that took longer than StoreOptions::slow_command

@@ -129,51 +129,41 @@ KeyIndex::Cursor KeyIndex::lower_bound(ByteView key) const {
   return {leaf, leaf->lower_bound(key)};
 }
 
-struct KeyIndex::ChangeSearch {
+/// Looks for the first leaf whose `bound` is at least `revision`.
+struct KeyIndex::LeafSearch {
+  std::int64_t Node::* bound = nullptr;
   std::int64_t revision = 0;
-  KeyRange range;
-  std::size_t keys_left = 0;
-  std::vector<const KeyEntry*> found{};
 
-  /// Returns false if it has used up `keys_left`.
-  bool search(const Node& node, unsigned height) {
-    if (node.newest < revision) {
-      return true;
+  /// Searches from the leaf of `key` on. Returns null if there is none.
+  [[nodiscard]] Leaf* find(Node& node, unsigned height, ByteView key) const {
+    if (node.*bound < revision) {
+      return nullptr;
     }
-    return height == 0 ? search_leaf(static_cast<const Leaf&>(node))
-                       : search_inner(static_cast<const Inner&>(node), height);
+    if (height == 0) {
+      return static_cast<Leaf*>(&node);
+    }
+    const auto& inner = static_cast<const Inner&>(node);
+    for (unsigned i = inner.child_of(key); i < inner.size; ++i) {
+      if (Leaf* const leaf = find(*inner.children[i], height - 1, key)) {
+        return leaf;
+      }
+    }
+    return nullptr;
   }
 
-  bool search_inner(const Inner& inner, unsigned height) {
-    const unsigned first = inner.child_of(range.from);
-    for (unsigned i = first; i < inner.size && (i == first || range.contains(inner.separators[i])); ++i) {
-      if (!search(*inner.children[i], height - 1)) {
-        return false;
-      }
+  void skip(const KeyIndex& index, Cursor& at) const {
+    if (at.valid() && at.leaf_->*bound < revision) {
+      at = Cursor(find(*index.root_, index.height_, at.entry().key()), 0);
     }
-    return true;
-  }
-
-  bool search_leaf(const Leaf& leaf) {
-    for (unsigned i = leaf.lower_bound(range.from); i < leaf.size && range.contains(leaf.entries[i]->key()); ++i) {
-      if (keys_left-- == 0) {
-        return false;
-      }
-      if (leaf.entries[i]->latest().main >= revision) {
-        found.push_back(leaf.entries[i]);
-      }
-    }
-    return true;
   }
 };
 
-std::optional<std::vector<const KeyEntry*>> KeyIndex::changed_since(std::int64_t revision, const KeyRange& range,
-                                                                    std::size_t max_keys) const {
-  ChangeSearch changes{.revision = revision, .range = range, .keys_left = max_keys};
-  if (root_ != nullptr && !changes.search(*root_, height_)) {
-    return std::nullopt;
-  }
-  return std::move(changes.found);
+void KeyIndex::skip_unchanged(Cursor& at, std::int64_t revision) const {
+  LeafSearch{&Node::newest, revision}.skip(*this, at);
+}
+
+void KeyIndex::skip_unreplaced(Cursor& at, std::int64_t revision) const {
+  LeafSearch{&Node::replaced, revision}.skip(*this, at);
 }
 
 std::uint64_t KeyIndex::rank(ByteView key) const {
@@ -241,6 +231,8 @@ std::uint64_t KeyIndex::check_node(const Node& node, ByteView low, const std::st
       QUORATE_ASSERT(key >= low && (high == nullptr || key < ByteView(*high)), "a leaf holds its parent's interval", i);
       QUORATE_ASSERT(leaf.words[i] == word_of(key, leaf.skip), "words are the keys'", i, leaf.skip);
       QUORATE_ASSERT(leaf.entries[i]->latest().main <= leaf.newest, "a leaf knows its newest version", i);
+      QUORATE_ASSERT(leaf.entries[i]->version_count() < 2 || leaf.entries[i]->latest().main <= leaf.replaced,
+                     "a leaf knows when a key was replaced", i);
     }
     return leaf.live_count();
   }
@@ -250,7 +242,8 @@ std::uint64_t KeyIndex::check_node(const Node& node, ByteView low, const std::st
     const std::string* to = i + 1 < inner.size ? &inner.separators[i + 1] : high;
     const std::uint64_t live = check_node(*inner.children[i], from, to, depth + 1);
     QUORATE_ASSERT(live == inner.live[i], "inner nodes count their children", live, inner.live[i], depth);
-    QUORATE_ASSERT(inner.children[i]->newest <= inner.newest, "an inner node knows its newest version", i, depth);
+    QUORATE_ASSERT(inner.children[i]->newest <= inner.newest && inner.children[i]->replaced <= inner.replaced,
+                   "an inner node knows the revisions of its children", i, depth);
   }
   return inner.live_sum();
 }

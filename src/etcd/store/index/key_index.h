@@ -6,15 +6,14 @@
 //   2. A leaf has one bit for each key that is live at the current revision. Inner nodes have the sums.
 //   3. Iteration is in byte order and deterministic.
 //   4. Entries do not move. A cursor is valid until the next insert() or remove().
-//   5. No key below a node has a version that is newer than the node's `newest`.
+//   5. No key below a node has a version that is newer than the node's `newest`. None was overwritten or deleted
+//      after its `replaced`.
 // For each of its keys, a node also stores the eight bytes that follow the node's common key prefix. So a search
 // dereferences an entry only if those eight bytes match the search key. Owned by the store, on the loop.
 
 #include <array>
 #include <cstdint>
-#include <optional>
 #include <string>
-#include <vector>
 
 #include "base/bytes.h"
 #include "etcd/store/index/key_entry.h"
@@ -68,10 +67,10 @@ class KeyIndex {
   void skip_dead(Cursor& at) const;
   /// The live key with exactly `rank` live keys before it. The cursor is invalid if there is none.
   [[nodiscard]] Cursor select_live(std::uint64_t rank) const;
-  /// The keys of `range` with a version at or after `revision`, in order. Returns nothing if that needs a look at more
-  /// than `max_keys` keys.
-  [[nodiscard]] std::optional<std::vector<const KeyEntry*>> changed_since(std::int64_t revision, const KeyRange& range,
-                                                                          std::size_t max_keys) const;
+  /// Moves `at` past the leaves in which no key has a version at or after `revision`. O(log n).
+  void skip_unchanged(Cursor& at, std::int64_t revision) const;
+  /// Moves `at` past the leaves in which no key was overwritten or deleted at or after `revision`. O(log n).
+  void skip_unreplaced(Cursor& at, std::int64_t revision) const;
   /// The number of live keys < `key`.
   [[nodiscard]] std::uint64_t rank(ByteView key) const;
   [[nodiscard]] std::uint64_t live_count() const { return live_count_; }
@@ -93,12 +92,12 @@ class KeyIndex {
     std::array<Step, kMaxHeight> steps;
   };
 
-  struct ChangeSearch;
+  struct LeafSearch;
 
   static void fetch_words(const Node* node);
   [[nodiscard]] Leaf* descend(ByteView key) const;
   [[nodiscard]] Leaf* descend(ByteView key, Path& path) const;
-  void note_change(Leaf& leaf, const Path& path, std::int64_t revision) const;
+  void note_change(Leaf& leaf, const Path& path, std::int64_t revision, bool replaces) const;
   void split_leaf(Leaf& leaf, unsigned position, ByteView key, const Path& path);
   void insert_child(const Path& path, unsigned level, Node* right, std::string separator, std::uint64_t right_live);
   void shrink_leaf(Leaf& leaf, const Path& path);

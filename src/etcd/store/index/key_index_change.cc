@@ -25,11 +25,14 @@ std::uint64_t KeyIndex::memory_bytes() const {
   return entry_bytes_ + leaves_ * (kLeafBytes + entry_bytes_ / size_ - sizeof(KeyEntry));
 }
 
-void KeyIndex::note_change(Leaf& leaf, const Path& path, std::int64_t revision) const {
-  leaf.newest = std::max(leaf.newest, revision);
+void KeyIndex::note_change(Leaf& leaf, const Path& path, std::int64_t revision, bool replaces) const {
+  const auto note = [&](Node& node) {
+    node.newest = std::max(node.newest, revision);
+    node.replaced = std::max(node.replaced, replaces ? revision : 0);
+  };
+  note(leaf);
   for (unsigned level = 0; level < height_; ++level) {
-    Inner& inner = *path.steps[level].node;
-    inner.newest = std::max(inner.newest, revision);
+    note(*path.steps[level].node);
   }
 }
 
@@ -52,7 +55,8 @@ KeyEntry& KeyIndex::insert_live(ByteView key, std::int64_t revision) {
     leaf = descend(key, path);
     at = leaf->lower_bound(key);
   }
-  if (!leaf->has(at, key)) {
+  const bool is_new = !leaf->has(at, key);
+  if (is_new) {
     if (leaf->size == kCapacity) {
       split_leaf(*leaf, at, key, path);
       return insert_live(key, revision);
@@ -61,7 +65,7 @@ KeyEntry& KeyIndex::insert_live(ByteView key, std::int64_t revision) {
     ++size_;
     entry_bytes_ += allocated_bytes(sizeof(KeyEntry) + key.size());
   }
-  note_change(*leaf, path, revision);
+  note_change(*leaf, path, revision, /*replaces=*/!is_new);
   const std::uint64_t bit = std::uint64_t{1} << at;
   if ((leaf->live & bit) == 0) {
     leaf->live |= bit;
@@ -78,7 +82,7 @@ void KeyIndex::set_live(ByteView key, bool live, std::int64_t revision) {
   Leaf* leaf = descend(key, path);
   const unsigned at = leaf->lower_bound(key);
   QUORATE_ASSERT(leaf->has(at, key), "the key is in the index", key);
-  note_change(*leaf, path, revision);
+  note_change(*leaf, path, revision, /*replaces=*/true);
   const std::uint64_t bit = std::uint64_t{1} << at;
   if (((leaf->live & bit) != 0) == live) {
     return;
@@ -100,7 +104,9 @@ void KeyIndex::split_leaf(Leaf& leaf, unsigned position, ByteView key, const Pat
   const unsigned middle = append ? kCapacity : kCapacity / 2;
   std::copy(leaf.entries.begin() + middle, leaf.entries.end(), right->entries.begin());
   right->size = kCapacity - middle;
-  right->newest = append ? 0 : leaf.newest;
+  if (!append) {
+    right->inherit(leaf);
+  }
   right->live = leaf.live & ~bits_below(middle);
   right->live = append ? 0 : right->live >> middle;
   leaf.live &= bits_below(middle);
@@ -190,7 +196,7 @@ void KeyIndex::shrink_leaf(Leaf& leaf, const Path& path) {
     std::copy_n(right->entries.begin(), right->size, left->entries.begin() + left->size);
     left->live |= right->live << left->size;
     left->size += right->size;
-    left->newest = std::max(left->newest, right->newest);
+    left->inherit(*right);
     left->rebuild();
     parent->live[right_child - 1] += parent->live[right_child];
   }

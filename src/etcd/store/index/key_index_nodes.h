@@ -65,10 +65,17 @@ constexpr std::uint64_t bits_below(unsigned position) {
 }
 
 struct KeyIndex::Node {
-  unsigned size = 0;        ///< keys of a leaf, children of an inner node
-  std::size_t skip = 0;     ///< length of a prefix that all keys (or separators) of the node share
-  std::int64_t newest = 0;  ///< an upper bound of the main revisions below this node
+  unsigned size = 0;          ///< keys of a leaf, children of an inner node
+  std::size_t skip = 0;       ///< length of a prefix that all keys (or separators) of the node share
+  std::int64_t newest = 0;    ///< an upper bound of the main revisions below this node
+  std::int64_t replaced = 0;  ///< the same for the revisions that overwrote or deleted a key
   std::array<std::uint64_t, kCapacity> words;
+
+  /// Call it when this node gets keys of `other`.
+  void inherit(const Node& other) {
+    newest = std::max(newest, other.newest);
+    replaced = std::max(replaced, other.replaced);
+  }
 };
 
 struct KeyIndex::Leaf : Node {
@@ -165,7 +172,7 @@ struct KeyIndex::Inner : Node {
     open_gap(live, size, at);
     open_gap(separators, size, at);
     children[at] = child;
-    newest = std::max(newest, child->newest);
+    inherit(*child);
     live[at] = child_live;
     separators[at] = std::move(separator);
     ++size;
@@ -187,7 +194,7 @@ struct KeyIndex::Inner : Node {
       ++size;
     }
     other.size = from;
-    newest = std::max(newest, other.newest);
+    inherit(other);
     rebuild();
     other.rebuild();
   }

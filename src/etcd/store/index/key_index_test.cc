@@ -6,6 +6,8 @@
 
 #include <gtest/gtest.h>
 
+#include "etcd/store/index/range_changes.h"
+
 namespace quorate::etcd::store {
 namespace {
 
@@ -103,7 +105,7 @@ INSTANTIATE_TEST_SUITE_P(styles, KeyIndexModel, ::testing::Range(0, 4));
 TEST(KeyIndex, finds_the_changed_keys_after_splits_and_merges) {
   std::mt19937_64 random(1);
   KeyIndex index;
-  std::map<std::string, std::int64_t> changed_at;
+  std::map<std::string, std::vector<std::int64_t>> changed_at;
   for (std::int64_t revision = 1; revision <= 60'000; ++revision) {
     const std::string key = random_key(random, 1);
     if (revision / 20'000 == 1 && changed_at.size() > 100) {
@@ -113,7 +115,7 @@ TEST(KeyIndex, finds_the_changed_keys_after_splits_and_merges) {
       changed_at.erase(victim);
     } else {
       index.insert_live(key, revision).put({.main = revision}, 1, 1);
-      changed_at[key] = revision;
+      changed_at[key].push_back(revision);
     }
     if (revision % 500 != 0) {
       continue;
@@ -122,13 +124,23 @@ TEST(KeyIndex, finds_the_changed_keys_after_splits_and_merges) {
     const std::string end = random_key(random, 1);
     const KeyRange range = key_range(key, end);
     const auto since = 1 + static_cast<std::int64_t>(random() % static_cast<std::uint64_t>(revision));
-    std::vector<const KeyEntry*> expected;
-    for (const auto& [name, at] : changed_at) {
-      if (at >= since && range.contains(name)) {
-        expected.push_back(index.find(name));
+    std::vector<std::int64_t> expected;
+    for (const auto& [name, revisions] : changed_at) {
+      if (range.contains(name)) {
+        expected.insert(expected.end(), std::ranges::lower_bound(revisions, since), revisions.end());
       }
     }
-    ASSERT_EQ(index.changed_since(since, range, SIZE_MAX), expected);
+    std::ranges::sort(expected);
+    expected.resize(std::min<std::size_t>(expected.size(), 300));
+    RangeChanges changes({since, 0}, revision, 300);
+    while (!changes.is_complete()) {
+      changes.search(index, range, 50);
+    }
+    std::vector<std::int64_t> found;
+    for (const RangeChanges::Change& change : changes.from({since, 0})) {
+      found.push_back(change.main);
+    }
+    ASSERT_EQ(found, expected);
   }
 }
 

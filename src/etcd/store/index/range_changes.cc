@@ -4,34 +4,49 @@
 
 namespace quorate::etcd::store {
 
-std::optional<RangeChanges> RangeChanges::find(const KeyIndex& index, const KeyRange& range, Revision from,
-                                               std::size_t max_keys) {
-  const std::optional<std::vector<const KeyEntry*>> entries = index.changed_since(from.main, range, max_keys);
-  if (!entries) {
-    return std::nullopt;
+void RangeChanges::search(const KeyIndex& index, const KeyRange& range, std::int64_t visits) {
+  if (is_complete_) {
+    return;
   }
-  RangeChanges changes;
-  changes.heap_.reserve(entries->size());
-  for (const KeyEntry* entry : *entries) {
-    if (const std::optional<Version> version = entry->first_from(from)) {
-      changes.heap_.push_back({*version, entry});
+  visits_left_ += visits;
+  KeyIndex::Cursor at = index.lower_bound(next_key_ ? ByteView(*next_key_) : range.from);
+  for (; at.valid() && range.contains(at.entry().key()); index.skip_unchanged(at, from_.main)) {
+    if (visits_left_ <= 0) {
+      next_key_ = at.entry().key();
+      return;
     }
+    visit(at.entry());
+    at.next();
   }
-  std::ranges::make_heap(changes.heap_, is_later);
-  return changes;
+  drop_latest();
+  std::ranges::sort(changes_, {}, &Change::revision);
+  is_complete_ = true;
 }
 
-std::optional<Version> RangeChanges::first_from(Revision at) {
-  while (!heap_.empty() && heap_.front().version.revision() < at) {
-    std::ranges::pop_heap(heap_, is_later);
-    if (const std::optional<Version> version = heap_.back().entry->first_from(at)) {
-      heap_.back().version = *version;
-      std::ranges::push_heap(heap_, is_later);
-    } else {
-      heap_.pop_back();
+void RangeChanges::visit(const KeyEntry& entry) {
+  --visits_left_;
+  std::optional<Version> version = entry.first_from(from_);
+  for (; version && version->revision() < end_; version = entry.first_from({version->main, version->sub + 1})) {
+    --visits_left_;
+    changes_.push_back({version->main, version->sub, version->size_bytes});
+    if (changes_.size() == 2 * max_changes_) {
+      drop_latest();
     }
   }
-  return heap_.empty() ? std::nullopt : std::optional(heap_.front().version);
+}
+
+/// Keeps the first `max_changes_` changes.
+void RangeChanges::drop_latest() {
+  if (changes_.size() > max_changes_) {
+    const auto first_dropped = changes_.begin() + static_cast<std::ptrdiff_t>(max_changes_);
+    std::ranges::nth_element(changes_, first_dropped, {}, &Change::revision);
+    end_ = first_dropped->revision();
+    changes_.resize(max_changes_);
+  }
+}
+
+std::span<const RangeChanges::Change> RangeChanges::from(Revision at) const {
+  return {std::ranges::lower_bound(changes_, at, {}, &Change::revision), changes_.end()};
 }
 
 }  // namespace quorate::etcd::store

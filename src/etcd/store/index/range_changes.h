@@ -1,12 +1,15 @@
 #pragma once
-// The changes of a range of keys in the order of their revisions, as the index knows them. With them a watcher reads
-// only its own records, however long the history is.
+// The next changes of a range of keys in the order of their revisions, as the index knows them. With them a watcher
+// reads only its own records, however long the history is.
 //
-// Valid until the index changes.
+// The search runs in steps, between which the index may change. Its result is right for all revisions after the
+// compacted one, so a watcher keeps it from page to page.
 
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
+#include <string>
 #include <vector>
 
 #include "etcd/store/index/key_index.h"
@@ -15,24 +18,41 @@ namespace quorate::etcd::store {
 
 class RangeChanges {
  public:
-  /// The changes from `from` on. Returns nothing if that needs a look at more than `max_keys` keys. Keys are skipped
-  /// if no key of their leaf has changed.
-  [[nodiscard]] static std::optional<RangeChanges> find(const KeyIndex& index, const KeyRange& range, Revision from,
-                                                        std::size_t max_keys);
+  struct Change {
+    std::int64_t main = 0;
+    std::uint32_t sub = 0;
+    std::uint32_t size_bytes = 0;  ///< of the record
 
-  /// The first change at or after `at`, if there is one. `at` must not decrease between calls.
-  [[nodiscard]] std::optional<Version> first_from(Revision at);
-
- private:
-  /// A key, and the first of its versions that has not been passed.
-  struct Next {
-    Version version;
-    const KeyEntry* entry = nullptr;
+    [[nodiscard]] Revision revision() const { return {main, sub}; }
   };
 
-  static bool is_later(const Next& a, const Next& b) { return a.version.revision() > b.version.revision(); }
+  /// Prepares a search for the first `max_changes` changes from `from` up to the main revision `last`.
+  RangeChanges(Revision from, std::int64_t last, std::size_t max_changes)
+      : from_(from), end_{last + 1, 0}, max_changes_(max_changes) {}
 
-  std::vector<Next> heap_;  ///< the earliest version is in front
+  /// Continues the search, which must always get the same `range`. It visits about `visits` keys and versions. Keys are
+  /// skipped if no key of their leaf has changed.
+  void search(const KeyIndex& index, const KeyRange& range, std::int64_t visits);
+  [[nodiscard]] bool is_complete() const { return is_complete_; }
+
+  /// True if the result says, or may yet say, what follows `at`.
+  [[nodiscard]] bool covers(Revision at) const { return from_ <= at && at < end_; }
+  /// The listed changes at or after `at`. The search must be complete.
+  [[nodiscard]] std::span<const Change> from(Revision at) const;
+  /// The first revision after those that the list covers.
+  [[nodiscard]] Revision end() const { return end_; }
+
+ private:
+  void visit(const KeyEntry& entry);
+  void drop_latest();
+
+  const Revision from_;
+  Revision end_;
+  const std::size_t max_changes_;
+  std::vector<Change> changes_;  ///< during the search: in no order, and up to twice `max_changes_`
+  std::optional<std::string> next_key_;
+  std::int64_t visits_left_ = 0;  ///< negative after a key with many versions
+  bool is_complete_ = false;
 };
 
 }  // namespace quorate::etcd::store

@@ -24,6 +24,7 @@ void Compactor::restart() {
   is_active_ = mvcc_.compact_revision() > 0;
   command_index_ = LogIndex();
   obsolete_.reset();
+  replaced_from_ = 1;
   last_ = LastCompaction{};
 }
 
@@ -104,6 +105,9 @@ std::size_t Compactor::scan(std::size_t max_records) {
   const auto pass_over_key = [&] {
     obsolete_->keep(at.entry().version_at(0).main);  // all other versions are after the pass's revision
     at.next();
+    if (skips_keys_) {
+      mvcc_.index().skip_unreplaced(at, replaced_from_);
+    }
   };
   while (at.valid() && keys_left > 0 && records_left > 0) {
     --keys_left;
@@ -128,12 +132,25 @@ std::size_t Compactor::scan(std::size_t max_records) {
   return records_left;
 }
 
+void Compactor::begin_pass(std::int64_t max_revision) {
+  // Only a pass that has seen all keys may erase ranges of records. That pays if many records are obsolete.
+  constexpr std::uint64_t kKeysPerErasure = 128;
+  const KeyIndex& index = mvcc_.index();
+  const std::uint64_t max_obsolete = mvcc_.history_bytes() / sizeof(Version) + 2 * (index.size() - index.live_count());
+  skips_keys_ = max_obsolete < index.size() / kKeysPerErasure;
+  ErasureOptions erasure = options_.erasure;
+  if (skips_keys_) {
+    erasure.min_range_records = SIZE_MAX;
+  }
+  pass_revision_ = std::min(mvcc_.compact_revision(), max_revision);
+  pass_key_.clear();
+  obsolete_.emplace(erasure, pass_revision_);
+  mvcc_.remove_unindexed(pass_revision_, command_index_);
+}
+
 void Compactor::step(std::size_t max_records, std::int64_t max_revision) {
   if (!is_in_pass()) {
-    pass_revision_ = std::min(mvcc_.compact_revision(), max_revision);
-    pass_key_.clear();
-    obsolete_.emplace(options_.erasure, pass_revision_);
-    mvcc_.remove_unindexed(pass_revision_, command_index_);
+    begin_pass(max_revision);
   }
   const auto must_erase = [this] { return obsolete_->is_scanned() || obsolete_->is_full(); };
   std::size_t records_left = must_erase() ? max_records : scan(max_records);
@@ -142,6 +159,7 @@ void Compactor::step(std::size_t max_records, std::int64_t max_revision) {
   }
   if (obsolete_->is_scanned() && obsolete_->empty()) {
     obsolete_.reset();
+    replaced_from_ = std::max(replaced_from_, pass_revision_);
     // If another Compact was applied during the pass, start again from the first key.
     is_active_ = pass_revision_ < mvcc_.compact_revision();
   }

@@ -47,6 +47,7 @@ class Compactor {
   }
 
  private:
+  void begin_pass(std::int64_t max_revision);
   [[nodiscard]] std::size_t removable_of(const KeyEntry& entry) const;
   [[nodiscard]] bool is_tombstone_of_pass(const Version& version) const;
   [[nodiscard]] bool erases_at_once(const KeyEntry& entry, std::size_t removable) const;
@@ -59,6 +60,9 @@ class Compactor {
   bool is_active_ = false;
   LogIndex command_index_;  ///< log index of the last Compact command
   std::int64_t pass_revision_ = -1;
+  /// No key has obsolete versions unless it was overwritten or deleted at or after this revision.
+  std::int64_t replaced_from_ = 1;
+  bool skips_keys_ = false;                  ///< the pass visits only the leaves with such keys
   std::string pass_key_;                     ///< the key at which the pass resumes
   std::optional<ObsoleteRecords> obsolete_;  ///< set during a pass
   LastCompaction last_;

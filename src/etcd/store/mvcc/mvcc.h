@@ -63,6 +63,8 @@ class Mvcc {
   [[nodiscard]] std::uint64_t size_bytes() const { return size_.bytes; }
   /// size(), and the removed versions whose records the engine may still have.
   [[nodiscard]] RecordsSize max_stored_size() const { return RecordsSize(size_) += removed_; }
+  /// The memory of the keys' lists of older versions.
+  [[nodiscard]] std::uint64_t history_bytes() const { return history_bytes_; }
   [[nodiscard]] std::uint64_t memory_bytes() const {
     return index_.memory_bytes() + history_bytes_ + leases_.memory_bytes();
   }

@@ -1,5 +1,7 @@
 #include <algorithm>
+#include <memory>
 #include <optional>
+#include <span>
 #include <utility>
 
 #include "base/assert.h"
@@ -15,10 +17,13 @@ constexpr std::int64_t kRecordsOfPart = 256;
 constexpr std::size_t kReadAheadBytes = 256U << 10;  ///< small, because several watchers may wait at once
 constexpr std::size_t kPrefetchBytes = 1U << 20;
 
-/// A page may search this many keys of the index for each revision that it would otherwise read, within bounds.
-constexpr std::int64_t kKeysPerRevision = 4;
-constexpr std::int64_t kMinSearchedKeys = 256;
-constexpr std::int64_t kMaxSearchedKeys = 32'768;
+/// A new search of the index may visit this many keys for each revision that it could save, within bounds.
+constexpr std::int64_t kVisitsPerRevision = 4;
+constexpr std::int64_t kMinFirstVisits = 256;
+constexpr std::int64_t kMaxFirstVisits = 32'768;
+/// Until the search is complete, all records are read. It continues with each record of another key, for about as long
+/// as reading that took. So a watcher of nearly all changes hardly searches, and one of few changes hardly reads.
+constexpr std::int64_t kVisitsPerSkippedRecord = 16;
 /// If at least one in so many revisions is an event, one scan of the engine is cheaper than reading each event.
 constexpr std::int64_t kDenseRevisions = 8;
 
@@ -31,44 +36,62 @@ struct HistoryWalk {
   const std::int64_t last;  ///< the last main revision that may be read
   std::vector<Event>& events;
   const KeyRange range = key_range(query.key, query.end);
-  std::optional<RangeChanges> changes{};  ///< if known, no other record is read
+  std::shared_ptr<RangeChanges> changes = query.changes;
   std::int64_t records = 0;
   std::size_t bytes = 0;
   std::size_t last_record_bytes = 0;
 
   [[nodiscard]] bool is_full() const { return records >= kRecordsAPage || bytes >= query.max_bytes; }
 
-  /// Returns false if the index does not list the changes from `from` on at a reasonable cost.
-  bool find_changes(Revision from, std::int64_t max_keys) {
-    changes = RangeChanges::find(mvcc.index(), range, from, static_cast<std::size_t>(max_keys));
-    return changes.has_value();
+  /// True if no other record from `at` on must be read than those of `changes`, as far as they reach.
+  [[nodiscard]] bool is_listed(Revision at) const {
+    // The index may lack the tombstones of the compacted revision.
+    return changes != nullptr && changes->is_complete() && changes->covers(at) && at.main > compacted;
   }
 
   /// The first record at or after `at` that may be an event, or else the revision after the last one.
-  [[nodiscard]] Revision next_wanted(Revision at) {
-    // The index may lack the tombstones of the compacted revision.
-    if (!changes || at.main <= compacted || at.main > last) {
+  [[nodiscard]] Revision next_wanted(Revision at) const {
+    if (!is_listed(at) || at.main > last) {
       return at;
     }
-    const std::optional<Version> change = changes->first_from(at);
-    return change && change->main <= last ? change->revision() : Revision{last + 1, 0};
+    const std::span<const RangeChanges::Change> next = changes->from(at);
+    return std::min(next.empty() ? changes->end() : next.front().revision(), Revision{last + 1, 0});
   }
+
+  /// Like next_wanted(), but at the start of a revision unless that is the one of `at`.
+  [[nodiscard]] Revision skip_revisions(Revision at) const {
+    const Revision wanted = next_wanted(at);
+    return wanted.main > at.main ? Revision{wanted.main, 0} : at;
+  }
+
+  /// Begins a search unless the last one still applies. Returns where the page begins.
+  [[nodiscard]] Revision begin(Revision from) {
+    from = skip_revisions(from);
+    if (from.main <= last && (changes == nullptr || !changes->covers(from))) {
+      changes = std::make_shared<RangeChanges>(from, last, query.max_listed);
+      changes->search(mvcc.index(), range,
+                      std::clamp(kVisitsPerRevision * (last - from.main), kMinFirstVisits, kMaxFirstVisits));
+    }
+    return skip_revisions(from);
+  }
+
+  /// True if the page should end before `at`, so that the next one searches again.
+  [[nodiscard]] bool is_after_list(Revision at) const { return changes->is_complete() && !changes->covers(at); }
 
   /// Requests the events after the missing record `at`, as far as they fit into a page. Returns false if a scan of the
   /// following records is better.
   bool fetch_changes(Revision at) {
-    if (!changes || at.main <= compacted) {
+    if (!is_listed(at)) {
       return false;
     }
     std::vector<Revision> wanted;
     std::size_t wanted_bytes = 0;
-    for (Revision next = at; wanted.size() < query.max_events && wanted_bytes < kReadAheadBytes;) {
-      const std::optional<Version> change = changes->first_from({next.main, next.sub + 1});
-      if (!change || change->main > last) {
+    for (const RangeChanges::Change& change : changes->from({at.main, at.sub + 1})) {
+      if (change.main > last || wanted.size() >= query.max_events || wanted_bytes >= kReadAheadBytes) {
         break;
       }
-      wanted.push_back(next = change->revision());
-      wanted_bytes += change->size_bytes;
+      wanted.push_back(change.revision());
+      wanted_bytes += change.size_bytes;
     }
     if (!wanted.empty() && wanted.back().main - at.main < kDenseRevisions * (std::ssize(wanted) - kDenseRevisions)) {
       return false;
@@ -82,8 +105,6 @@ struct HistoryWalk {
 
   /// Reads on from `at`, and advances its sub-revision. Returns true at the end of the revision.
   bool read_revision(Revision& at) {
-    // Without this search, each of many narrow watchers would read all records of a large deletion.
-    bool may_search = !changes && query.from.main == query.last;
     for (Revision wanted = next_wanted(at); wanted.main == at.main; wanted = next_wanted({at.main, at.sub + 1})) {
       at = wanted;
       if (is_full()) {
@@ -112,8 +133,8 @@ struct HistoryWalk {
       }
       if (is_event) {
         add_event(view, at, record);
-      } else if (std::exchange(may_search, false)) {
-        find_changes(at, kRecordsAPage);
+      } else {
+        changes->search(mvcc.index(), range, kVisitsPerSkippedRecord);
       }
       if (view.last) {
         return true;
@@ -160,11 +181,7 @@ HistoryPage Reads::history(const HistoryQuery& query, Callback<> ready) {
   const std::int64_t last = std::min(mvcc_.revision(), query.last);
   HistoryPage page;
   HistoryWalk walk{mvcc_, reader(), query, compacted, last, page.events};
-  const std::int64_t max_keys = std::clamp(kKeysPerRevision * (last - first.main), kMinSearchedKeys, kMaxSearchedKeys);
-  page.is_wide = query.is_wide || !walk.find_changes(first, max_keys);
-  if (const Revision wanted = walk.next_wanted(first); wanted.main > first.main) {
-    first = {wanted.main, 0};
-  }
+  first = walk.begin(first);
   Revision at = first;
   Revision next = first;
   std::size_t event_count = 0;  // before `next`
@@ -174,10 +191,12 @@ HistoryPage Reads::history(const HistoryQuery& query, Callback<> ready) {
     reader().release_used();
   };
   reader().begin();
-  while (at.main <= last && page.events.size() < query.max_events && walk.read_revision(at)) {
-    at = {walk.next_wanted({at.main + 1, 0}).main, 0};
+  while (at.main <= last && page.events.size() < query.max_events && !walk.is_after_list(at) &&
+         walk.read_revision(at)) {
+    at = walk.skip_revisions({at.main + 1, 0});
     advance();
   }
+  stats_.history_records += static_cast<std::uint64_t>(walk.records);
   // An incomplete revision is left for the next page, unless it needs several pages anyway.
   const bool has_begun_first = at.main == first.main && walk.records > 0;
   const bool needs_several_pages = walk.is_full() || walk.records >= kRecordsOfPart || first.sub > 0;
@@ -188,6 +207,7 @@ HistoryPage Reads::history(const HistoryQuery& query, Callback<> ready) {
   page.events.resize(event_count);
   page.next_revision = next.main;
   page.next_sub = next.sub;
+  page.changes = walk.changes != nullptr && walk.changes->covers(next) ? walk.changes : nullptr;
   // After a page with events, the caller requests the next one by itself.
   page.pending = !reader().complete() && page.events.empty() && !is_part;
   const bool scans = !reader().complete() && !walk.fetch_changes(at);
