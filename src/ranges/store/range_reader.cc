@@ -78,10 +78,12 @@ bool ascend_strictly(const std::vector<Buffer>& keys) {
 std::unique_ptr<env::RecordCursor> cursor_for(const Operation& operation, const RangeStateMachine& state_machine,
                                               WallTime now) {
   const Descriptor& range = state_machine.state().descriptor;
+  const auto start_of = [&](const Buffer& from) { return std::max<ByteView>(from.view(), range.start); };
+  const auto end_of = [&](const Buffer& to) -> ByteView {
+    return !to.empty() && (range.end.empty() || to.view() < range.end) ? to.view() : range.end;
+  };
   const auto interval = [&](const Buffer& from, const Buffer& to, const PairFilter& filter) {
-    return state_machine.records().scan(
-        std::max<ByteView>(from.view(), range.start),
-        !to.empty() && (range.end.empty() || to.view() < range.end) ? to.view() : range.end, filter);
+    return state_machine.records().scan(start_of(from), end_of(to), filter);
   };
   const auto of_get = [&](const Get& get) {
     if (ascend_strictly(get.keys)) {
@@ -93,7 +95,9 @@ std::unique_ptr<env::RecordCursor> cursor_for(const Operation& operation, const 
     return state_machine.records().select(keys, now);
   };
   const auto of_scan = [&](const Scan& scan) {
-    return interval(scan.from, scan.to, {now, scan.limit, scan.is_backward, scan.keys_only});
+    return state_machine.records().scan_present(
+        start_of(scan.from), end_of(scan.to), {now, scan.limit, scan.is_backward, scan.keys_only},
+        {.range_version = range.version, .time = static_cast<std::uint64_t>(now.unix_ms)});
   };
   const PairFilter all_live{.now = now, .fills_cache = false};
   return std::visit(Match{of_get, of_scan, [&](const Checksum& sum) { return interval(sum.from, sum.to, all_live); },

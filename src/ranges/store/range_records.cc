@@ -16,6 +16,7 @@ void RangeRecords::reset(const group::RecordSpace& space) {
   space_ = space.first();
   key_space_ = kind_of(range_of(space.group));
   last_changes_.clear();
+  gaps_.clear();
   erased_.clear();
   erased_ranges_ = {};
   unwritten_ = {};
@@ -38,6 +39,7 @@ void RangeRecords::put(ByteView key, const records::Value& value) {
                             ByteView(expiry.data(), static_cast<std::size_t>(end - expiry.data())), value.bytes};
   const Buffer both = Buffer::concat(parts);
   const std::size_t key_size = records::kPrefixBytes + key.size();
+  gaps_.on_put(both.view().substr(0, key_size));
   unwritten_.push_back({Op::Kind::put, both.slice(0, key_size), both.slice(key_size, both.size() - key_size)});
 }
 
@@ -174,8 +176,17 @@ std::unique_ptr<env::RecordCursor> RangeRecords::scan(ByteView from, ByteView to
 
 std::unique_ptr<env::RecordCursor> RangeRecords::scan(records::Kind kind, ByteView from, ByteView to,
                                                       const PairFilter& filter) const {
+  return open(records::interval_of(space_, kind, from, to), filter);
+}
+
+std::unique_ptr<env::RecordCursor> RangeRecords::scan_present(ByteView from, ByteView to, const PairFilter& filter,
+                                                              const ScanGaps::View& view) const {
+  return gaps_.scan(records::interval_of(space_, records::Kind::pair, from, to), filter.is_backward, view,
+                    [&](env::Selection::Interval rest) { return open(std::move(rest), filter); });
+}
+
+std::unique_ptr<env::RecordCursor> RangeRecords::open(env::Selection::Interval whole, const PairFilter& filter) const {
   update_index();
-  env::Selection::Interval whole = records::interval_of(space_, kind, from, to);
   std::vector<PairCursor::Change> changed;
   const auto copy_changes = [&](auto at, auto end) {
     // Copy only enough changes to reach the scan's limit. Count only pairs without a TTL, because the others may have

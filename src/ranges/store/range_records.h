@@ -19,6 +19,7 @@
 #include "env/record_store.h"
 #include "ranges/store/pair_cursor.h"
 #include "ranges/store/record_format.h"
+#include "ranges/store/scan_gaps.h"
 
 namespace quorate::ranges {
 
@@ -53,6 +54,9 @@ class RangeRecords {
   /// Like scan(), for one kind of a transactional range's records.
   [[nodiscard]] std::unique_ptr<env::RecordCursor> scan(records::Kind kind, ByteView from, ByteView to,
                                                         const PairFilter& filter) const;
+  /// Like scan() of the pairs or heads, for a client. It may omit keys at its start that are absent in `view`.
+  [[nodiscard]] std::unique_ptr<env::RecordCursor> scan_present(ByteView from, ByteView to, const PairFilter& filter,
+                                                                const ScanGaps::View& view) const;
   /// A point-in-time cursor over the pairs with these keys, which must be sorted.
   [[nodiscard]] std::unique_ptr<env::RecordCursor> select(std::span<const Buffer> keys, WallTime now) const;
 
@@ -64,6 +68,7 @@ class RangeRecords {
   }
   [[nodiscard]] records::Kind kind_for(ByteView key) const;
   void update_index() const;
+  [[nodiscard]] std::unique_ptr<env::RecordCursor> open(env::Selection::Interval whole, const PairFilter& filter) const;
   /// The last unwritten change of the record. If that was an erase_range(), returns some range erasure, not
   /// necessarily the one that covers the record. Null if the store is up to date for this record.
   [[nodiscard]] const Op* last_change(ByteView record_key) const;
@@ -84,6 +89,7 @@ class RangeRecords {
   mutable std::map<ByteView, std::uint64_t> last_changes_;
   mutable Fifo<std::uint64_t> erased_ranges_;
   mutable env::IntervalSet erased_;  ///< the union of `erased_ranges_`; points into the bytes of those changes
+  mutable ScanGaps gaps_;
 };
 
 }  // namespace quorate::ranges

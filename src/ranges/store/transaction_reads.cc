@@ -1,6 +1,7 @@
 #include "ranges/store/transaction_reads.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 #include <variant>
@@ -37,13 +38,19 @@ std::unique_ptr<env::RecordCursor> open_get(const mvcc::Get& get, const RangeRec
       get.snapshot, UINT64_MAX, false);
 }
 
+/// The timestamp from which every read passes over the key of this head, or nothing if some read may return it.
+std::optional<mvcc::Timestamp> absent_since(ByteView record) {
+  const std::optional<mvcc::Head> head = mvcc::decode_head(records::decode_value(record)->bytes);
+  return head && !head->lock && !head->exists() ? std::optional(head->replaced_ts) : std::nullopt;
+}
+
 std::unique_ptr<env::RecordCursor> open_scan(const mvcc::Scan& scan, const Descriptor& range,
                                              const RangeRecords& records) {
   const auto [from, to] = cut_to(range, scan.from, scan.to);
-  return open_versions(
-      {records.scan(records::Kind::pair, from, to, {.is_backward = scan.is_backward, .fills_cache = !scan.is_paged}),
-       records.scan(records::Kind::history, from, to, {.may_jump = true})},
-      scan.snapshot, scan.limit, scan.keys_only);
+  return open_versions({records.scan_present(from, to, {.is_backward = scan.is_backward, .fills_cache = !scan.is_paged},
+                                             {range.version, scan.snapshot.ts, absent_since}),
+                        records.scan(records::Kind::history, from, to, {.may_jump = true})},
+                       scan.snapshot, scan.limit, scan.keys_only);
 }
 
 std::unique_ptr<env::RecordCursor> open_lock_scan(const mvcc::ScanLocks& scan, const RangeState& state,
