@@ -65,7 +65,7 @@ std::string begin_of_line(const ConnectionReport& connection) {
 
 std::string stat(const ServerReport& server) {
   std::string text = version_line(server) + "Clients:\n";
-  for (const ConnectionReport& connection : server.connections) {
+  for (const ConnectionReport& connection : server.connections()) {
     text += begin_of_line(connection) + ")\n";
   }
   return text + "\n" + state_lines(server);
@@ -73,7 +73,7 @@ std::string stat(const ServerReport& server) {
 
 std::string cons(const ServerReport& server) {
   std::string text;
-  for (const ConnectionReport& connection : server.connections) {
+  for (const ConnectionReport& connection : server.connections()) {
     text += begin_of_line(connection);
     if (connection.session != 0) {
       const LastResponse& last = connection.last;
@@ -164,7 +164,7 @@ std::string list_by_session(const Listing& listing, std::string_view colon) {
 
 std::string dump(const ServerReport& server) {
   ExpirySets connections(server.now);
-  for (const ConnectionReport& connection : server.connections) {
+  for (const ConnectionReport& connection : server.connections()) {
     connections.add(in_ms(connection.remaining),
                     "ip: /" + connection.remote + " sessionId: " + in_hex(connection.session));
   }

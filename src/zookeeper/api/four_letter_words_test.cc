@@ -19,16 +19,15 @@ class FourLetterWordsTest : public ::testing::Test {
  protected:
   FourLetterWordsTest() {
     const Latencies latencies{.count = 4, .min_ms = 0, .max_ms = 71, .total_ms = 81};
-    server.connections = {
-        {.number = 1,
-         .remote = "127.0.0.1:51042",
-         .traffic = {.received = 8, .sent = 8, .latencies = latencies},
-         .session = kSession,
-         .timeout_ms = 10'000,
-         .established = {1798057699875},
-         .last = {.operation = 12, .xid = 7, .zxid = 3, .at = Instant(28926294ms), .latency = 4ms},
-         .remaining = 12'500ms},
-        {.number = 2, .remote = "127.0.0.1:51092", .traffic = {.received = 1}, .remaining = 12'500ms}};
+    connections = {{.number = 1,
+                    .remote = "127.0.0.1:51042",
+                    .traffic = {.received = 8, .sent = 8, .latencies = latencies},
+                    .session = kSession,
+                    .timeout_ms = 10'000,
+                    .established = {1798057699875},
+                    .last = {.operation = 12, .xid = 7, .zxid = 3, .at = Instant(28926294ms), .latency = 4ms},
+                    .remaining = 12'500ms},
+                   {.number = 2, .remote = "127.0.0.1:51092", .traffic = {.received = 1}, .remaining = 12'500ms}};
     service.session_reports = {{.id = kSession, .timeout_ms = 10'000, .remaining = 10'500ms},
                                {.id = kSession + 1, .timeout_ms = 4000, .remaining = 3000ms}};
     service.ephemerals = {{kSession, "/e2"}, {kSession, "/e1"}};
@@ -43,23 +42,38 @@ class FourLetterWordsTest : public ::testing::Test {
 
   testing::FakeService service;
   testing::FakeServerInfo info;
+  std::vector<ConnectionReport> connections;
+  int listings = 0;
   ServerReport server{.service = service,
                       .info = info,
                       .version = "3.9.5",
                       .tree = service.tree,
                       .traffic = {},
                       .connection_count = 2,
-                      .connections = {},
+                      .connections =
+                          [this] {
+                            ++listings;
+                            return connections;
+                          },
                       .now = {1798057700000},
                       .uptime = 12'558ms};
 };
+
+TEST_F(FourLetterWordsTest, OnlyWordsThatShowConnectionsVisitThem) {
+  for (const std::string_view word : {"srvr", "mntr", "isro", "conf"}) {
+    EXPECT_NE(word_response(word, server), "") << word;
+  }
+  EXPECT_EQ(listings, 0);
+  EXPECT_NE(word_response("stat", server), "");
+  EXPECT_EQ(listings, 1);
+}
 
 TEST_F(FourLetterWordsTest, ConsHasEverythingAboutConnectionsWithASession) {
   EXPECT_EQ(word_response("cons", server),
             " /127.0.0.1:51042[1](queued=0,recved=8,sent=8,sid=0x10001b932520000,lop=GETC,est=1798057699875,to=10000,"
             "lcxid=0x7,lzxid=0x3,lresp=28926294,llat=4,minlat=0,avglat=20.25,maxlat=71)\n"
             " /127.0.0.1:51092[1](queued=0,recved=1,sent=0)\n\n");
-  server.connections.front().last = {};
+  connections.front().last = {};
   EXPECT_NE(word_response("cons", server).find(",lop=NA,est=1798057699875,to=10000,lzxid=0xffffffffffffffff,lresp=0,"),
             std::string::npos);
 }

@@ -65,7 +65,16 @@ void FrontEnd::remove_connection(const std::string& address) {
   known->second.is_reported &= known->second.connections >= config_.max_connections_per_address;
 }
 
-ServerReport FrontEnd::report_numbers() const {
+ServerReport FrontEnd::report() const {
+  const auto list_connections = [this] {
+    std::vector<ConnectionReport> list;
+    list.reserve(connections_.size());
+    for (const Connection* connection : connections_) {
+      list.push_back(connection->report());
+    }
+    std::ranges::sort(list, {}, &ConnectionReport::number);
+    return list;
+  };
   return {.service = service_,
           .info = info_,
           .version = config_.version,
@@ -73,19 +82,10 @@ ServerReport FrontEnd::report_numbers() const {
           .traffic = traffic_,
           .refused_share = connection_throttle_.refused_share(),
           .connection_count = connections_.size(),
-          .connections = {},
+          .connections = list_connections,
           .now = clock_.wall(),
           .uptime = clock_.now() - began_,
           .trace_mask = trace_mask_};
-}
-
-ServerReport FrontEnd::report() const {
-  ServerReport report = report_numbers();
-  for (const Connection* connection : connections_) {
-    report.connections.push_back(connection->report());
-  }
-  std::ranges::sort(report.connections, {}, &ConnectionReport::number);
-  return report;
 }
 
 void FrontEnd::reset_connections() {

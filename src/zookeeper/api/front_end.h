@@ -87,8 +87,6 @@ class FrontEnd {
   [[nodiscard]] std::unique_ptr<rpc::Connection> accept(rpc::Output& output);
 
   [[nodiscard]] ServerReport report() const;
-  /// Like report(), but without the list of connections, which may be long.
-  [[nodiscard]] ServerReport report_numbers() const;
   void add_watches(service::UsageTables& watches) const;
   /// Up to `max` addresses, sorted, that had a connection refused and are still at their limit.
   [[nodiscard]] std::vector<std::string> refused_addresses(std::size_t max) const;

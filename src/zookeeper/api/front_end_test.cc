@@ -876,7 +876,7 @@ TEST_F(FrontEndTest, CountsHowConnectionsBeginAndEnd) {
   client = std::make_unique<FakeClient>(*front_end, clock);
   EXPECT_FALSE(client->connection->check_timeouts(clock.time + std::chrono::seconds(11)));
   client.reset();
-  const ServerTraffic traffic = front_end->report_numbers().traffic;
+  const ServerTraffic traffic = front_end->report().traffic;
   EXPECT_EQ(traffic.connect_requests, 2U);
   EXPECT_EQ(traffic.continued_sessions, 1U);
   EXPECT_EQ(traffic.dropped_connections, 1U);

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -48,7 +49,8 @@ struct ServerReport {
   ServerTraffic traffic;
   double refused_share = 0;  ///< the fraction of new connections that ConnectionThrottle refuses
   std::size_t connection_count = 0;
-  std::vector<ConnectionReport> connections;
+  /// Lists the connections in their order of arrival. It visits all of them, which most commands need not do.
+  std::function<std::vector<ConnectionReport>()> connections;
   WallTime now;
   Duration uptime{};
   std::int64_t trace_mask = 0;

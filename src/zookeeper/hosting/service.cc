@@ -367,7 +367,7 @@ void ZookeeperService::add_broken_connections(server::Metrics& metrics) const {
 void ZookeeperService::add_watches(service::UsageTables& watches) const { front_end_->protocol.add_watches(watches); }
 
 void ZookeeperService::add_load(std::vector<server::ServiceLoad>& services) const {
-  const ServerReport report = front_end_->protocol.report_numbers();
+  const ServerReport report = front_end_->protocol.report();
   server::ServiceLoad load{.name = name(),
                            .protocol = protocol_,
                            .requests = report.traffic.latencies.count,
@@ -380,7 +380,7 @@ void ZookeeperService::add_load(std::vector<server::ServiceLoad>& services) cons
 }
 
 void ZookeeperService::add_metrics(server::Metrics& metrics) const {
-  front_end_->metrics.add(metrics, metrics_of(front_end_->protocol.report_numbers()), context_.resources.loop->now());
+  front_end_->metrics.add(metrics, metrics_of(front_end_->protocol.report()), context_.resources.loop->now());
   const ZnodeStats tree = tree_->stats();
   const server::ClientListener& clients = front_end_->clients;
   metrics.gauge("quorate_service_connections", "Open connections to a hosted service.",

@@ -124,6 +124,7 @@ void ClientConnection::submit(std::int32_t xid, std::int32_t operation, Buffer b
   }
   QUORATE_ASSERT(session_ != 0, "requests come after on_connected()", number_);
   operations_.push_back({.xid = xid, .operation = operation, .kind = kind_of(operation), .body = std::move(body)});
+  node_.table.on_request_queued();
   ClientRequest& request = operations_.back();
   if (request.kind == Kind::write &&
       has_invalid_acl(static_cast<Operation>(operation), request.body.view(), tree::Caller(*identities_))) {
@@ -183,6 +184,7 @@ bool ClientConnection::has_space_for(const ClientRequest& write) {
 void ClientConnection::refuse(std::int32_t xid, ErrorCode error) {
   if (client_ != nullptr) {
     operations_.push_back({.xid = xid, .kind = Kind::local, .error = error});
+    node_.table.on_request_queued();
     run();
   }
 }
@@ -257,6 +259,7 @@ void ClientConnection::run() {
     }
     const ClientRequest request = std::move(operations_.front());
     operations_.pop_front();
+    node_.table.on_request_done();
     large_response_bytes_ -= request.large_response_bytes;
     execute(request);
   }
@@ -294,6 +297,7 @@ void ClientConnection::on_write_done(std::optional<AppliedWrite> applied) {
   QUORATE_ASSERT(request == operations_.begin(), "a client's writes are applied in order", ticket);
   const ClientRequest done = std::move(operations_.front());
   operations_.pop_front();
+  node_.table.on_request_done();
   count_in_log(-1);
   const bool ends_session = done.operation == std::to_underlying(Operation::close_session);
   if (ends_session) {

@@ -46,12 +46,11 @@ void ConnectionTable::end_all(DisconnectReason reason) {
   }
 }
 
-std::size_t ConnectionTable::pending() const {
-  std::size_t sum = 0;
-  for (const auto& [number, connection] : connections_) {
-    sum += connection->pending();
+void ConnectionTable::destroy_released(std::uint64_t) {
+  for (const std::unique_ptr<ZnodeConnection>& connection : released_) {
+    pending_ -= connection->pending();
   }
-  return sum;
+  released_.clear();
 }
 
 void ConnectionTable::wake(std::vector<std::uint64_t>& waiting, void (ClientConnection::*method)()) const {

@@ -46,7 +46,9 @@ class ConnectionTable {
   /// The number of connections with an open session.
   [[nodiscard]] std::size_t sessions() const { return sessions_.size(); }
   /// The number of pending requests.
-  [[nodiscard]] std::size_t pending() const;
+  [[nodiscard]] std::size_t pending() const { return pending_; }
+  void on_request_queued() { ++pending_; }
+  void on_request_done() { --pending_; }
 
   /// Returns a callback to `Method` of the connection `number`. The callback does nothing if that connection has
   /// closed.
@@ -68,10 +70,11 @@ class ConnectionTable {
       (connection->*Method)(args...);
     }
   }
-  void destroy_released(std::uint64_t) { released_.clear(); }
+  void destroy_released(std::uint64_t);
 
   service::EngineContext& context_;
   std::uint64_t last_number_ = 0;
+  std::size_t pending_ = 0;  ///< of all connections, including those in `released_`
   std::unordered_map<std::uint64_t, std::unique_ptr<ClientConnection>> connections_;
   std::map<std::uint64_t, std::unique_ptr<ReadOnlyConnection>> read_only_;
   std::unordered_map<std::int64_t, std::uint64_t> sessions_;

@@ -71,7 +71,13 @@ FrozenNodes::Link FrozenNodes::owned(NodeIndex node) {
   if (const auto saved = links_.find(node); saved != links_.end()) {
     return {saved->second.name, saved->second.next};
   }
-  path_ = tree_.nodes().path(node);
+  // Most nodes of a list are siblings. The parent of a frozen node exists, so its index has not been reused.
+  const NodeIndex parent = tree_.nodes().at(node).parent;
+  if (std::exchange(path_parent_, parent) == parent) {
+    path_.replace(path_.rfind('/') + 1, std::string::npos, tree_.nodes().name(node));
+  } else {
+    path_ = tree_.nodes().path(node);
+  }
   return {path_, tree_.nodes().extra(node).next_owned};
 }
 

@@ -91,7 +91,8 @@ class FrozenNodes {
   std::vector<Key> keys_;  ///< the keys under which this object is registered in readers_
   std::unordered_map<NodeIndex, SavedLink> links_;
   std::unordered_map<NodeIndex, SavedContent> contents_;
-  std::string path_;  ///< backing storage for the path that owned() last returned
+  std::string path_;                 ///< backing storage for the path that owned() last returned
+  NodeIndex path_parent_ = kNoNode;  ///< the parent of the node of `path_`
   std::size_t bytes_ = 0;
   bool is_lost_ = false;
 };

@@ -121,6 +121,7 @@ std::size_t LongResponse::visit(Gap& gap, const Caller& caller, JuteWriter& out)
     return 0;
   }
   if (gap.kind == paths && !link.name.starts_with(gap.text)) {
+    gap.first = gap.first == node ? link.next : gap.first;  // the second walk begins at the first match
     return link.name.size();
   }
   if (gap.is_ephemeral && *gap.is_ephemeral != (nodes_.content(node).stat.ephemeral_owner != 0)) {

@@ -67,6 +67,30 @@ class LongResponseTest : public ::testing::Test {
   std::mt19937 random{1};
 };
 
+TEST_F(LongResponseTest, EphemeralsUnderANarrowPrefixCostNoWalkOfTheOthers) {
+  fill(40'000, 0);
+  create("/locks");
+  create("/locks/a-1", "", kOwner);
+  create("/locks/a-2", "", kOwner + 1);
+  create("/locks/ab");
+  create("/locks/ab/c", "", kOwner);
+  create("/locks/b", "", kOwner);
+  using Paths = std::vector<std::string>;
+  for (const auto& [prefix, paths] : {std::pair{"/lo", Paths{"/locks/a-1", "/locks/ab/c", "/locks/b"}},
+                                      {"/locks/a", Paths{"/locks/a-1", "/locks/ab/c"}},
+                                      {"/locks/ab/", Paths{"/locks/ab/c"}},
+                                      {"//locks", Paths()},
+                                      {"/none/", Paths()}}) {
+    const ReadResult result = read(Operation::get_ephemerals, test::read_body(prefix));
+    EXPECT_EQ(test::read_names(result.body), paths) << prefix;
+    EXPECT_LT(result.visited, 10U) << prefix;
+  }
+  const ReadResult among_siblings = read(Operation::get_ephemerals, test::read_body("/d/1234"));
+  ASSERT_NE(among_siblings.long_body, nullptr);
+  EXPECT_EQ(test::read_names(among_siblings.long_body->read_all()),
+            (Paths{"/d/1234", "/d/12340", "/d/12342", "/d/12344", "/d/12346", "/d/12348"}));
+}
+
 TEST_F(LongResponseTest, HasAllNamesInBoundedSlices) {
   const std::vector<std::string> names = fill(20'000, 0);
   const ReadResult result = read(Operation::get_children, test::read_body("/d"));

@@ -79,6 +79,46 @@ void write_node(const Tree& tree, Operation operation, NodeIndex node, const Cal
   result.body = out.take();
 }
 
+/// Lists the session's ephemeral nodes by a walk over the nodes whose paths start with `prefix`. Returns false if these
+/// are more than the session has, or than the budget allows.
+bool write_ephemerals(const Tree& tree, ByteView prefix, std::int64_t session, const Budget& budget,
+                      ReadResult& result) {
+  const NodeTable& nodes = tree.nodes();
+  const std::size_t slash = prefix.rfind('/');
+  if (slash == ByteView::npos) {
+    return false;
+  }
+  const NodeIndex parent = nodes.find(prefix.substr(0, slash));
+  std::vector<NodeIndex> left;
+  const auto visit_later = [&left](NodeIndex node) { node == kNoNode ? void() : left.push_back(node); };
+  visit_later(parent == kNoNode ? kNoNode : nodes.extra(parent).first_child);
+  JuteWriter paths;
+  std::size_t count = 0;
+  for (NodeIndex owned = tree.first_owned(session); !left.empty(); owned = nodes.extra(owned).next_owned) {
+    if (owned == kNoNode || ++result.visited > budget.names || paths.size() > budget.bytes) {
+      return false;
+    }
+    const NodeIndex node = left.back();
+    left.pop_back();
+    visit_later(nodes.at(node).next);
+    if (nodes.at(node).parent == parent && !nodes.name(node).starts_with(prefix.substr(slash + 1))) {
+      continue;
+    }
+    const NodeExtra extra = nodes.extra(node);
+    visit_later(extra.first_child);
+    // The path may still differ, because find() accepts some malformed paths.
+    if (const std::string path = extra.owner == session ? nodes.path(node) : ""; path.starts_with(prefix)) {
+      paths.string(path);
+      ++count;
+    }
+  }
+  JuteWriter out;
+  out.count(count);
+  out.encoded(paths.view());
+  result.body = out.take();
+  return true;
+}
+
 Gap ephemerals(const Tree& tree, ByteView prefix, std::int64_t session) {
   const bool is_blank = std::ranges::all_of(prefix, [](char c) { return c == ' ' || c == '\t'; });
   return {.kind = Gap::Kind::paths,
@@ -126,7 +166,9 @@ ReadResult read_one(const Tree& tree, Operation operation, ByteView body, const 
     return {.error = ErrorCode::marshalling_error};
   }
   if (operation == Operation::get_ephemerals) {
-    result.gaps.push_back(ephemerals(tree, result.path, session));
+    if (!write_ephemerals(tree, result.path, session, budget, result)) {
+      result.gaps.push_back(ephemerals(tree, result.path, session));
+    }
     return result;
   }
   if (operation == Operation::exists && result.path.contains('\0')) {

@@ -68,7 +68,7 @@ void monitor(json::Object& out, const ServerReport& server) {
 
 std::string connection_list(const ServerReport& server, bool is_brief) {
   std::vector<std::string> list;
-  for (const ConnectionReport& connection : server.connections) {
+  for (const ConnectionReport& connection : server.connections()) {
     json::Object one;
     one.text("remote_socket_address", connection.remote)
         .number("interest_ops", (connection.is_read ? 1 : 0) + (connection.has_unsent ? 4 : 0))
