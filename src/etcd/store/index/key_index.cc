@@ -39,14 +39,6 @@ void KeyIndex::Cursor::next() {
   *this = Cursor(leaf_, position_ + 1);
 }
 
-void KeyIndex::Cursor::next_changed_after(std::int64_t revision) {
-  if (leaf_->newest > revision) {
-    next();
-  } else {
-    *this = Cursor(leaf_->next, 0);
-  }
-}
-
 void KeyIndex::skip_dead(Cursor& at) const {
   constexpr int kNearLeaves = 4;
   for (int i = 0; at.valid(); ++i) {

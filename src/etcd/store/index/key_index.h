@@ -34,8 +34,6 @@ class KeyIndex {
     [[nodiscard]] bool valid() const { return leaf_ != nullptr; }
     [[nodiscard]] KeyEntry& entry() const;
     void next();
-    /// Like next(), but may skip keys that have no version after main revision `revision`. Takes constant time.
-    void next_changed_after(std::int64_t revision);
 
    private:
     friend class KeyIndex;

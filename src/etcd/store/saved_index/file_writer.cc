@@ -84,7 +84,11 @@ bool IndexFileWriter::fill() {
   const std::uint64_t end_rows = rows_.rows() + page_rows_;
   const std::size_t end_bytes = rows_.size_bytes() + kStepBytes;
   KeyIndex::Cursor at = index_.lower_bound(next_key_);
-  for (std::size_t keys = 0; at.valid(); at.next_changed_after(after_revision_), ++keys) {
+  const auto next_key = [&] {
+    at.next();
+    index_.skip_unchanged(at, after_revision_ + 1);
+  };
+  for (std::size_t keys = 0; at.valid(); next_key(), ++keys) {
     const KeyEntry& entry = at.entry();
     if (keys >= kKeysPerRow * page_rows_) {
       next_key_.assign(entry.key());
