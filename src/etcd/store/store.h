@@ -223,7 +223,7 @@ struct HistoryPage {
   std::int64_t next_revision = 0;  ///< where to resume; above the current revision once all events were read
   std::int64_t next_sub = 0;       ///< > 0 if the page ends partway through the large revision next_revision
   bool pending = false;            ///< records are being fetched; retry after the callback
-  /// What the index says about the following pages, or a search that they continue. May be null.
+  /// The changes that the index lists for the following pages, or a search that they continue. May be null.
   std::shared_ptr<RangeChanges> changes{};
 };
 
