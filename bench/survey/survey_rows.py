@@ -15,6 +15,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Protocol
 
 MIN_CALLS = 20
+LONG_CALL_SECONDS = 5  # such an operation is not repeated after its warm-up
 
 #: Gets the number of the call, from 0. If it returns a str, the survey prints that as a remark.
 type Operation = Callable[[int], object]
@@ -129,11 +130,11 @@ def _repeat(subject: Subject, operation: Operation, numbers: Iterator[int], seco
 
 
 def measure[S: Subject](subject: S, row: Row[S], seconds: float) -> Cost:
-    """Repeats the row's operation for `seconds`, after half of that as a warm-up. A longer operation runs only once."""
+    """Repeats the row's operation for `seconds`, after half of that as a warm-up."""
     operation = row.prepare(subject)
     _wait_until_idle(subject)
     numbers = itertools.count()
     first = _repeat(subject, operation, numbers, 0 if row.is_once else seconds / 2)
-    if row.is_once or first.median_seconds > seconds:
+    if row.is_once or first.median_seconds > LONG_CALL_SECONDS:
         return first
     return _repeat(subject, operation, numbers, seconds)
