@@ -73,8 +73,12 @@ TEST_F(SystemdNotifierTest, ALoopWithoutHeartbeatsStarvesTheWatchdog) {
   notifier.note_loop_heartbeat();
   notifier.set_activity("");
   EXPECT_EQ(next_with("STATUS=serving\n", /*is_whole=*/true), "STATUS=serving\n");
-  notifier.note_loop_heartbeat();
-  EXPECT_EQ(next_with("WATCHDOG"), "STATUS=serving\nWATCHDOG=1\n");
+  std::string message;
+  for (int i = 0; i < 1000 && !message.contains("WATCHDOG"); ++i) {  // a full socket drops messages
+    notifier.note_loop_heartbeat();
+    message = next_with("STATUS");
+  }
+  EXPECT_EQ(message, "STATUS=serving\nWATCHDOG=1\n");
 }
 
 TEST_F(SystemdNotifierTest, AnActivityStaysInItsField) {
