@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include <rocksdb/version.h>
+
 #include "env/rocksdb/options.h"
 
 namespace quorate::env {
@@ -13,11 +15,15 @@ namespace {
 /// A read on the event loop skips at most this many erased or overwritten records while it looks for the next live one.
 constexpr std::uint64_t kMaxSkippedOnTheLoop = 1000;
 
+/// An iterator's status reports a block that it could not get from the cache or the disk. Before RocksDB 8.7, it can
+/// lose that status after a range tombstone, and skip the rest of the level (RocksDB's HISTORY.md, 8.7.0).
+constexpr bool kLosesIteratorErrors = ROCKSDB_MAJOR < 8 || (ROCKSDB_MAJOR == 8 && ROCKSDB_MINOR < 7);
+
 /// The number of data blocks that this thread needed but did not load: block cache misses minus insertions.
 thread_local std::uint64_t blocks_not_loaded = 0;
 
-/// An iterator's status should report a block that it could not get from the cache or the disk. RocksDB 7.8 can lose
-/// that status, for example after a range tombstone, and then skips the rest of the level. So this class counts misses.
+/// Detects the lost status in those releases, where each miss is followed by an insertion unless the read fails. Later
+/// releases also count misses for blocks that they only look for, so it must not be used with them.
 class MissCounter final : public rocksdb::Statistics {
  public:
   MissCounter() { set_stats_level(rocksdb::StatsLevel::kExceptHistogramOrTimers); }
@@ -226,7 +232,9 @@ class ScanCursor final : public RecordCursor {
 
 }  // namespace
 
-std::shared_ptr<rocksdb::Statistics> make_miss_counter() { return std::make_shared<MissCounter>(); }
+std::shared_ptr<rocksdb::Statistics> make_miss_counter() {
+  return kLosesIteratorErrors ? std::make_shared<MissCounter>() : nullptr;
+}
 
 std::unique_ptr<RecordCursor> open_selection(rocksdb::DB& db, Selection selection) {
   return std::make_unique<SelectionCursor>(db, std::move(selection));

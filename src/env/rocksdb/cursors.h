@@ -15,7 +15,7 @@
 namespace quorate::env {
 
 /// Creates the counter of block cache misses, which must be installed as the database's statistics object. The cursors
-/// use it to detect blocks that RocksDB skipped without reading them.
+/// use it to detect blocks that RocksDB skipped without reading them. Null if this RocksDB reports them itself.
 [[nodiscard]] std::shared_ptr<rocksdb::Statistics> make_miss_counter();
 
 [[nodiscard]] std::unique_ptr<RecordCursor> open_selection(rocksdb::DB& db, Selection selection);
