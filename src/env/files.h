@@ -5,6 +5,7 @@
 // any sector. Creating, renaming or removing a file is durable only after sync_directory(). Blocking calls are for
 // recovery and background work; the loop uses only the asynchronous ones. A failed durable write is never retried,
 // because the kernel may have dropped the dirty pages: the caller must stop.
+// A read that touches an unreadable block fails with ErrorCode::corrupt (env/read_errors.h).
 
 #include <cstdint>
 #include <memory>
@@ -19,6 +20,9 @@
 
 namespace quorate::env {
 
+/// The unit in which a file becomes unreadable. A write of a part of such a block fails too, because it needs the rest.
+inline constexpr std::uint64_t kFileBlockBytes = 4096;
+
 class File {
  public:
   virtual ~File() = default;
@@ -30,6 +34,9 @@ class File {
   /// Reads up to `size` bytes at `offset` on another thread, then calls `done` on the loop. Returns fewer bytes at the
   /// end of the file.
   virtual void read_async(std::uint64_t offset, std::size_t size, Callback<Result<Buffer>> done) = 0;
+
+  /// Makes later calls of read_async() read the device, by dropping the file's synced pages from the kernel's cache.
+  virtual void drop_cache() {}
 
   /// Blocking. Returns fewer bytes at the end of the file.
   [[nodiscard]] virtual Result<std::string> read(std::uint64_t offset, std::size_t size) = 0;

@@ -74,6 +74,13 @@ std::string advice_to_continue(const MemberOptions& member, const ClusterIdentit
          member.name + guide;
 }
 
+Result<std::size_t> count_set_aside(env::FileSystem& files) {
+  const Result<std::vector<std::string>> names = files.list("");
+  QUORATE_TRY(names);
+  return static_cast<std::size_t>(
+      std::ranges::count_if(*names, [](const std::string& name) { return name.starts_with(kQuarantined); }));
+}
+
 void warn_of_new_cluster(const MemberOptions& member, ClusterId cluster, EventLog& log) {
   log.warn("--force-new-cluster: this is now the only member",
            {{"cluster", hex(cluster.value())},
@@ -125,7 +132,9 @@ cluster::LogFacts Daemon::log_facts() const {
   if (!ended_) {
     // Without a readable log nobody knows who could repair the records, so their damage is reported.
     Result<cluster::CurrentMembers> logged = read_logged_members(options_.member, identity_);
-    return {.current = std::move(logged).value_or(cluster::CurrentMembers()), .records = ended_};
+    return {.current = std::move(logged).value_or(cluster::CurrentMembers()),
+            .records = ended_,
+            .stores_set_aside = count_set_aside(*resources_.files).value_or(0)};
   }
   cluster::LogFacts facts = node_->log_facts();
   add_listed_names(facts.current, options_.member);
@@ -205,8 +214,8 @@ Status Daemon::open_node(const cluster::StartSettings& settings) {
 }
 
 Result<node::NodeOptions> Daemon::node_options() {
-  const Result<std::vector<std::string>> names = resources_.files->list("");
-  QUORATE_TRY(names);
+  const Result<std::size_t> set_aside = count_set_aside(*resources_.files);
+  QUORATE_TRY(set_aside);
   node::NodeOptions options = node_options_of(options_);
   options.identity = identity_;
   options.host.member_urls = last_members_.found().value_or(cluster::CurrentMembers()).urls();
@@ -219,8 +228,7 @@ Result<node::NodeOptions> Daemon::node_options() {
     return protocol_.keeps_log() && !protocol_.cores.uses_members_before_commit && identity_.quorum_sizes.fit(1);
   };
   options.host.commits_forced_change = opening_.forces_new_cluster && can_commit_alone();
-  options.host.records_quarantined =
-      std::ranges::any_of(*names, [](const std::string& name) { return name.starts_with(kQuarantined); });
+  options.host.records_quarantined = *set_aside > 0;
   if (const MemberOptions& member = options_.member; member.server_file) {
     const auto restart_bootstrap = [this] {
       if (cluster::searches_peers(node_->options().start) && is_unused(options_.member.data_dir)) {
@@ -270,7 +278,7 @@ Status Daemon::open_records() {
     task_runner->post(std::move(work));
   };
   hooks.failed = [this](const Error& reason) {
-    read_damaged_records_ = reason.code == ErrorCode::corrupt;
+    read_damaged_records_ |= reason.code == ErrorCode::corrupt;
     on_failed(reason);
   };
   hooks.cluster_version = [this] { return record_cluster_version(); };
@@ -415,7 +423,8 @@ Status Daemon::run() {
       last_members_.update(node_->log_facts().current);
     }
     log_.info("stopped");
-  } else if (has_damaged_records() && cluster::can_be_repaired(identity_.self, log_facts().current)) {
+  } else if (has_damaged_records()) {
+    QUORATE_TRY(cluster::check_repair(identity_.self, log_facts()));
     QUORATE_TRY(set_records_aside(ended_.error()));  // so that the next start fetches the state from other members
   }
   return ended_;

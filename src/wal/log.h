@@ -191,7 +191,7 @@ class Log {
   /// True if the log has this entry, and `payload` has the recorded size and checksum.
   [[nodiscard]] virtual bool is_payload_of(GroupId group, EntryId id, ByteView payload) const = 0;
 
-  /// Slowly rereads all payloads on disk and verifies their checksums, then calls `done` on the loop. An
+  /// Slowly rereads all payloads from the device and verifies their checksums, then calls `done` on the loop. An
   /// ErrorCode::corrupt error says where the damage is. Only one verification may run at a time.
   virtual void verify(Callback<Status> done) = 0;
 

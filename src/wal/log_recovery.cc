@@ -1,8 +1,10 @@
 #include "wal/log_recovery.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -25,6 +27,11 @@ constexpr std::string_view kAdvice =
 std::unexpected<Error> damaged(const std::string& path, std::uint64_t offset, const std::string& what) {
   return fail(ErrorCode::corrupt, "The write-ahead log is damaged: " + path + ", offset " + std::to_string(offset) +
                                       ": " + what + std::string(kAdvice));
+}
+
+/// True if the file may begin with frames that the device cannot read.
+bool hides_first_frame(const SegmentFile& segment) {
+  return segment.unreadable.overlap(kSegmentHeaderBytes, kSegmentHeaderBytes + kFrameHeadBytes);
 }
 
 /// Applies the frames of one segment to the log's table.
@@ -66,9 +73,11 @@ class Replay final : public FrameVisitor {
     ++recovery_.frames;
   }
   void lost(std::uint64_t from, std::uint64_t to, std::uint64_t proof) override {
+    const std::string why = proof == 0
+                                ? "and this part may have been durable"
+                                : "although offset " + std::to_string(proof) + " shows that this part was durable";
     damage_.note(sequence_, path_ + ", offset " + std::to_string(from) + ": no valid frame from here to offset " +
-                                std::to_string(to) + ", although offset " + std::to_string(proof) +
-                                " shows that this part was durable");
+                                std::to_string(to) + ", " + why);
     damage_.on_lost(liveness_.last_serial() + 1);
   }
   /// The end frame of the last batch that was read completely.
@@ -104,12 +113,16 @@ class LogRecovery {
     if (by_sequence_.empty()) {
       QUORATE_TRY(create(entropy));
     } else {
+      QUORATE_TRY(identify_headless());
       QUORATE_TRY(choose_segments());
       QUORATE_TRY(replay_segments());
       QUORATE_TRY(continue_tail());
     }
     for (SegmentFile& spare : unused_) {
-      segments_.adopt_spare(std::move(spare));
+      const bool may_have_lost_frames = damage_.lost_frames() && spare.header.sequence == 0 && hides_first_frame(spare);
+      if (!may_have_lost_frames) {
+        segments_.adopt_spare(std::move(spare));
+      }
     }
     recovery_.uncertain_tail = uncertain_;
     recovery_.groups = damage_.recovered_groups(index_);
@@ -128,24 +141,32 @@ class LogRecovery {
  private:
   [[nodiscard]] Status find_files();
   [[nodiscard]] Status sort_in(SegmentFile segment);
+  [[nodiscard]] Status add_segment(SegmentFile segment);
   [[nodiscard]] Status choose_one(SegmentFile& kept, SegmentFile other);
   [[nodiscard]] Status create(env::Entropy& entropy);
+  [[nodiscard]] Status identify_headless();
   [[nodiscard]] Status choose_segments();
   [[nodiscard]] Status replay_segments();
   [[nodiscard]] Status handle_scan_end(std::uint64_t sequence, const ScanEnd& end);
   [[nodiscard]] Result<bool> continues_after(std::uint64_t sequence);
-  [[nodiscard]] Status check_log_ends(std::uint64_t sequence);
+  [[nodiscard]] Status check_log_ends(std::uint64_t sequence, bool is_clean);
   [[nodiscard]] Status make_durable(SegmentFile& segment, ByteView bytes, const ScanEnd& end);
   [[nodiscard]] Status continue_tail();
   [[nodiscard]] Status start_after_cut(std::uint64_t cut_at);
   void note_missing_entries();
   [[nodiscard]] Result<std::string> read_whole(SegmentFile& segment) {
-    return segment.file->read(0, static_cast<std::size_t>(segment.size));
+    return segment.unreadable.read_around(*segment.file, segment.size);
   }
 
   [[nodiscard]] Result<std::string> read_beginning(SegmentFile& segment) {
     const auto size = std::min(segment.size, kSegmentHeaderBytes + kFirstFrameBytes);
-    return segment.file->read(0, static_cast<std::size_t>(size));
+    return segment.unreadable.read_around(*segment.file, size);
+  }
+
+  /// The error for a file whose unreadable blocks hide which part of the log it holds.
+  [[nodiscard]] std::unexpected<Error> unusable(const SegmentFile& segment) const {
+    return fail(ErrorCode::corrupt, "The write-ahead log is damaged: " + segments_.path_of(segment.number) + ", " +
+                                        segment.unreadable.text() + std::string(kAdvice));
   }
 
   env::FileSystem& files_;
@@ -210,7 +231,7 @@ Status LogRecovery::sort_in(SegmentFile segment) {
     unused_.push_back(std::move(segment));  // a crash left it half prepared
     return {};
   }
-  const Result<std::string> block = segment.file->read(0, kSegmentHeaderBytes);
+  const Result<std::string> block = segment.unreadable.read_around(*segment.file, kSegmentHeaderBytes);
   if (!block.has_value()) {
     return std::unexpected(block.error());
   }
@@ -229,9 +250,14 @@ Status LogRecovery::sort_in(SegmentFile segment) {
                                         "; was it copied from another node? Move it away.");
   }
   log_id_ = header->log_id;
-  const auto place = by_sequence_.find(header->sequence);
+  return add_segment(std::move(segment));
+}
+
+Status LogRecovery::add_segment(SegmentFile segment) {
+  const std::uint64_t sequence = segment.header.sequence;
+  const auto place = by_sequence_.find(sequence);
   if (place == by_sequence_.end()) {
-    by_sequence_.emplace(header->sequence, std::move(segment));
+    by_sequence_.emplace(sequence, std::move(segment));
     return {};
   }
   return choose_one(place->second, std::move(segment));
@@ -253,7 +279,9 @@ Status LogRecovery::choose_one(SegmentFile& kept, SegmentFile other) {
                                         " are both segment " + std::to_string(identity.sequence) +
                                         "; was one copied? Move the copy away.");
   }
-  if (other_used || (!kept_used && other.header.previous_cut_at != 0)) {
+  const bool prefers_other =
+      hides_first_frame(other) || (!hides_first_frame(kept) && other.header.previous_cut_at != 0);
+  if (other_used || (!kept_used && prefers_other)) {
     std::swap(kept, other);
   }
   unused_.push_back(std::move(other));
@@ -265,6 +293,9 @@ Status LogRecovery::create(env::Entropy& entropy) {
     const Result<std::string> bytes = read_whole(segment);
     if (!bytes.has_value()) {
       return std::unexpected(bytes.error());
+    }
+    if (!segment.unreadable.empty()) {
+      return unusable(segment);
     }
     const std::size_t found =
         ByteView(*bytes).substr(std::min<std::size_t>(bytes->size(), kSegmentHeaderBytes)).find_first_not_of('\0');
@@ -281,6 +312,30 @@ Status LogRecovery::create(env::Entropy& entropy) {
   liveness_.open_segment(1);
   segments_.adopt_live(std::move(*created));
   first_live_ = 1;
+  return {};
+}
+
+/// One unreadable block takes both copies of a header. But the checksums of the frames cover the segment's number, and
+/// that is next to a known one. A recycled file also has frames of an older segment, so the highest number counts.
+Status LogRecovery::identify_headless() {
+  std::set<std::uint64_t, std::greater<>> candidates;
+  for (const auto& [known, segment] : by_sequence_) {
+    candidates.insert({known - 1, known, known + 1});
+  }
+  for (SegmentFile& segment : std::exchange(unused_, {})) {
+    auto found = candidates.end();
+    if (segment.unreadable.overlap(0, kSegmentHeaderBytes)) {
+      const Result<std::string> bytes = read_whole(segment);
+      QUORATE_TRY(bytes);
+      found = std::ranges::find_if(candidates, [&](std::uint64_t one) { return holds_frames(*bytes, {log_id_, one}); });
+    }
+    if (found == candidates.end()) {
+      unused_.push_back(std::move(segment));
+    } else {
+      segment.header = {.log_id = log_id_, .sequence = *found, .capacity = segment.size};
+      QUORATE_TRY(add_segment(std::move(segment)));
+    }
+  }
   return {};
 }
 
@@ -322,8 +377,14 @@ Status LogRecovery::replay_segments() {
     if (!goes_on.has_value()) {
       return std::unexpected(goes_on.error());
     }
-    const SegmentBounds bounds{.cut_at = next == by_sequence_.end() ? 0 : next->second.header.previous_cut_at,
-                               .has_later_frames = *goes_on};
+    const std::uint64_t cut_at = next == by_sequence_.end() ? 0 : next->second.header.previous_cut_at;
+    const bool is_end_unknown = cut_at == segment.size;  // see continue_tail()
+    const SegmentBounds bounds{.cut_at = is_end_unknown ? 0 : cut_at,
+                               .has_later_frames = *goes_on && !is_end_unknown,
+                               .unreadable = segment.unreadable};
+    if (!segment.unreadable.empty()) {
+      damage_.note(sequence, path + ", " + segment.unreadable.text());
+    }
     liveness_.open_segment(sequence);
     if (segment.header.previous_cut_at != 0) {
       replay_.set_end({.first_live = segment.header.first_live, .uncertain_tail = segment.header.uncertain_tail});
@@ -343,7 +404,9 @@ Status LogRecovery::replay_segments() {
     }
     first_live_ = std::max(first_live_, replay_.end().first_live);
     uncertain_ = replay_.end().uncertain_tail;
-    QUORATE_TRY(handle_scan_end(sequence, end));
+    if (!is_end_unknown || end.kind == ScanEnd::Kind::foreign) {
+      QUORATE_TRY(handle_scan_end(sequence, end));
+    }
     QUORATE_TRY(make_durable(segment, *bytes, end));
   }
   // If frames were lost, a missing segment is not an error: a lost frame may have marked it as obsolete.
@@ -355,11 +418,14 @@ Status LogRecovery::replay_segments() {
 
 /// The content of the segment may exist only in the page cache: the process was killed before its sync, or the sync
 /// failed. After a failed sync the kernel regards the pages as written, and no further sync writes them. So the header
-/// and the last batch are rewritten. Everything before was durable before the last batch began.
+/// and the last batch are rewritten. Everything before was durable before the last batch began. An unreadable
+/// block is never overwritten, because it may become readable again.
 Status LogRecovery::make_durable(SegmentFile& segment, ByteView bytes, const ScanEnd& end) {
-  QUORATE_TRY(segment.file->write(0, bytes.substr(0, kSegmentHeaderBytes)));
-  const std::uint64_t from = std::min(end.last_batch, end.offset);
-  QUORATE_TRY(segment.file->write(from, bytes.substr(from, end.offset - from)));
+  const auto rewrite = [&](std::uint64_t from, std::uint64_t to) {
+    return segment.unreadable.overlap(from, to) ? Status() : segment.file->write(from, bytes.substr(from, to - from));
+  };
+  QUORATE_TRY(rewrite(0, kSegmentHeaderBytes));
+  QUORATE_TRY(rewrite(std::min(end.last_batch, end.offset), end.offset));
   return segment.file->sync();
 }
 
@@ -386,9 +452,10 @@ Status LogRecovery::handle_scan_end(std::uint64_t sequence, const ScanEnd& end) 
       return damaged(path, end.offset, "a frame has a correct checksum and an unknown type");
     case ScanEnd::Kind::clean:
     case ScanEnd::Kind::torn:
-    case ScanEnd::Kind::uncertain: break;
+    case ScanEnd::Kind::uncertain:
+    case ScanEnd::Kind::unreadable: break;
   }
-  QUORATE_TRY(check_log_ends(sequence));
+  QUORATE_TRY(check_log_ends(sequence, end.kind == ScanEnd::Kind::clean && segment.unreadable.empty()));
   tail_ = sequence;
   tail_end_ = end;
   return {};
@@ -409,12 +476,16 @@ Result<bool> LogRecovery::continues_after(std::uint64_t sequence) {
   return false;
 }
 
-/// Fails if the log actually continues in a next segment whose header was lost.
-Status LogRecovery::check_log_ends(std::uint64_t sequence) {
+/// Fails if the log actually continues in a next segment whose header was lost. Unless the segment `is_clean`, an
+/// earlier recovery may have cut it and begun that segment.
+Status LogRecovery::check_log_ends(std::uint64_t sequence, bool is_clean) {
   for (SegmentFile& segment : unused_) {
     const Result<std::string> bytes = read_beginning(segment);
     if (!bytes.has_value()) {
       return std::unexpected(bytes.error());
+    }
+    if (!is_clean && segment.header.sequence == 0 && hides_first_frame(segment)) {
+      return unusable(segment);
     }
     if (frame_head_valid(*bytes, kSegmentHeaderBytes, {log_id_, sequence + 1})) {
       return damaged(segments_.path_of(segment.number), 0,
@@ -434,8 +505,14 @@ Status LogRecovery::continue_tail() {
       unused_.insert(unused_.begin(), std::move(segment));
     }
   }
-  if (tail_end_.kind == ScanEnd::Kind::clean) {
+  if (tail_end_.kind == ScanEnd::Kind::clean && segments_.active().unreadable.empty()) {
     return {};
+  }
+  if (tail_end_.kind == ScanEnd::Kind::unreadable) {
+    // A cut at the end of the file drops nothing. Each later recovery looks for the end of the frames again, and finds
+    // either the same loss, or the frames if the device can read them again.
+    uncertain_ = true;
+    return start_after_cut(segments_.active().size);
   }
   recovery_.torn_bytes = tail_end_.torn_bytes;
   uncertain_ = uncertain_ || tail_end_.kind == ScanEnd::Kind::uncertain;
@@ -455,7 +532,8 @@ void LogRecovery::note_missing_entries() {
 /// Starts a new segment after a truncation. Its header records `cut_at`, the offset at which the previous segment ends.
 Status LogRecovery::start_after_cut(std::uint64_t cut_at) {
   const auto usable = std::ranges::find_if(unused_, [this](const SegmentFile& segment) {
-    return segment.size >= options_.segment_bytes || segment.header.sequence == tail_ + 1;
+    return segment.unreadable.empty() &&
+           (segment.size >= options_.segment_bytes || segment.header.sequence == tail_ + 1);
   });
   std::optional<SegmentFile> next;
   if (usable != unused_.end()) {

@@ -70,7 +70,7 @@ void SegmentFiles::adopt_spare(SegmentFile segment) {
       std::min<std::uint64_t>(options_.kept_segments, options_.kept_bytes / options_.segment_bytes));
   const bool has_right_size =
       segment.size >= options_.segment_bytes && segment.size <= kLargestSpare * options_.segment_bytes;
-  if (!has_right_size || spares_.size() >= max || segment.number <= last_retired_) {
+  if (!has_right_size || !segment.unreadable.empty() || spares_.size() >= max || segment.number <= last_retired_) {
     const std::string path = path_of(segment.number);
     segment.file.reset();
     (void)files_.remove(path);  // if removal fails, the next start finds the file and handles it again
@@ -168,6 +168,12 @@ std::size_t SegmentFiles::release_below(std::uint64_t sequence) {
     ++released;
   }
   return released;
+}
+
+void SegmentFiles::drop_caches() {
+  for (const std::unique_ptr<SegmentFile>& segment : live_) {
+    segment->file->drop_cache();
+  }
 }
 
 void SegmentFiles::retire_files() {

@@ -7,6 +7,7 @@
 // 1. The next segment's header is durable before its first frame.
 // 2. A header is written only over a file that no live segment uses.
 // 3. At most one header write and one preparation run at a time.
+// 4. A file with an unreadable block gets no further frames, and is deleted instead of recycled.
 // Owned by the log, on its loop.
 
 #include <cstdint>
@@ -22,6 +23,7 @@
 #include "env/files.h"
 #include "wal/log.h"
 #include "wal/log_format.h"
+#include "wal/unreadable_blocks.h"
 
 namespace quorate::wal {
 
@@ -33,6 +35,7 @@ struct SegmentFile {
   SegmentHeader header;                     ///< set for a live segment and for the next one
   std::uint64_t end = kSegmentHeaderBytes;  ///< where the next batch begins
   std::uint32_t reads = 0;                  ///< number of reads in progress; the file must stay open until they finish
+  UnreadableBlocks unreadable;              ///< as recovery has found them
 };
 
 class SegmentFiles {
@@ -68,6 +71,9 @@ class SegmentFiles {
   void activate_next();
   /// Recycles the segments below `sequence`, which must be durably obsolete, as spares. Returns how many were released.
   std::size_t release_below(std::uint64_t sequence);
+
+  /// Calls env::File::drop_cache() for all live segments.
+  void drop_caches();
 
   /// Retires all present files: each is deleted instead of recycled. The next segment stays, so that the log can always
   /// continue.

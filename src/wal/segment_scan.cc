@@ -44,11 +44,14 @@ std::uint64_t next_valid_head(ByteView segment, const SegmentIdentity& identity,
   return segment.size();
 }
 
-/// Marks the payloads that do not match their checksums. True if all payloads are intact.
-bool check_payloads(Frame& frame, ByteView bytes) {
+/// Marks the payloads that are unreadable or do not match their checksums. True if all payloads are intact. The frame
+/// begins at `offset` of its segment.
+bool check_payloads(Frame& frame, ByteView bytes, std::uint64_t offset, const UnreadableBlocks& unreadable) {
   bool whole = true;
   for (Frame::Payload& payload : frame.payloads) {
-    payload.damaged = codec::crc32c(bytes.substr(payload.offset, payload.size)) != payload.checksum;
+    const std::uint64_t from = offset + payload.offset;
+    payload.damaged = unreadable.overlap(from, from + payload.size) ||
+                      codec::crc32c(bytes.substr(payload.offset, payload.size)) != payload.checksum;
     whole &= !payload.damaged;
   }
   return whole;
@@ -116,7 +119,7 @@ class Scan {
       end_.kind = ScanEnd::Kind::foreign;
       return false;
     }
-    if (!check_payloads(*frame, bytes) && !is_damage()) {
+    if (!check_payloads(*frame, bytes, end_.offset, bounds_.unreadable) && !is_damage()) {
       return false;
     }
     after_gap_ = false;
@@ -141,13 +144,14 @@ class Scan {
     const std::uint64_t limit = bounds_.cut_at != 0 ? bounds_.cut_at : segment_.size();
     std::uint64_t budget = 16 * segment_.size();
     const std::uint64_t next = std::min(limit, next_valid_head(segment_, identity_, end_.offset + 1, budget));
-    visitor_.lost(end_.offset, next, proof_ == 0 ? limit : proof_);
+    const bool is_continued = bounds_.cut_at != 0 || bounds_.has_later_frames;
+    visitor_.lost(end_.offset, next, is_continued ? limit : proof_);
     after_gap_ = true;
     if (next < limit || bounds_.cut_at != 0) {
       end_.offset = next;
       return true;
     }
-    end_.kind = ScanEnd::Kind::closed;  // the log continues in the next segment
+    end_.kind = is_continued || proof_ != 0 ? ScanEnd::Kind::closed : ScanEnd::Kind::unreadable;
     return false;
   }
 
@@ -158,12 +162,15 @@ class Scan {
       return true;
     }
     proof_ = classify_end(segment_, identity_, batch_start_ != end_.offset, end_);
-    return proof_ != 0;
+    // Only the terminator after a complete batch shows that an unreadable block hides no frames.
+    const bool may_hide_frames =
+        end_.kind != ScanEnd::Kind::clean && bounds_.unreadable.overlap(end_.offset, segment_.size());
+    return proof_ != 0 || may_hide_frames;
   }
 
   const ByteView segment_;
   const SegmentIdentity identity_;
-  const SegmentBounds bounds_;
+  const SegmentBounds& bounds_;
   FrameVisitor& visitor_;
   ScanEnd end_;
   std::uint64_t batch_start_ = kSegmentHeaderBytes;

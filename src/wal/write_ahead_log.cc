@@ -35,6 +35,16 @@ constexpr Duration kPurgeStep = std::chrono::milliseconds(10);
 
 std::uint64_t position_after(const SegmentFile& segment) { return (segment.header.sequence << 32) + segment.end; }
 
+/// Limits the read to its first payload if it would cross an unreadable block. Recovery has marked the payloads in such
+/// a block as damaged, so it can only lie between the planned ones.
+void avoid_unreadable(FetchPlan& plan, const SegmentFile& segment) {
+  if (segment.unreadable.overlap(plan.offset, plan.offset + plan.size)) {
+    plan.items.resize(1);
+    plan.offset += std::exchange(plan.items.front().offset, 0);
+    plan.size = plan.items.front().size;
+  }
+}
+
 }  // namespace
 
 WriteAheadLog::WriteAheadLog(env::FileSystem& files, env::Loop& loop, env::Clock& clock, std::string directory,
@@ -374,6 +384,9 @@ void WriteAheadLog::start_fetch(GroupId group, FetchPlan plan, Callback<Status> 
   const std::uint64_t token = ++last_fetch_;
   const auto callback = Callback<Result<Buffer>>::to<&WriteAheadLog::on_fetched>(this, token);
   SegmentFile* segment = plan.items.empty() ? nullptr : segments_.find(plan.sequence);
+  if (segment != nullptr) {
+    avoid_unreadable(plan, *segment);
+  }
   const std::uint64_t offset = plan.offset;
   const auto size = static_cast<std::size_t>(plan.size);
   fetches_.emplace(token, Fetch{group, std::move(plan), done});
@@ -450,7 +463,11 @@ Status WriteAheadLog::install(const Fetch& fetch, const Result<Buffer>& bytes) {
 
 Status WriteAheadLog::check(const FetchPlan& plan, const Result<Buffer>& bytes) {
   if (!bytes.has_value()) {
-    return std::unexpected(bytes.error());
+    const Error& error = bytes.error();
+    return std::unexpected(error.code == ErrorCode::corrupt
+                               ? error.with_context("The write-ahead log is damaged")
+                                     .with_advice("after a restart, the other members will repair it")
+                               : error);
   }
   for (const FetchPlan::Item& item : plan.items) {
     const ByteView all = bytes->view();
@@ -471,6 +488,7 @@ Status WriteAheadLog::check(const FetchPlan& plan, const Result<Buffer>& bytes) 
 void WriteAheadLog::verify(Callback<Status> done) {
   QUORATE_ASSERT(!verification_, "the log is verified once at a time");
   verification_.emplace(Verification{.done = done, .last_checked = {}, .read = {}});
+  segments_.drop_caches();
   verify_timer_.arm(clock_.now());
 }
 
@@ -480,10 +498,11 @@ void WriteAheadLog::verify_next(std::uint64_t) {
     end_verification(Status());
     return;
   }
-  verification_->last_checked = *plan.last;
   verification_->read = std::move(plan.read);
   SegmentFile* segment = segments_.find(verification_->read.sequence);
   QUORATE_ASSERT(segment != nullptr, "a segment that is needed is there", verification_->read.sequence);
+  avoid_unreadable(verification_->read, *segment);
+  verification_->last_checked = {plan.last->first, verification_->read.items.back().index};
   ++segment->reads;
   segment->file->read_async(verification_->read.offset, static_cast<std::size_t>(verification_->read.size),
                             Callback<Result<Buffer>>::to<&WriteAheadLog::on_verified>(this));

@@ -11,6 +11,9 @@
 namespace quorate::cluster {
 namespace {
 
+/// A disk that has damaged this many record stores would damage the next one too. Each repair costs a snapshot.
+constexpr std::size_t kMaxStoresSetAside = 3;
+
 StartPlan ask_listed_peers(const StartSettings& settings, std::string question) {
   StartPlan plan{.step = StartStep::ask_peers, .question = std::move(question)};
   for (const ListedServer& server : settings.listed) {
@@ -124,9 +127,10 @@ Result<StartPlan> plan_return(const StartFacts& facts) {
 }
 
 Result<StartPlan> plan_repair(const StartFacts& facts, const Opening& opening) {
-  if (facts.has_repaired || opening.forces_new_cluster || !can_be_repaired(opening.identity.self, facts.log->current)) {
+  if (facts.has_repaired || opening.forces_new_cluster) {
     return std::unexpected(facts.log->records.error());
   }
+  QUORATE_TRY(check_repair(opening.identity.self, *facts.log));
   return StartPlan{.step = StartStep::repair};
 }
 
@@ -197,9 +201,20 @@ Status check_no_other_data(const DiskFacts& disk, bool founds) {
 
 }  // namespace
 
-bool can_be_repaired(NodeId self, const CurrentMembers& current) {
-  return std::ranges::any_of(
-      current.members, [self](const CurrentMembers::Member& member) { return member.votes && member.id != self; });
+Status check_repair(NodeId self, const LogFacts& log) {
+  const auto could_lead = [self](const CurrentMembers::Member& member) { return member.votes && member.id != self; };
+  if (std::ranges::none_of(log.current.members, could_lead)) {
+    return std::unexpected(log.records.error().with_advice(
+        "no other member can repair it. Check the disk; if the damage stays, keep a copy of the data directory and "
+        "restore a backup"));
+  }
+  if (log.stores_set_aside >= kMaxStoresSetAside) {
+    return std::unexpected(log.records.error().with_advice(
+        std::to_string(log.stores_set_aside) +
+        " earlier record stores were damaged too, so replace the disk. To repair this member on it once more, delete "
+        "engine.damaged-* in its data directory"));
+  }
+  return {};
 }
 
 bool searches_peers(const StartSettings& settings) {

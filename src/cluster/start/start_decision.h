@@ -63,8 +63,9 @@ struct StartPlan {
 /// An error refuses the start. It gives the reason, and what to do next.
 [[nodiscard]] Result<StartPlan> decide_start(const StartFacts& facts);
 
-/// True if another member could lead, and so replace this member's damaged records with a snapshot.
-[[nodiscard]] bool can_be_repaired(NodeId self, const CurrentMembers& current);
+/// Succeeds if the damaged record store of `log` is to be set aside, for another member to replace it with a snapshot.
+/// Otherwise the error has the damage, and what to do.
+[[nodiscard]] Status check_repair(NodeId self, const LogFacts& log);
 
 /// True if a member without data finds its cluster with a Bootstrap.
 [[nodiscard]] bool searches_peers(const StartSettings& settings);

@@ -278,7 +278,18 @@ TEST(StartDecisionTest, TheCurrentMembersDecideOnARepair) {
   EXPECT_EQ(start.outcome(), "repair") << "the founder of a cluster that has grown";
   start = start_with("damaged", "list", "silent");
   start.current = list_at({1});
-  EXPECT_EQ(start.refusal(), "the record store is damaged") << "the last member of a cluster that has shrunk";
+  EXPECT_TRUE(start.refusal().starts_with("the record store is damaged; no other member can repair it"))
+      << "the last member of a cluster that has shrunk";
+}
+
+TEST(StartDecisionTest, ADiskThatKeepsDamagingItsStoresIsNotRepairedForever) {
+  const Start start = start_with("damaged", "list", "silent");
+  StartFacts facts = start.local_facts();
+  facts.log = start.read_log({.identity = facts.disk.identity});
+  facts.log->stores_set_aside = 2;
+  EXPECT_EQ(decide_start(facts).value().step, StartStep::repair);
+  facts.log->stores_set_aside = 3;
+  EXPECT_FALSE(decide_start(facts));
 }
 
 TEST(StartDecisionTest, AStoreIsSetAsideOnceInAStart) {

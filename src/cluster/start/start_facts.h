@@ -99,9 +99,10 @@ struct CurrentMembers {
 struct LogFacts {
   ClusterId cluster{};  ///< the id that its peers see. A restore or a recovery has made it differ from the first one
   CurrentMembers current{};
-  bool has_history = true;   ///< the member has seen a term or an entry
-  Status records{};          ///< an error: the record store is damaged
-  bool is_skip_due = false;  ///< --skip-entry names this cluster
+  bool has_history = true;           ///< the member has seen a term or an entry
+  Status records{};                  ///< an error: the record store is damaged
+  bool is_skip_due = false;          ///< --skip-entry names this cluster
+  std::size_t stores_set_aside = 0;  ///< the damaged record stores that earlier repairs have left in the directory
 };
 
 /// The outcome of a members query to one address.

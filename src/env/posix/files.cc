@@ -78,7 +78,7 @@ Result<std::string> read_all(int descriptor, const std::string& path, std::uint6
   while (filled < size) {
     const ssize_t got = ::pread(descriptor, bytes.data() + filled, size - filled, static_cast<off_t>(offset + filled));
     if (got < 0 && errno != EINTR) {
-      return refused("read", path, errno);
+      return std::unexpected(read_error(path, errno));
     }
     if (got == 0) {
       break;
@@ -229,6 +229,11 @@ class PosixFiles::OpenFile final : public env::File {
         }
       });
     });
+  }
+
+  void drop_cache() override {
+    // The whole file, because the kernel keeps a large folio that a range covers only in part.
+    owner_.reading_.add([descriptor = descriptor_] { ::posix_fadvise(descriptor->get(), 0, 0, POSIX_FADV_DONTNEED); });
   }
 
   [[nodiscard]] Result<std::string> read(std::uint64_t offset, std::size_t size) override {

@@ -4,6 +4,8 @@
 #include <string>
 #include <system_error>
 
+#include "env/read_errors.h"
+
 namespace quorate::posix {
 namespace {
 
@@ -21,6 +23,10 @@ ErrorCode code_of(int number) {
 
 Error system_error(std::string_view what, int number) {
   return {code_of(number), "cannot " + std::string(what) + ": " + std::generic_category().message(number)};
+}
+
+Error read_error(std::string_view path, int number) {
+  return {env::code_of_failed_read(number), system_error("read '" + std::string(path) + "'", number).text};
 }
 
 }  // namespace quorate::posix

@@ -11,4 +11,7 @@ namespace quorate::posix {
 /// if the disk or a quota is full, not_found if the file is missing, already_exists if it exists, and io otherwise.
 [[nodiscard]] Error system_error(std::string_view what, int number);
 
+/// Like system_error(), for a failed read of the open file `path`. The code is corrupt if a block is unreadable.
+[[nodiscard]] Error read_error(std::string_view path, int number);
+
 }  // namespace quorate::posix

@@ -13,6 +13,7 @@
 #include "env/rocksdb/blob_files.h"
 #include "env/rocksdb/cursors.h"
 #include "env/rocksdb/garbage_estimate.h"
+#include "env/rocksdb/read_guard.h"
 
 namespace quorate::env {
 namespace {
@@ -41,6 +42,7 @@ rocksdb::BlockBasedTableOptions table_options(const EngineOptions& options) {
 
 rocksdb::Options make_rocksdb_options(const EngineOptions& options) {
   rocksdb::Options out;
+  out.env = read_guard();
   out.create_if_missing = true;
   out.paranoid_checks = true;
   out.atomic_flush = true;
@@ -122,6 +124,9 @@ Result<std::unique_ptr<rocksdb::DB>> open_database(const rocksdb::Options& optio
                                      ? rocksdb::DB::OpenForReadOnly(options, directory, &db)
                                      : rocksdb::DB::Open(options, directory, &db);
   std::unique_ptr<rocksdb::DB> owned(std::move(db));
+  if (opened.IsPathNotFound()) {
+    return fail(ErrorCode::corrupt, engine_error("open", opened).text);  // it has lost one of its files
+  }
   if (const rocksdb::Status status = opened.ok() ? check_blob_file_sizes(*owned) : opened; !status.ok()) {
     return std::unexpected(engine_error("open", status));
   }

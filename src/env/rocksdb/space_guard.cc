@@ -5,6 +5,8 @@
 
 #include <rocksdb/file_system.h>
 
+#include "env/rocksdb/read_guard.h"
+
 namespace quorate::env {
 namespace {
 
@@ -32,7 +34,7 @@ class GuardedFile final : public rocksdb::FSWritableFileOwnerWrapper {
 class GuardedFileSystem final : public rocksdb::FileSystemWrapper {
  public:
   GuardedFileSystem(std::uint64_t min_free_bytes, const posix::InodeWait& inodes)
-      : FileSystemWrapper(rocksdb::FileSystem::Default()), min_free_bytes_(min_free_bytes), inodes_(inodes) {}
+      : FileSystemWrapper(read_guard()->GetFileSystem()), min_free_bytes_(min_free_bytes), inodes_(inodes) {}
 
   [[nodiscard]] const char* Name() const override { return "GuardedFileSystem"; }
   rocksdb::IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,

@@ -31,7 +31,9 @@
 #include "env/rocksdb/compaction_rate_limit.h"
 #include "env/rocksdb/cursors.h"
 #include "env/rocksdb/file_splitter.h"
+#include "env/rocksdb/flush_mark.h"
 #include "env/rocksdb/options.h"
+#include "env/rocksdb/read_guard.h"
 #include "env/rocksdb/space_guard.h"
 #include "env/rocksdb/space_reclaimer.h"
 #include "env/rocksdb/stepwise_compaction.h"
@@ -149,8 +151,13 @@ std::vector<std::string> live_file_names(rocksdb::DB& db) {
   return names;
 }
 
-/// Reads the whole file and verifies its checksums.
+/// Reads the whole file from the device, and verifies its checksums.
 rocksdb::Status verify_file(const rocksdb::DB& db, const std::string& name) {
+  std::unique_ptr<rocksdb::SequentialFile> file;
+  const rocksdb::Status found = db.GetEnv()->NewSequentialFile(db.GetName() + name, &file, {});
+  if (const rocksdb::Status dropped = found.ok() ? file->InvalidateCache(0, 0) : found; !dropped.ok()) {
+    return dropped;
+  }
   if (name.ends_with(".blob")) {
     return verify_blob_file(*db.GetEnv(), db.GetName() + name);
   }
@@ -169,7 +176,7 @@ class NoLog final : public rocksdb::Logger {
 /// Ignores deletions. Without it, RocksDB deletes old files even for a store opened read-only.
 class NoDeletions final : public rocksdb::EnvWrapper {
  public:
-  NoDeletions() : EnvWrapper(rocksdb::Env::Default()) {}
+  NoDeletions() : EnvWrapper(read_guard()) {}
   rocksdb::Status DeleteFile(const std::string&) override { return {}; }
 };
 
@@ -246,6 +253,7 @@ class RocksDbStore final : public RecordStore {
     codec_->set_min_blob_size(*db_);
     inode_wait_.set_enabled(true);  // only now, so that a start without inodes fails and gives the reason
     watcher_->look(db_.get());
+    raise_flush_mark(*db_);
     scanner_ = std::make_unique<posix::WorkerThread>("engine-scan");
     background_scanner_ = std::make_unique<posix::WorkerThread>("engine-backup");
     flusher_ = std::make_unique<posix::WorkerThread>("engine-flush");
@@ -482,10 +490,14 @@ void RocksDbStore::read_page_on(posix::WorkerThread& thread, std::shared_ptr<Rec
                                 std::size_t max_bytes, Callback<Result<RecordPage>> done) {
   thread.add([this, cursor = std::move(cursor), max_bytes, done, alive = alive_] {
     Result<RecordPage> page = read_page(*cursor, max_bytes);
-    hooks_.post([done, alive, page = std::move(page)]() mutable {
-      if (*alive) {
-        done(std::move(page));
+    hooks_.post([this, done, alive, page = std::move(page)]() mutable {
+      if (!*alive) {
+        return;
       }
+      if (!page && page.error().code == ErrorCode::corrupt && hooks_.failed) {
+        hooks_.failed(page.error());
+      }
+      done(std::move(page));
     });
   });
 }
@@ -651,6 +663,7 @@ void RocksDbStore::flush(Callback<Status> done) {
   erased_ranges_ = 0;
   flusher_->add([this, done, covered = unflushed_bytes_, alive = alive_] {
     const Status status = flush_memtables(*db_);
+    raise_flush_mark(*db_);
     hooks_.post([this, done, covered, alive, status] {
       if (*alive) {
         unflushed_bytes_ -= std::min(unflushed_bytes_, covered);
@@ -699,7 +712,7 @@ void RocksDbStore::verify(Callback<Status> done) {
 Status RocksDbStore::verify_files() const {
   for (const std::string& name : live_file_names(*db_)) {
     const rocksdb::Status status = verify_file(*db_, name);
-    if (status.IsCorruption() && !db_->GetEnv()->FileExists(db_->GetName() + name).IsNotFound()) {
+    if (!status.ok() && !db_->GetEnv()->FileExists(db_->GetName() + name).IsNotFound()) {
       return std::unexpected(engine_error(("verify its file " + name).c_str(), status));
     }
     throttle_->pace(BackgroundWork::upkeep);
@@ -715,13 +728,6 @@ Status RocksDbStore::verify_files() const {
 
 }  // namespace
 
-Result<std::unique_ptr<RecordStore>> open_rocksdb_store(const std::string& directory, const EngineOptions& options,
-                                                        EngineHooks hooks) {
-  auto store = std::make_unique<RocksDbStore>(options, std::move(hooks));
-  QUORATE_TRY(store->open(directory));
-  return store;
-}
-
 /// `env` must outlive the result.
 static Result<std::unique_ptr<rocksdb::DB>> open_unchanged(const std::string& directory, NoDeletions& env) {
   rocksdb::Options settings = make_rocksdb_options({});
@@ -730,6 +736,31 @@ static Result<std::unique_ptr<rocksdb::DB>> open_unchanged(const std::string& di
   settings.max_open_files = 256;  // without a limit, RocksDB may choose a mode whose Get() cannot read blob files
   settings.info_log = std::make_shared<NoLog>();
   return open_database(settings, directory, DatabaseAccess::read_only);
+}
+
+/// Fails if the store would open with less than it has reported as durable. Changes no file.
+static Status check_flush_mark(const std::string& directory) {
+  const std::optional<std::uint64_t> mark = read_flush_mark(directory);
+  if (!mark) {
+    return {};
+  }
+  NoDeletions env;
+  const Result<std::unique_ptr<rocksdb::DB>> opened = open_unchanged(directory, env);
+  QUORATE_TRY(opened);
+  if (const std::uint64_t found = (*opened)->GetLatestSequenceNumber(); found < *mark) {
+    return fail(ErrorCode::corrupt, "the record store cannot open: the MANIFEST in '" + directory +
+                                        "' is damaged. It ends at sequence number " + std::to_string(found) + ", but " +
+                                        std::to_string(*mark) + " was flushed");
+  }
+  return {};
+}
+
+Result<std::unique_ptr<RecordStore>> open_rocksdb_store(const std::string& directory, const EngineOptions& options,
+                                                        EngineHooks hooks) {
+  QUORATE_TRY(check_flush_mark(directory));
+  auto store = std::make_unique<RocksDbStore>(options, std::move(hooks));
+  QUORATE_TRY(store->open(directory));
+  return store;
 }
 
 Status scan_rocksdb_files(const std::string& directory, ByteView from, ByteView to,
@@ -747,6 +778,7 @@ Status scan_rocksdb_files(const std::string& directory, ByteView from, ByteView 
 }
 
 Status check_rocksdb_files(const std::string& directory) {
+  QUORATE_TRY(check_flush_mark(directory));
   NoDeletions env;
   const Result<std::unique_ptr<rocksdb::DB>> opened = open_unchanged(directory, env);
   QUORATE_TRY(opened);

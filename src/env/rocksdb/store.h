@@ -46,7 +46,8 @@ struct EngineHooks {
   std::function<Version()> cluster_version = [] { return Version{0}; };
 };
 
-/// Opens or creates the engine in `directory`, whose parent must exist. Blocking.
+/// Opens or creates the engine in `directory`, whose parent must exist. Blocking. ErrorCode::corrupt: a file is
+/// damaged, unreadable or missing, or the store has lost a completed flush. No file is deleted then.
 [[nodiscard]] Result<std::unique_ptr<RecordStore>> open_rocksdb_store(const std::string& directory,
                                                                       const EngineOptions& options, EngineHooks hooks);
 

@@ -298,6 +298,49 @@ TEST(RocksDbStore, VerifyFindsADamagedFile) {
   EXPECT_EQ(found.error().code, ErrorCode::corrupt) << found.error().text;
 }
 
+/// RocksDB takes an incomplete last record of its MANIFEST for an unfinished write.
+TEST(RocksDbStore, DoesNotOpenWithoutACompletedFlush) {
+  const TemporaryDirectory directory;
+  Posted posted;
+  std::filesystem::path manifest;
+  std::uintmax_t flushed_once = 0;
+  {
+    const auto store = open_rocksdb_store(directory.path, {}, posted.hooks()).value();
+    for (const auto& file : std::filesystem::directory_iterator(directory.path)) {
+      if (file.path().filename().string().starts_with("MANIFEST-")) {
+        manifest = std::max(manifest, file.path());
+      }
+    }
+    CompletionRecorder reported;
+    for (int flushes = 0; flushes < 2; ++flushes) {
+      flushed_once = std::filesystem::file_size(manifest);
+      RecordBatch batch;
+      batch.put(Buffer::adopt("key" + std::to_string(flushes)), Buffer::copy_of("value"));
+      ASSERT_TRUE(store->write(std::move(batch)).has_value());
+      store->flush(Callback<Status>::to<&CompletionRecorder::on_flushed>(&reported));
+      for (int i = 0; i < 600 && reported.flushed == flushes; ++i) {
+        posted.run_one();
+      }
+    }
+  }
+  EXPECT_TRUE(check_rocksdb_files(directory.path).has_value());
+  const auto list = [&] {
+    return std::set<std::filesystem::path>(std::filesystem::directory_iterator(directory.path), {});
+  };
+  const auto expect_refusal = [&] {
+    const std::set<std::filesystem::path> before = list();
+    const auto opened = open_rocksdb_store(directory.path, {}, posted.hooks());
+    ASSERT_FALSE(opened.has_value());
+    EXPECT_EQ(opened.error().code, ErrorCode::corrupt) << opened.error().text;
+    EXPECT_FALSE(check_rocksdb_files(directory.path).has_value());
+    EXPECT_EQ(list(), before);
+  };
+  std::filesystem::resize_file(manifest, flushed_once + 10);
+  expect_refusal();
+  std::filesystem::remove(directory.path + "/CURRENT");
+  expect_refusal();
+}
+
 TEST(RocksDbStore, ACheckDeletesNoFile) {
   const TemporaryDirectory directory;
   Posted posted;

@@ -216,12 +216,14 @@ Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, St
   std::vector<wal::LogEntry> lost = lacking(recovered, records.applied);
   wal::RecoveredGroup whole = lost.empty() ? wal::RecoveredGroup() : recovered;
   const EntryId base = recovered.discarded;
+  const bool lacks_data = recovered.log_lost || !lost.empty() || records.applied < base.index;
   LogRepair repair =
       repair_log(recovered, records.applied,
                  config_.records_quarantined || config.may_be_uninitialized || has_damaged_files(state_machine));
   if (repair.loss.kind != consensus::Loss::Kind::none) {
     records.before_damage =
         committed_part(records.lineage, base, records.applied, records.commit_note, repair.loss.kind);
+    needs_peers_ |= lacks_data && traits_of(config.group).is_managed_by_node && !has_damaged_files(state_machine);
   }
   const bool is_bootstrapped =
       origin.has_bootstrap_records && (repair.starts_uninitialized || never_had_entries(recovered));
@@ -309,6 +311,8 @@ Result<ReplicaStart> GroupRecovery::make_start(GroupConfig config, wal::Recovere
   Result<consensus::PersistedState> state =
       make_persisted_state(config.group, recovered, records.applied, is_uncertain);
   if (!state) {
+    found_damaged_records_ = recovered != nullptr && records.applied < recovered->discarded.index &&
+                             state.error().code == ErrorCode::corrupt;
     return std::unexpected<Error>(std::move(state).error());
   }
   state->loss = repair.loss;
@@ -432,6 +436,18 @@ void GroupRecovery::cancel_repair(GroupId group) {
 }
 
 // ---- starting the replicas ------------------------------------------------------------------------------------
+
+Status GroupRecovery::check_may_start_alone() const {
+  if (!needs_peers_ || config_.force_new_cluster) {
+    return {};
+  }
+  const std::vector<std::string>& places = logged_.found().damage;
+  return fail(ErrorCode::corrupt,
+              places.empty() ? "the record store and the write-ahead log do not fit together: entries are missing"
+                             : "the write-ahead log is damaged: " + places.front(),
+              "no other member can repair it. Check the disk; if the damage stays, keep a copy of the data directory "
+              "and restore a backup");
+}
 
 void GroupRecovery::start_all(bool is_alone) {
   if (is_alone) {

@@ -61,6 +61,8 @@ class GroupRecovery final : private PayloadRepairOwner {
   [[nodiscard]] PayloadRepair& payload_repair() { return payload_repair_; }
   /// True if damaged records are the reason why recover() failed.
   [[nodiscard]] bool found_damaged_records() const { return found_damaged_records_; }
+  /// Fails if a group has lost data that only another node could send.
+  [[nodiscard]] Status check_may_start_alone() const;
   [[nodiscard]] std::size_t groups_in_repair() const;
 
  private:
@@ -123,6 +125,7 @@ class GroupRecovery final : private PayloadRepairOwner {
   bool is_tail_open_;    ///< the log's end is uncertain, and Log::tail_settled() was not called yet
   bool is_damage_open_;  ///< the log is keeping damaged segments until Log::damage_recorded() is called
   bool found_damaged_records_ = false;
+  bool needs_peers_ = false;  ///< see check_may_start_alone()
 };
 
 }  // namespace quorate::group

@@ -269,6 +269,9 @@ Status HostImpl::start() {
   QUORATE_TRY(recovery_.check_tombstones());
   QUORATE_TRY(history_.start());
   const peer::MeshConfig mesh = members_.prepare_mesh();
+  if (mesh.peers.empty() && incarnations_->empty()) {  // a damaged log alone may have forgotten the other members
+    QUORATE_TRY(recovery_.check_may_start_alone());
+  }
   QUORATE_TRY(router_.start(mesh, transport_, recovery_.payload_repair()));
   if (history_.is_quarantined()) {
     return {};

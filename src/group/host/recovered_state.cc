@@ -27,10 +27,10 @@ std::unexpected<Error> newer(GroupId group, const std::string& membership, const
 
 Status check_meets(GroupId group, LogIndex discarded, LogIndex last, LogIndex applied) {
   if (applied < discarded) {
-    return damaged(group, "the log begins after index " + number(discarded) + ", but the record store ends at index " +
-                              number(applied) +
-                              ": the entries between are missing, so the record store was damaged or "
-                              "replaced by an older one.");
+    return fail(ErrorCode::corrupt, "group " + std::to_string(group.value()) + ": the log begins after index " +
+                                        number(discarded) + ", but the record store ends at index " + number(applied) +
+                                        ": the entries between are missing, so the record store was damaged or "
+                                        "replaced by an older one");
   }
   if (applied > last) {
     return damaged(group, "the record store contains index " + number(applied) + ", but the log ends at index " +

@@ -4,7 +4,7 @@
 //
 // Invariants:
 // 1. One pass at a time, the log before the records. The interval to the next pass begins when the last one ends.
-// 2. A failed read does not prove damage: the pass ends, and the next one tries again.
+// 2. An unreadable block is damage. A read that fails for another reason ends the pass, which then is not clean.
 // Owned by the host, on its loop.
 
 #include "base/callback.h"

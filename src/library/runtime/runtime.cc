@@ -273,6 +273,9 @@ Status Runtime::start_member(cluster::ClusterIdentity identity) {
   const peer::ProcessInstance instance{components.directory->incarnation(), components.directory->data_dir_id(),
                                        components.entropy.next()};
   MemberConfig config = member_config(options_, std::move(identity), instance);
+  // Records that are too old for the log need not be moved aside: each group keeps its files until it is repaired.
+  // Simulated members refuse such records, because there they can only come from a bug.
+  config.node.host.records_quarantined = true;
   config.group.frees_space = std::bind_front(&Runtime::frees_space, this);
   components.member =
       std::make_unique<Member>(std::move(config),

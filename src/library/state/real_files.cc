@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include "codec/quoted.h"
+#include "env/read_errors.h"
 
 namespace quorate::library {
 namespace {
@@ -41,7 +42,8 @@ class RealFile final : public env::File {
         break;
       }
       if (got < 0 && errno != EINTR) {
-        return file_error("read", path_, last_system_error());
+        const std::error_code reason = last_system_error();
+        return fail(env::code_of_failed_read(reason.value()), file_error("read", path_, reason).error().text);
       }
       filled += got > 0 ? static_cast<std::size_t>(got) : 0;
     }

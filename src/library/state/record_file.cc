@@ -47,6 +47,15 @@ Result<std::optional<RecordFileContent>> decode_record_file(ByteView bytes, std:
   return content;
 }
 
+/// Makes a file with an unreadable block writable again. It stays damaged until the next flush.
+Status overwrite_blocks(env::File& file) {
+  const Result<std::uint64_t> size = file.size();
+  QUORATE_TRY(size);
+  const std::uint64_t blocks = (*size + env::kFileBlockBytes - 1) / env::kFileBlockBytes;
+  QUORATE_TRY(file.write(0, std::string(static_cast<std::size_t>(blocks * env::kFileBlockBytes), '\0')));
+  return file.sync();
+}
+
 }  // namespace
 
 Result<std::unique_ptr<RecordFile>> RecordFile::open(env::FileSystem& files, env::Loop& loop, env::Clock& clock,
@@ -61,6 +70,7 @@ Status RecordFile::recover(env::FileSystem& files) {
   QUORATE_TRY(names);
   std::optional<RecordFileContent> newest;
   std::size_t newest_file = 0;
+  std::optional<std::size_t> unreadable;
   for (std::size_t i = 0; i < files_.size(); ++i) {
     const bool exists = std::ranges::find(*names, kRecordFileNames[i]) != names->end();
     auto file = files.open(kRecordFileNames[i], exists ? env::OpenMode::existing : env::OpenMode::create_new);
@@ -70,6 +80,10 @@ Status RecordFile::recover(env::FileSystem& files) {
     const Result<std::uint64_t> size = files_[i]->size();
     QUORATE_TRY(size);
     const Result<std::string> bytes = files_[i]->read(0, static_cast<std::size_t>(*size));
+    if (!bytes && bytes.error().code == ErrorCode::corrupt) {
+      unreadable = i;
+      continue;
+    }
     QUORATE_TRY(bytes);
     auto content =
         bytes->empty() ? std::optional(RecordFileContent()) : decode_record_file(*bytes, kRecordFileNames[i]);
@@ -81,6 +95,9 @@ Status RecordFile::recover(env::FileSystem& files) {
   }
   if (!newest) {
     return fail(ErrorCode::corrupt, "the files 'records.0' and 'records.1' are both damaged");
+  }
+  if (unreadable) {
+    QUORATE_TRY(overwrite_blocks(*files_.at(*unreadable)));
   }
   if (newest_file == 0) {
     std::swap(files_[0], files_[1]);  // the only good copy is overwritten last

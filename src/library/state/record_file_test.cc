@@ -75,5 +75,25 @@ TEST(RecordFile, SurvivesDamageInOneFileAndReportsDamageInBoth) {
   }
 }
 
+TEST(RecordFile, AnUnreadableFileIsLikeADamagedOne) {
+  for (const char* const first : {"records.0", "records.1"}) {
+    RecordFileSubject subject(1);
+    env::RecordBatch batch;
+    batch.put(Buffer::copy_of("key"), Buffer::copy_of("value"));
+    ASSERT_TRUE(subject.records->write(std::move(batch)));
+    subject.records->flush(Callback<Status>::to<&RecordFileSubject::on_flushed>(&subject));
+    while (subject.files->complete_one()) {
+    }
+    subject.disk.files.at(first).unreadable_at = 0;
+    ASSERT_TRUE(subject.reopen());
+    EXPECT_EQ(subject.records->get_blocking("key").value(), Buffer::copy_of("value"));
+    EXPECT_EQ(subject.disk.files.at(first).durable.size(), env::kFileBlockBytes) << "the whole block is overwritten";
+    for (auto& [name, content] : subject.disk.files) {
+      content.unreadable_at = 0;
+    }
+    EXPECT_EQ(subject.reopen().error().code, ErrorCode::corrupt);
+  }
+}
+
 }  // namespace
 }  // namespace quorate::library

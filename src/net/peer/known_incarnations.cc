@@ -70,6 +70,9 @@ Status KnownIncarnations::read() {
   std::optional<std::uint64_t> sequences[2];
   for (std::uint64_t copy = 0; copy < 2; ++copy) {
     const Result<std::string> bytes = file_->read(copy * kCopyBytes, kCopyBytes);
+    if (!bytes && bytes.error().code == ErrorCode::corrupt) {
+      continue;
+    }
     QUORATE_TRY(bytes);
     Result<Contents> kept = decode(*bytes);
     if (!kept && kept.error().code == ErrorCode::newer_format) {

@@ -58,6 +58,8 @@ class KnownIncarnations {
 
   /// A change is durable after the next save.
   [[nodiscard]] DiskState& own() { return contents_.own; }
+  /// True if this node has never met another one.
+  [[nodiscard]] bool empty() const { return contents_.instances.empty(); }
   /// Writes everything, and then calls `recorded` for `waiting`. Until then, record() returns false for that node.
   void save(NodeId waiting);
   /// Writes everything if note_progress() has changed something, and no write is running.

@@ -212,6 +212,13 @@ class IncarnationsFile : public testing::Test {
   int failures_ = 0;
 };
 
+TEST_F(IncarnationsFile, AnUnreadableCopyIsLikeADamagedOne) {
+  content() = copy_of(5) + copy_of(5);
+  disk_.files.begin()->second.unreadable_at = 0;
+  ASSERT_TRUE(reopen());
+  EXPECT_EQ(table_->find(NodeId(1))->incarnation, Incarnation(5));
+}
+
 TEST_F(IncarnationsFile, TheNewestValidCopyCountsAndReplacesTheOther) {
   codec::Writer truncated;
   codec::write_added_field(truncated, 1, std::string(9, '\0'));

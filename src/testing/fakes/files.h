@@ -13,6 +13,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -30,7 +31,8 @@ struct TestDisk {
   struct Content {
     std::string durable;
     std::vector<Write> unsynced;
-    bool name_durable = true;  ///< the directory was synced since the file was created
+    bool name_durable = true;                      ///< the directory was synced since the file was created
+    std::optional<std::uint64_t> unreadable_at{};  ///< reads of the block that begins here fail
 
     [[nodiscard]] std::string current() const {
       std::string all = durable;
@@ -205,6 +207,9 @@ class TestFiles final : public env::FileSystem {
     [[nodiscard]] Result<std::string> read(std::uint64_t offset, std::size_t size) override {
       QUORATE_TRY(owner_.attempt());
       const TestDisk::Content& mine = content();
+      if (const auto bad = mine.unreadable_at; bad && offset < *bad + env::kFileBlockBytes && *bad < offset + size) {
+        return fail(ErrorCode::corrupt, "input/output error");
+      }
       if (mine.unsynced.empty()) {
         return offset >= mine.durable.size() ? std::string() : mine.durable.substr(offset, size);
       }

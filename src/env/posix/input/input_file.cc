@@ -54,7 +54,7 @@ Result<std::string> InputFile::read(std::uint64_t offset, std::uint64_t size) co
     const ssize_t got =
         ::pread(descriptor_.get(), &bytes[done], bytes.size() - done, static_cast<off_t>(offset + done));
     if (const int number = errno; got < 0 && number != EINTR) {
-      return std::unexpected(system_error("read '" + path_ + "'", number));
+      return std::unexpected(read_error(path_, number));
     }
     if (got == 0) {
       return fail(ErrorCode::corrupt, "'" + path_ + "' became shorter while it was read");
