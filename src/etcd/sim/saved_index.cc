@@ -58,7 +58,7 @@ void damage_saved_index(Disk& disk, Random& random, TraceSink& traces) {
     done = disk.rename(names[below(names.size())], name);
   } else {
     const std::size_t offset = below(*file->size());
-    const auto byte = static_cast<char>(file->read(offset, 1)->front() ^ (1 << below(8)));
+    const auto byte = static_cast<char>(file->read(offset, 1).value_or("?").front() ^ (1 << below(8)));
     done = file->write(offset, {&byte, 1});
   }
   if (done) {

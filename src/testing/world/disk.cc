@@ -33,10 +33,7 @@ class DiskFile : public env::File {
   }
 
   Result<std::string> read(std::uint64_t offset, std::size_t size) override {
-    if (offset >= content_->current.size()) {
-      return std::string();
-    }
-    return content_->current.substr(offset, size);
+    return disk_.read(*content_, offset, size);
   }
 
   Status write(std::uint64_t offset, ByteView bytes) override {
@@ -191,9 +188,8 @@ void Disk::complete(std::uint64_t number) {
       pending.done(Status{});
       return;
     case Pending::Kind::read: {
-      const std::string& bytes = pending.file->current;
-      const std::uint64_t from = std::min<std::uint64_t>(pending.offset, bytes.size());
-      pending.done_reading(Buffer::copy_of(ByteView(bytes).substr(from, pending.size)));
+      const Result<std::string> bytes = read(*pending.file, pending.offset, static_cast<std::size_t>(pending.size));
+      pending.done_reading(bytes.transform([](const std::string& all) { return Buffer::copy_of(all); }));
       return;
     }
     case Pending::Kind::prepare: {
@@ -213,6 +209,16 @@ void Disk::complete(std::uint64_t number) {
   }
 }
 
+Result<std::string> Disk::read(const Content& file, std::uint64_t offset, std::size_t size) const {
+  if (offset >= file.current.size()) {
+    return std::string();
+  }
+  if ((dead_directory_ && file.directory.starts_with(*dead_directory_)) || is_unreadable(file, offset, offset + size)) {
+    return fail(ErrorCode::corrupt, "simulated EIO of a read");
+  }
+  return file.current.substr(offset, size);
+}
+
 void Disk::put(Content& file, std::uint64_t offset, std::string_view bytes) {
   if (bytes.empty()) {
     return;
@@ -222,6 +228,9 @@ void Disk::put(Content& file, std::uint64_t offset, std::string_view bytes) {
   }
   std::copy(bytes.begin(), bytes.end(), file.current.begin() + static_cast<std::ptrdiff_t>(offset));
   file.unsynced.push_back({offset, std::string(bytes)});
+  // The rest of a block that is written in part is taken to be in the page cache.
+  file.unreadable.erase(file.unreadable.lower_bound(offset / env::kFileBlockBytes),
+                        file.unreadable.upper_bound((offset + bytes.size() - 1) / env::kFileBlockBytes));
 }
 
 void Disk::make_durable(Content& file) {

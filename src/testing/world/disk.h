@@ -14,6 +14,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -86,6 +87,8 @@ class Disk : public env::FileSystem {
     flipped_bit,        ///< F-D6: one bit of the data is flipped
     lost_write,         ///< F-D7: the old bytes reappear
     misdirected_write,  ///< F-D8: like lost_write, and the new bytes land at a wrong offset
+    bad_sector,         ///< F-D14: one block is unreadable until it is overwritten. It may hold the last writes
+    dead_device,        ///< F-D14: all files are unreadable, or those of the log's directory
   };
   /// Damages synced data, whether the node is running or not. `place` is a random number that selects the location.
   /// Returns false if there is nothing to damage.
@@ -97,8 +100,12 @@ class Disk : public env::FileSystem {
   bool corrupt(Corruption how, std::uint64_t place);
   /// Flips a bit of the byte at `offset`. Like corrupt(), it never damages the last writes.
   bool flip_bit_at(std::string_view path, std::uint64_t offset);
-  /// Reverts the last damage, except where newer writes have replaced it.
+  /// Reverts the last damage, except where newer writes have replaced it. Makes all blocks readable.
   void undo_corruption();
+  /// True from Corruption::dead_device until undo_corruption().
+  [[nodiscard]] bool is_dead() const { return dead_directory_.has_value(); }
+  /// True if a block of the last write to the log is unreadable.
+  [[nodiscard]] bool is_last_log_write_unreadable() const;
 
   DiskBehaviour behaviour;
   DiskCounters counters;
@@ -116,8 +123,9 @@ class Disk : public env::FileSystem {
   struct Content {
     std::string directory;
     std::string durable;
-    std::string current;          ///< content that reads see
-    std::vector<Write> unsynced;  ///< in order
+    std::string current;                 ///< content that reads see
+    std::vector<Write> unsynced;         ///< in order
+    std::set<std::uint64_t> unreadable;  ///< the numbers of blocks
   };
   struct NameChange {
     std::string remove;             ///< the name to remove; empty: none
@@ -172,6 +180,10 @@ class Disk : public env::FileSystem {
   [[nodiscard]] bool was_written_last(const Extent& extent) const;
   void change(Extent extent, std::string after);
   static void read_again(Content& file, std::uint64_t from, std::size_t size);
+  [[nodiscard]] Result<std::string> read(const Content& file, std::uint64_t offset, std::size_t size) const;
+  [[nodiscard]] static bool is_unreadable(const Content& file, std::uint64_t from, std::uint64_t to);
+  [[nodiscard]] const Extent* last_log_write() const;
+  bool make_block_unreadable(std::uint64_t place);
   bool flip_bit(std::uint64_t place);
   bool lose_write(std::uint64_t place, bool lands_elsewhere);
   [[nodiscard]] std::optional<Extent> other_place(std::uint64_t size, std::uint64_t place) const;
@@ -191,6 +203,7 @@ class Disk : public env::FileSystem {
   Instant busy_until_{};
   std::deque<Written> last_written_;  ///< newest first
   std::vector<Change> corrupted_;
+  std::optional<std::string> dead_directory_;  ///< no file below it can be read
 };
 
 }  // namespace quorate::sim

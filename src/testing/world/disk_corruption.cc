@@ -10,6 +10,7 @@ namespace {
 
 constexpr int kPlacesTried = 8;
 constexpr std::uint64_t kHeadBytes = 4096;
+constexpr std::string_view kLogDirectory = "log/";
 
 }  // namespace
 
@@ -19,8 +20,48 @@ bool Disk::corrupt(Corruption how, std::uint64_t place) {
     case Corruption::flipped_bit: return flip_bit(place);
     case Corruption::lost_write: return lose_write(place, false);
     case Corruption::misdirected_write: return lose_write(place, true);
+    case Corruption::bad_sector: return make_block_unreadable(place);
+    case Corruption::dead_device: dead_directory_ = place % 2 == 0 ? "" : kLogDirectory; return true;
   }
   return false;
+}
+
+bool Disk::is_unreadable(const Content& file, std::uint64_t from, std::uint64_t to) {
+  const auto block = file.unreadable.lower_bound(from / env::kFileBlockBytes);
+  return from < to && block != file.unreadable.end() && *block * env::kFileBlockBytes < to;
+}
+
+/// Null if none of the remembered writes has appended to the log.
+const Disk::Extent* Disk::last_log_write() const {
+  const auto found = std::ranges::find_if(last_written_, [](const Written& written) {
+    return written.extent.file->directory == kLogDirectory && written.extent.to > kHeadBytes;
+  });
+  return found == last_written_.end() ? nullptr : &found->extent;
+}
+
+bool Disk::is_last_log_write_unreadable() const {
+  const Extent* const last = last_log_write();
+  return last != nullptr && is_unreadable(*last->file, last->from, last->to);
+}
+
+/// Takes the end of the log in half of the cases, because only there can a loss pass for an unfinished write.
+bool Disk::make_block_unreadable(std::uint64_t place) {
+  if (const Extent* const last = last_log_write(); last != nullptr && place % 2 == 0) {
+    last->file->unreadable.insert((last->to - 1) / env::kFileBlockBytes);
+    return true;
+  }
+  std::vector<std::pair<Content*, std::uint64_t>> blocks;
+  for (const auto& [path, content] : current_) {
+    for (std::uint64_t block = 0; block * env::kFileBlockBytes < content->durable.size(); ++block) {
+      blocks.emplace_back(content.get(), block);
+    }
+  }
+  if (blocks.empty()) {
+    return false;
+  }
+  const auto [file, block] = blocks[place / 2 % blocks.size()];
+  file->unreadable.insert(block);
+  return true;
 }
 
 bool Disk::was_written_last(const Extent& extent) const {
@@ -135,6 +176,10 @@ void Disk::read_again(Content& file, std::uint64_t from, std::size_t size) {
 }
 
 void Disk::undo_corruption() {
+  dead_directory_.reset();
+  for (const auto& [path, content] : current_) {
+    content->unreadable.clear();
+  }
   for (; !corrupted_.empty(); corrupted_.pop_back()) {
     const auto& [extent, before, after] = corrupted_.back();
     std::string& durable = extent.file->durable;

@@ -48,7 +48,9 @@ constexpr std::array<std::string_view, kFaultCount> kNames = {"crash",
                                                               "lasting_fault",
                                                               "slow_link",
                                                               "dropout",
-                                                              "slow_network"};
+                                                              "slow_network",
+                                                              "bad_sector",
+                                                              "dead_disk"};
 constexpr std::int64_t kNanosecondsPerMillisecond = 1'000'000;
 constexpr std::size_t kDecimals = 6;
 
@@ -135,7 +137,8 @@ bool damages(Fault fault) {
 }
 
 bool needs_fixed_servers(Fault fault) {
-  return damages(fault) || fault == Fault::lost_directory || fault == Fault::change_membership;
+  return damages(fault) || fault == Fault::bad_sector || fault == Fault::dead_disk || fault == Fault::lost_directory ||
+         fault == Fault::change_membership;
 }
 
 bool is_ambient(Fault fault) {

@@ -61,8 +61,10 @@ enum class Fault : std::uint8_t {
   slow_link,            // a node's links get a low rate, a delay, a queue and stalls
   dropout,              // a node's packets are lost for a while, and TCP retransmits them
   slow_network,         // at the end, a new cluster runs on slow links (testing/sim/faults/slow_network.h)
+  bad_sector,           // F-D14: reads of one block fail
+  dead_disk,            // F-D14: all reads fail, on the whole disk or on that of the log
 };
-inline constexpr std::size_t kFaultCount = 42;
+inline constexpr std::size_t kFaultCount = 44;
 using FaultSet = std::bitset<kFaultCount>;  ///< indexed by Fault
 using FaultCounts = std::array<std::uint64_t, kFaultCount>;
 
@@ -72,7 +74,7 @@ using FaultCounts = std::array<std::uint64_t, kFaultCount>;
 [[nodiscard]] bool is_ambient(Fault fault);
 /// True for faults that need a log, or a feature of log-based protocols: leaders, membership changes, records.
 [[nodiscard]] bool needs_log(Fault fault);
-/// True for faults that destroy durable data.
+/// True for faults that change or remove durable data without an error.
 [[nodiscard]] bool damages(Fault fault);
 /// True for faults that are safe only if the set of servers never changes. A damaged disk needs the other members for
 /// its repair, and a new member cannot recognize a wrong data directory.

@@ -70,6 +70,19 @@ std::size_t DiskFaults::healthy_count() const {
 
 // ---- damage ---------------------------------------------------------------------------------------------
 
+bool DiskFaults::start_damaged(Server& server) {
+  const bool is_end_unreadable = server.disk().is_last_log_write_unreadable();
+  if (!cluster_.try_to_start(server)) {
+    return false;
+  }
+  if (server.is_member() &&
+      (server.disk().is_dead() || (is_end_unreadable && server.host().recovery().damage.empty()))) {
+    cluster_.fail_always("a swallowed read error: " + server.name() +
+                         " cannot read the end of its log, and ignores that");
+  }
+  return true;
+}
+
 void DiskFaults::on_started(Server& server) {
   DiskState& disk = disks_[server.number()];
   disk.has_damaged_log = false;  // from now on the replicas themselves report any lost data

@@ -7,6 +7,7 @@
 //   2. A server reports lost data only if its disk was damaged.
 //   3. A server is damaged only while the others are intact, and can elect leaders and commit without it. So every
 //      committed entry has a good copy.
+//   4. A server does not start on a dead disk, and reports an unreadable end of its log as damage.
 // Owned by the fault injector.
 
 #include <cstdint>
@@ -30,6 +31,8 @@ class DiskFaults {
   [[nodiscard]] bool explains_error(const Server& server, ErrorCode error) const;
   /// The number of running servers whose disks accept writes.
   [[nodiscard]] std::size_t healthy_count() const;
+  /// Tries to start a server whose log is damaged. Returns false if it refuses. Checks invariant 4.
+  [[nodiscard]] bool start_damaged(Server& server);
   /// Called after a server has started. Checks invariant 2.
   void on_started(Server& server);
 

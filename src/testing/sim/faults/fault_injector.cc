@@ -26,6 +26,8 @@ std::uint64_t percent_of(Fault fault) {
     case Fault::low_disk_space:
     case Fault::lasting_fault:
     case Fault::full_disk: return 25;
+    case Fault::dead_disk: return 10;
+    case Fault::bad_sector:
     case Fault::slow_link:
     case Fault::dropout: return 20;
     case Fault::black_hole:  // these two are rare because no write is acknowledged while they last
@@ -323,6 +325,10 @@ void FaultInjector::damage_log(Server& victim) {
     how = Disk::Corruption::lost_write;
   } else if (event_.fault == Fault::misdirected_write) {
     how = Disk::Corruption::misdirected_write;
+  } else if (event_.fault == Fault::bad_sector) {
+    how = Disk::Corruption::bad_sector;
+  } else if (event_.fault == Fault::dead_disk) {
+    how = Disk::Corruption::dead_device;
   }
   if (!disks_.may_damage(victim) || !disks_.damage_log(victim, how, detail(0, UINT32_MAX))) {
     return;

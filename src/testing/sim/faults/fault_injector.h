@@ -119,7 +119,12 @@ class FaultInjector {
   [[nodiscard]] static Duration milliseconds(std::uint64_t count) {
     return std::chrono::milliseconds(static_cast<std::int64_t>(count));
   }
-  [[nodiscard]] Random& random_of(Fault fault) { return fault >= Fault::slow_link ? path_random_ : random_; }
+  [[nodiscard]] Random& random_of(Fault fault) {
+    if (fault >= Fault::bad_sector) {
+      return read_random_;
+    }
+    return fault >= Fault::slow_link ? path_random_ : random_;
+  }
   [[nodiscard]] Duration up_to(Duration max);
   [[nodiscard]] Server& draw_victim(bool prefers_leader);
   template <auto Method>
@@ -131,6 +136,7 @@ class FaultInjector {
   const FaultOptions options_;
   Random random_;
   Random path_random_ = Random(random_).split("paths");  ///< so that a run without such faults is not affected by them
+  Random read_random_ = Random(random_).split("reads");  ///< likewise
   std::vector<Fault> enabled_;                           ///< the faults to draw from if there is no schedule
   FaultEvent event_;                                     ///< the current event
   bool had_effect_ = false;                              ///< the current event had an effect

@@ -43,7 +43,7 @@ void FaultInjector::bring_up(std::uint64_t host) {
   if (server.is_running() || server.is_gone) {
     return;
   }
-  if (disks_.has_damaged_log(server) && !cluster_.try_to_start(server)) {
+  if (disks_.has_damaged_log(server) && !disks_.start_damaged(server)) {
     cluster_.log_event("the operator puts the damaged bytes of " + server.name() + " back");
     server.disk().undo_corruption();
   }
