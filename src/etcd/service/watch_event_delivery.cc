@@ -419,6 +419,11 @@ void Watchers::schedule_sync() {
 }
 
 void Watchers::sync_watchers(std::uint64_t) {
+  // Catching up gets as much time as the loop's other work took. So it keeps up with a busy loop, and on a quiet one it
+  // hardly delays a request, which needs several iterations.
+  constexpr Duration kMinSyncTime = std::chrono::microseconds(300);
+  const Instant began = context_.clock.now();
+  const Instant until = began + std::max(kMinSyncTime, began - last_sync_ended_);
   std::size_t slices = 0;
   std::size_t left = queue_.size();
   bool waits = false;  // for the engine or for memory; both resume this function
@@ -427,7 +432,7 @@ void Watchers::sync_watchers(std::uint64_t) {
     const bool reads = watcher != nullptr && watcher->slice == nullptr && !shares_last_slice(*watcher);
     waits =
         (reads && !may_fetch()) || !context_.memory.watchers->has_room(Callback<>::to<&Watchers::sync_watchers>(this));
-    if (waits) {
+    if (waits || (reads && slices > 0 && context_.clock.now() > until)) {
       break;
     }
     queue_.pop_front();
@@ -452,6 +457,7 @@ void Watchers::sync_watchers(std::uint64_t) {
   last_slice_.reset();
   out_.clear();
   unqueue_blocked(left);
+  last_sync_ended_ = context_.clock.now();
   if (!queue_.empty() && !waits) {
     schedule_sync();
   }

@@ -211,6 +211,7 @@ class Watchers final : public WatchHub {
   std::deque<WatcherId> queue_;  ///< unsynced watchers that can make progress
   std::int64_t growing_ = 0;     ///< the revision whose many events are still arriving in parts; 0 if none
   std::vector<WatcherId> late_;  ///< watchers that wait until revision `growing_` is fully applied
+  Instant last_sync_ended_;
   env::Timer sync_timer_{context_.loop, Callback<>::to<&Watchers::sync_watchers>(this)};
   std::int64_t serving_order_ = 0;
   std::size_t fetching_bytes_ = 0;
