@@ -22,6 +22,7 @@ sim::FaultOptions draw_fault_options(const Plan& plan, sim::Random random) {
                             .percent_after_critical_step = random.between(0, 15),
                             .max_clock_jump_ms = 3000};
   options.require(sim::damages);
+  options.require([](sim::Fault fault) { return fault == sim::Fault::bad_sector; });
   if (plan.kind != Plan::Kind::damaged_disks) {
     options.exclude(sim::needs_fixed_servers);
   }

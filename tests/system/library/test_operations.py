@@ -5,8 +5,9 @@ import shutil
 
 import pytest
 
+from bad_sectors import BLOCK_BYTES, mounted_disk
 from certificates import Authority
-from library_members import BUILT, repeating
+from library_members import BUILT, killed_at_end, repeating
 from processes import free_ports, wait_for
 from small_disks import fill, small_disks
 from test_machines import NODE, Member, Session, force_save, join, leader_first, listed, members, start, wait_for_voters  # noqa: F401
@@ -296,3 +297,29 @@ def test_two_disks_are_rolled_back(members, is_prover_up):
         member.kill()
     recover(c)
     assert c.start(members=listed([c])).state() == expected
+
+
+def test_a_member_repairs_unreadable_blocks_and_old_records(tmp_path):
+    with mounted_disk(tmp_path / "disk") as disk, \
+            killed_at_end([Member("a", disk.root), Member("b", tmp_path), Member("c", tmp_path)]) as members:
+        start(members, **QUICK)
+        a, b, _ = members
+        session = Session(b)
+        old_records = {path: path.read_bytes() for path in files_of(a).glob("records.*")}
+
+        def put_old_records_back():
+            for path, content in old_records.items():
+                path.write_bytes(content)
+
+        def break_log():
+            disk.break_block(min((files_of(a) / "log").iterdir()), 2 * BLOCK_BYTES)
+
+        for damage in (break_log, put_old_records_back):
+            for _ in range(3):
+                force_save(session, b)
+            assert a.state() == b.state()
+            a.kill()
+            damage()
+            a.start()
+            wait_until_ready(a)
+            assert a.state() == b.state() == (session.commands, 0, 0)
