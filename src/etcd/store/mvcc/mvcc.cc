@@ -219,10 +219,9 @@ void Mvcc::remove_oldest(KeyEntry& entry, std::size_t count) {
 void Mvcc::erase_records(const ObsoleteRecords::Erasure& erasure, LogIndex index) {
   if (erasure.end) {
     write_buffer_.erase_revisions(index, erasure.first, *erasure.end);
-    return;
+  } else {
+    write_buffer_.erase_revision(index, erasure.first);
   }
-  const RevisionKey key = write_buffer_.keys().revision(erasure.first);
-  write_buffer_.erase(index, Buffer::copy_of({key.data(), key.size()}));
 }
 
 void Mvcc::remove_unindexed(std::int64_t revision, LogIndex index) {

@@ -13,6 +13,11 @@ auto put_blocks_into(env::RecordBatch& batch) {
   };
 }
 
+Buffer revision_key_of(const RecordKeys& keys, Revision at) {
+  const RevisionKey key = keys.revision(at);
+  return Buffer::copy_of({key.data(), key.size()});
+}
+
 }  // namespace
 
 void WriteBuffer::restart(group::RecordSpace space, const Meta& state, Buffer index_head) {
@@ -48,12 +53,13 @@ void WriteBuffer::write_early(std::int64_t last) {
   }
 }
 
+void WriteBuffer::erase_revision(LogIndex index, Revision at) {
+  erase(index, revision_key_of(keys_, at));
+  ops_up_to_last_erasure_ = ops_.size();
+}
+
 void WriteBuffer::erase_revisions(LogIndex index, Revision first, Revision end) {
-  const auto key_of = [this](Revision at) {
-    const RevisionKey key = keys_.revision(at);
-    return Buffer::copy_of({key.data(), key.size()});
-  };
-  ops_.push_back({index, {Op::Kind::erase_range, key_of(first), key_of(end)}});
+  ops_.push_back({index, {Op::Kind::erase_range, revision_key_of(keys_, first), revision_key_of(keys_, end)}});
   ops_up_to_last_erasure_ = ops_.size();
 }
 

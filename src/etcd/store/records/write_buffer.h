@@ -44,8 +44,9 @@ class WriteBuffer {
     ops_.push_back({index, {Op::Kind::put, std::move(key), std::move(value)}});
   }
   void erase(LogIndex index, Buffer key) { ops_.push_back({index, {Op::Kind::erase, std::move(key), {}}}); }
+  void erase_revision(LogIndex index, Revision at);
   void erase_revisions(LogIndex index, Revision first, Revision end);
-  /// False if all changes of erase_revisions() have left the buffer.
+  /// False if all erasures of revisions have left the buffer.
   [[nodiscard]] bool has_erasures() const { return ops_up_to_last_erasure_ > 0; }
   /// Sets the encoded IndexHead, which identifies the file with the saved key index. It is written to the meta record
   /// once collect() has taken the log entry at `index` and all earlier changes.

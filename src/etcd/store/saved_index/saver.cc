@@ -38,8 +38,7 @@ double IndexSaver::urgency() const {
 /// The rows of later runs load more slowly than those of the first, and compacted ones are loaded in vain.
 bool IndexSaver::needs_rewrite() const {
   const std::uint64_t appended_rows = saved_->rows - saved_->first_run_rows;
-  return 100 * appended_rows >= options_.max_appended_percent * saved_->first_run_rows ||
-         saved_->rows >= 2 * mvcc_.size().records;
+  return 100 * appended_rows >= options_.max_appended_percent * saved_->first_run_rows || is_mostly_compacted();
 }
 
 void IndexSaver::try_to_begin(LogIndex index, bool is_compacting) {
@@ -75,7 +74,7 @@ bool IndexSaver::end_if_done(LogIndex index) {
     head->removed = saved_->removed;  // a compaction may have ended meanwhile
   }
   set_head(head, index);
-  saved_added_bytes_ = added_bytes_at_save_.value_or(0);
+  saved_added_bytes_ = added_bytes_at_save_.value_or(mvcc_.added_bytes());
   has_saved_since_start_ = true;
   writer_.reset();
   return true;
@@ -95,6 +94,9 @@ void IndexSaver::on_removed(std::int64_t revision, LogIndex index) {
   if (saved_ && revision > saved_->removed) {
     saved_->removed = revision;
     write_buffer_.set_index_head(index, encode_index_head(saved_));
+    if (is_mostly_compacted()) {
+      added_bytes_at_save_.reset();  // a start would load the compacted keys, so the next write makes a save due
+    }
   } else if (!saved_ && options_.files != nullptr) {
     added_bytes_at_save_.reset();  // makes a new save due, in case the last one failed
     remove_file(0);                // a snapshot or an older program may have left files behind

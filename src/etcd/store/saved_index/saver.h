@@ -56,6 +56,7 @@ class IndexSaver {
  private:
   /// A saved index must list every record, which it cannot while some have left the index.
   [[nodiscard]] bool may_save() const { return mvcc_.size_bytes() >= options_.min_bytes && mvcc_.unindexed().empty(); }
+  [[nodiscard]] bool is_mostly_compacted() const { return saved_->rows >= 2 * mvcc_.size().records; }
   [[nodiscard]] bool needs_rewrite() const;
   [[nodiscard]] std::uint64_t bytes_between_saves() const { return 2 * options_.min_bytes; }
   void remove_file(std::uint8_t file);

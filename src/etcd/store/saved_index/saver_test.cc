@@ -119,7 +119,7 @@ TEST_F(SavedIndex, the_first_save_after_a_start_appends) {
 TEST_F(SavedIndex, is_rewritten_once_most_of_its_rows_are_compacted) {
   world.compact(world.store->revision());
   settle();
-  world.put("k1", std::string(2000, 'v'));
+  world.put("k1", "small");
   settle();
   EXPECT_LT(world.disk.files.at("keys-3b.index").durable.size(), first_file().size() / 2);
   EXPECT_EQ(restart(), 0U);
@@ -183,6 +183,15 @@ TEST_F(SavedIndex, the_bound_of_the_stored_revisions_holds_through_a_compaction_
   }
   EXPECT_EQ(world.store->max_stored_revisions().records + kOtherRecords, world.records.record_count());
   EXPECT_EQ(world.store->max_stored_revisions().bytes, world.store->size_bytes());
+}
+
+TEST_F(SavedIndex, the_bound_of_the_stored_revisions_holds_while_the_compact_entry_is_not_durable) {
+  const std::uint64_t stored = world.store->max_stored_revisions().records;
+  world.compact(world.store->revision());
+  while (world.step(3)) {
+  }
+  EXPECT_LT(world.store->size_bytes(), world.store->max_stored_revisions().bytes);
+  EXPECT_EQ(world.store->max_stored_revisions().records, stored);
 }
 
 TEST_F(SavedIndex, is_rebuilt_if_its_file_is_missing_or_damaged_or_short) {

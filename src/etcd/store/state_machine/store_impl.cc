@@ -109,7 +109,9 @@ class StoreImpl final : public Store {
   bool compact_step(std::size_t max_records) override;
   bool is_index_due() const override { return saver_.is_due(); }
   double index_urgency() const override { return saver_.urgency(); }
-  RecordsSize max_stored_revisions() const override { return mvcc_.max_stored_size(); }
+  RecordsSize max_stored_revisions() const override {
+    return has_pending_erasures() ? mvcc_.max_stored_size() : mvcc_.size();
+  }
   std::uint64_t size_bytes() const override;
   std::uint64_t record_bytes(ByteView key) const override { return mvcc_.record_bytes(key); }
   std::uint64_t key_count() const override { return mvcc_.index().live_count(); }
@@ -141,6 +143,7 @@ class StoreImpl final : public Store {
   [[nodiscard]] group::WorkStatus run(ApplyTask& task, group::Work& work);
   void adopt_loaded();
   void retire_loaded();
+  [[nodiscard]] bool has_pending_erasures() const { return compactor_.is_in_pass() || write_buffer_.has_erasures(); }
   void note_erasures();
   void release_retired(std::size_t max_keys);
   void load_deferred();
@@ -313,7 +316,7 @@ bool StoreImpl::compact_step(std::size_t max_records) {
 }
 
 void StoreImpl::note_erasures() {
-  if (!compactor_.is_in_pass() && !write_buffer_.has_erasures()) {
+  if (!has_pending_erasures()) {
     mvcc_.on_removed_versions_erased();
   }
 }
