@@ -35,6 +35,11 @@ class LatencySampler {
   [[nodiscard]] bool is_idle() const { return !began_; }
   void begin(Instant now) { began_ = now; }
   void end(Instant now) { last_ = {last_[1], now - std::exchange(began_, std::nullopt).value_or(now)}; }
+  /// Ends the measurement of a request whose client has left. It would have taken longer, so it lowers no estimate.
+  void abandon(Instant now) {
+    end(now);
+    last_[1] = std::max(last_[0], last_[1]);
+  }
   /// Ends the measurement of a request that has not run.
   void discard() { began_.reset(); }
   /// One slow request, as in an election, does not raise it.

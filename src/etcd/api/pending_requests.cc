@@ -34,7 +34,11 @@ service::Admission::Demand demand_of(Request& request, const Method& method) {
 
 void refuse_as_late(Request& request) {
   request.grant.permit.give_back();
-  request.finish(request.api.clock.now() >= request.call.deadline() ? kDeadlinePassed : kTooManyRequests);
+  if (request.api.clock.now() >= request.call.deadline()) {
+    request.finish(kDeadlinePassed);
+  } else {
+    request.finish(request.group.service->time_without_leader() > Duration() ? kNoLeader : kTooManyRequests);
+  }
 }
 
 }  // namespace

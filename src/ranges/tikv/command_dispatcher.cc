@@ -170,8 +170,8 @@ bool CommandDispatcher::admit(Slot& slot, const DecodedCommand& decoded) {
     end_call(slot, rpc::Code::deadline_exceeded, "context deadline exceeded");
     return false;
   }
-  // The deadline of a stream is not that of its commands.
-  const Instant deadline = slot.stream == nullptr ? slot.call->deadline() : Instant::max();
+  // The deadline of a stream is not that of its commands. A command that is repeated may have had an effect.
+  const Instant deadline = slot.stream == nullptr && slot.needed_bytes == 0 ? slot.call->deadline() : Instant::max();
   const service::Admission::Client client{slot.call->peer_common_name(), slot.call->remote()};
   const bool is_late = slot.grant
                            ? context_.admission->is_too_late(demand.kind, slot.call->began(), deadline)

@@ -20,6 +20,12 @@ bool may_be_late(Admission::Kind kind, Instant deadline) {
   return (kind == Admission::Kind::request || kind == Admission::Kind::scan) && deadline != Instant::max();
 }
 
+/// A request that has hardly waited always runs. So the queue keeps measuring its latency.
+bool has_waited_too_long(Instant began, Instant deadline, Instant now, const FairQueue& queue) {
+  return now - began > env::unseen_delay(deadline - began) &&
+         env::misses_deadline(began, deadline, now, queue.latency());
+}
+
 constexpr FairQueueOptions with_fixed_window(Duration window) { return {.min_window = window, .max_window = window}; }
 
 }  // namespace
@@ -62,29 +68,32 @@ std::size_t Admission::waiting() const {
 }
 
 bool Admission::is_too_late(Kind kind, Instant began, Instant deadline) {
-  if (!may_be_late(kind, deadline)) {
-    return false;
-  }
-  // A request that has hardly waited always runs. So a node without a backlog refuses nothing, and keeps measuring.
-  const Instant now = clock_.now();
-  const bool has_waited = now - began > env::unseen_delay(deadline - began);
-  const bool is_late = has_waited && env::misses_deadline(began, deadline, now, queue_of(kind).latency());
+  const bool is_late =
+      may_be_late(kind, deadline) && has_waited_too_long(began, deadline, clock_.now(), queue_of(kind));
   late_count_ += is_late ? 1 : 0;
   return is_late;
 }
 
 bool Admission::would_be_too_late(const Client& client, Kind kind, Instant began, Instant deadline) {
-  if (is_too_late(kind, began, deadline)) {
-    return true;  // it has waited behind the limit of its connection
-  }
-  FairQueue& queue = queue_of(kind);
-  const bool is_far_from_overload = queue.waiting() == 0 && queue.latency() < (deadline - began) / 8;
-  if (!may_be_late(kind, deadline) || is_far_from_overload) {
+  if (!may_be_late(kind, deadline)) {
     return false;
   }
-  const Duration delay = queue.delay_behind_backlog(*queue.flow_of(client.user, client.connection));
-  const bool is_late = delay > Duration() && env::misses_deadline(began, deadline, clock_.now(), delay);
-  late_count_ += is_late ? 1 : 0;
+  FairQueue& queue = queue_of(kind);
+  const Instant now = clock_.now();
+  const bool is_old = has_waited_too_long(began, deadline, now, queue);
+  const bool is_far_from_overload = queue.waiting() == 0 && queue.latency() < (deadline - began) / 8;
+  if (!is_old && is_far_from_overload) {
+    return false;
+  }
+  const FairQueue::Flow& flow = *queue.flow_of(client.user, client.connection);
+  const Duration delay = queue.delay_behind_backlog(flow);
+  // An old request has waited behind the limit of its connection. If it is alone there, it only had a slow link.
+  const bool is_late = (is_old && FairQueue::has_requests(flow)) ||
+                       (delay > Duration() && env::misses_deadline(began, deadline, now, delay));
+  if (is_late) {
+    ++late_count_;
+    ++demand_count_;  // so the port charges nothing, and requests do not pile up in its queue unseen
+  }
   return is_late;
 }
 

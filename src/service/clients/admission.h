@@ -123,7 +123,7 @@ class Admission {
   [[nodiscard]] bool has_backlog(const Client& client, Kind kind);
   /// The number of requests that wait for their turn.
   [[nodiscard]] std::size_t waiting() const;
-  /// Grows whenever try_admit() is asked for a Demand.
+  /// Grows whenever try_admit() is asked for a Demand, or would_be_too_late() refuses one.
   [[nodiscard]] std::uint64_t demand_count() const { return demand_count_; }
 
   ClientUsage usage;

@@ -94,6 +94,14 @@ TEST_F(AdmissionTest, OnlyAReadOrWriteThatHasWaitedIsTooLate) {
   EXPECT_FALSE(admission.is_too_late(Kind::request, began, Instant::max()));
 }
 
+TEST_F(AdmissionTest, ASlowUploadIsNotTooLateUnlessItsConnectionHasOtherRequests) {
+  const Instant began = loop.now();
+  loop.pass(800ms);
+  send("b:1", {Kind::request, kCostOfWrite});
+  EXPECT_FALSE(admission.would_be_too_late({{}, "a:1"}, Kind::request, began, began + 1s));
+  EXPECT_TRUE(admission.would_be_too_late({{}, "b:1"}, Kind::request, began, began + 1s));
+}
+
 TEST_F(AdmissionTest, OneSlowRequestMakesNoOtherTooLate) {
   const auto is_too_late_after_a_slow_request = [this] {
     send("a:1", {Kind::request, kCostOfWrite});

@@ -81,6 +81,7 @@ const std::shared_ptr<FairQueue::Flow>& FairQueue::flow_of(std::string_view user
 }
 
 bool FairQueue::has_waiting(const Flow& flow) { return flow.first != nullptr; }
+bool FairQueue::has_requests(const Flow& flow) { return flow.is_active || flow.lingering > 0; }
 
 /// By Little's law, the requests in progress are replaced once in each latency.
 Duration FairQueue::delay_behind_backlog(const Flow& flow) const {
@@ -261,6 +262,10 @@ void FairQueue::Permit::settle(Duration surplus) {
 void FairQueue::Permit::abandon() {
   if (held_.flow != nullptr) {
     FairQueue& queue = held_.flow->queue;
+    if (std::exchange(held_.is_sample, false)) {
+      queue.sampler_.abandon(queue.clock_.now());
+      queue.load_of_last_sample_ = queue.load_of_sample_;
+    }
     const Instant begin = queue.abandoned_.empty() ? queue.clock_.now() : queue.abandoned_.back().first;
     const Instant end = begin + 2 * held_.charge;
     queue.abandoned_.emplace_back(end, std::move(*this));

@@ -126,6 +126,8 @@ class FairQueue {
   /// waiting request, and less than its share of the smallest window in progress.
   [[nodiscard]] Duration delay_behind_backlog(const Flow& flow) const;
   [[nodiscard]] static bool has_waiting(const Flow& flow);
+  /// True if requests of the flow wait or are in progress.
+  [[nodiscard]] static bool has_requests(const Flow& flow);
 
  private:
   using Ready = std::multimap<Duration, Flow*>;

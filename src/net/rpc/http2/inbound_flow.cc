@@ -226,6 +226,10 @@ void InboundFlow::set_long_lived(ServerCall& call) {
 }
 
 void InboundFlow::forget(ServerCall& call) {
+  if (call.stream_ == sampled_stream_) {
+    sampled_stream_ = 0;
+    sampler_.abandon(framing_.now());
+  }
   if (call.is_dispatched_ && !call.is_finished_) {
     call.is_finished_ = true;
     handler_.on_call_gone(call);
