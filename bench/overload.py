@@ -93,7 +93,7 @@ def measure(options, load, flood, seconds):
 
 @contextlib.contextmanager
 def repeating(action: Callable[[], object], pause_seconds: float) -> Iterator[list[float]]:
-    """Runs the action again and again on a thread. Yields the seconds of each run, also of those that fail."""
+    """Runs the action again and again on a thread. Yields the seconds of each run, or infinity if it fails."""
     took: list[float] = []
     is_over = threading.Event()
 
@@ -138,7 +138,8 @@ def sustained(options: dict[str, object], minutes: float, cores: float, connecti
         return {"capacity, puts/s": capacity, "succeeded, % of the capacity": 100 * whole["rate"] / capacity,
                 f"the same in the worst {INTERVAL_SECONDS} s": 100 * min(one["rate"] for one in intervals) / capacity,
                 "refused, puts/s": whole["refused"], "timed out, puts/s": whole["timed_out"],
-                "modest client's slowest put, ms": 1000 * max(modest)}
+                "modest client's p99, ms": 1000 * sorted(modest)[len(modest) * 99 // 100],
+                "its slowest put, ms": 1000 * max(modest)}
 
 
 def main():

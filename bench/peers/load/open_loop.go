@@ -59,7 +59,7 @@ func putMessage(key, value string) []byte {
 	return append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(request))), request...)
 }
 
-// send offers perSecond puts a second, whatever the server does with them.
+// send offers perSecond puts a second, whatever the server does with them, until the connection ends.
 func (c *openConnection) send(endpoint string, perSecond float64, random *rand.Rand) {
 	out := append([]byte("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"), frame(frameSettings, 0, 0, nil)...)
 	out = append(out, frame(frameWindowUpdate, 0, 0, binary.BigEndian.AppendUint32(nil, largestWindow-65535))...)
@@ -87,23 +87,32 @@ func (c *openConnection) send(endpoint string, perSecond float64, random *rand.R
 		}
 		out, c.replies = append(out, c.replies...), nil
 		c.Unlock()
-		_, err := c.conn.Write(out)
-		exitOn(err)
+		if _, err := c.conn.Write(out); err != nil {
+			c.Lock()
+			defer c.Unlock()
+			c.counts.timedOut.Add(int64(len(c.hasMessage)))
+			clear(c.hasMessage)
+			return
+		}
 		out = out[:0]
 	}
 }
 
-// receive counts a put as successful if it ends with a message. It decodes no headers.
+// receive counts a put as successful if it ends with a message. It decodes no headers. It closes the connection if the server
+// sends its clients away.
 func (c *openConnection) receive() {
+	defer c.conn.Close()
 	in := bufio.NewReaderSize(c.conn, 64<<10)
 	payload := make([]byte, 1<<14)
 	var head [9]byte
 	for {
-		_, err := io.ReadFull(in, head[:])
-		exitOn(err)
+		if _, err := io.ReadFull(in, head[:]); err != nil || head[3] == frameGoAway {
+			return
+		}
 		payload = payload[:int(head[1])<<8|int(head[2])]
-		_, err = io.ReadFull(in, payload)
-		exitOn(err)
+		if _, err := io.ReadFull(in, payload); err != nil {
+			return
+		}
 		kind, flags, stream := head[3], head[4], binary.BigEndian.Uint32(head[5:])
 		c.Lock()
 		hasMessage, isOpen := c.hasMessage[stream]
@@ -121,8 +130,6 @@ func (c *openConnection) receive() {
 			c.replies = append(c.replies, frame(frameSettings, flagAck, 0, nil)...)
 		case kind == framePing && flags&flagAck == 0:
 			c.replies = append(c.replies, frame(framePing, flagAck, 0, payload)...)
-		case kind == frameGoAway:
-			exitOn(fmt.Errorf("the server ends the connection: %q", payload))
 		}
 		c.Unlock()
 	}
@@ -133,12 +140,17 @@ func openLoop() {
 	var counts outcomes
 	all := strings.Split(*endpoints, ",")
 	for i := range *connections {
-		endpoint := strings.TrimPrefix(all[i%len(all)], "http://")
-		conn, err := net.Dial("tcp", endpoint)
-		exitOn(err)
-		c := &openConnection{conn: conn, counts: &counts, hasMessage: map[uint32]bool{}}
-		go c.receive()
-		go c.send(endpoint, float64(*rate)/float64(*connections), rand.New(rand.NewSource(*seed+int64(i))))
+		go func() {
+			random := rand.New(rand.NewSource(*seed + int64(i)))
+			for next := i; ; next++ {
+				endpoint := strings.TrimPrefix(all[next%len(all)], "http://")
+				conn, err := net.Dial("tcp", endpoint)
+				exitOn(err)
+				c := &openConnection{conn: conn, counts: &counts, hasMessage: map[uint32]bool{}}
+				go c.receive()
+				c.send(endpoint, float64(*rate)/float64(*connections), random)
+			}
+		}()
 	}
 	show := func(succeeded, refused, timedOut int64, elapsed time.Duration) {
 		seconds := elapsed.Seconds()
