@@ -217,7 +217,8 @@ TEST_F(SnapshotServiceTest, SaysThatTheStoreIsDamaged) {
   read_all();
   EXPECT_EQ(response(stream).status(), "15");
   EXPECT_EQ(response(stream).text(), "quorate: this node cannot create a snapshot of its data: block 7 is damaged");
-  EXPECT_TRUE(response(stream).messages.empty());
+  const auto last = message<pb::SnapshotResponse>(stream, response(stream).messages.size() - 1);
+  EXPECT_GT(last.remaining_bytes(), 0U) << "the file has no end, and so no checksum";
 }
 
 TEST_F(SnapshotServiceTest, EndsWhenTheNodeStops) {

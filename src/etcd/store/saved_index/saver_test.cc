@@ -215,12 +215,14 @@ TEST_F(SavedIndex, is_rebuilt_if_the_file_is_of_another_store) {
 }
 
 TEST_F(SavedIndex, a_failed_save_stops_no_compaction_and_is_tried_again_later) {
-  world.files->fail_next_write = true;
+  world.files->fail_next_write = true;  // the append
+  world.files->disk_full = true;        // a new file
   world.put("k6", "new");
   world.compact(world.store->revision());
   settle();
   EXPECT_EQ(world.records.record_count(), 19U + 2);
   EXPECT_TRUE(world.disk.files.empty());
+  world.files->disk_full = false;
   world.put("k6", "newer");
   world.compact(world.store->revision());
   settle();
