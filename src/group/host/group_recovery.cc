@@ -216,7 +216,9 @@ Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, St
   std::vector<wal::LogEntry> lost = lacking(recovered, records.applied);
   wal::RecoveredGroup whole = lost.empty() ? wal::RecoveredGroup() : recovered;
   const EntryId base = recovered.discarded;
-  const bool lacks_data = recovered.log_lost || !lost.empty() || records.applied < base.index;
+  // A member that rejoins has an empty log that counts as lost. Nothing is damaged, and its peers will connect.
+  const bool is_empty_on_purpose = logged_.found().damage.empty() && records.applied.is_none();
+  const bool lacks_data = (recovered.log_lost && !is_empty_on_purpose) || !lost.empty() || records.applied < base.index;
   LogRepair repair =
       repair_log(recovered, records.applied,
                  config_.records_quarantined || config.may_be_uninitialized || has_damaged_files(state_machine));
