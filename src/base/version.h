@@ -13,7 +13,7 @@ using Version = std::uint32_t;
 
 /// A made-up future version for upgrade tests: it has one more field and one more command. It exists only in programs
 /// built with QUORATE_NEXT_VERSION. Such a program can run as the current version or as this one.
-inline constexpr Version kNextVersion = 7;
+inline constexpr Version kNextVersion = 8;
 
 /// The oldest version that a peer may run as, and the release that has it. Every cluster uses at least this version,
 /// from its first entry on. Stored data may be of any earlier version (src/migration).
@@ -24,7 +24,7 @@ inline constexpr const char* kOldestRelease = "0.6";
 #ifdef QUORATE_NEXT_VERSION
 inline constexpr Version kNewestVersion = kNextVersion;
 #else
-inline constexpr Version kNewestVersion = 6;
+inline constexpr Version kNewestVersion = 7;
 #endif
 
 }  // namespace quorate
