@@ -27,6 +27,8 @@ step(layers    gate RUN verify_layers)
 step(tree      gate RUN verify_tree)
 step(documents gate RUN verify_documents)
 step(lint/python gate RUN lint_python)
+step(lint/shell  gate RUN lint_shell)
+step(lint/javascript gate RUN lint_javascript)
 
 step(fetch/peers         gate RUN provide_peers)
 step(fetch/browser-tools all  RUN fetch_browser_tools)
@@ -115,6 +117,7 @@ step(library/projects  gate NEEDS build/library RUN run_pytest -m "not long" tes
 step(packages/packages gate LONG NEEDS build/packages RUN in_own_network run_pytest --noconftest tests/packages/test_packages.py)
 step(kubernetes-load   all  LOCK compiler NEEDS build/go-clients RUN verify_kubernetes_load)
 step(lint/cpp          gate ALONE NEEDS build/server RUN lint_cpp)
+step(lint/go           gate NEEDS build/go-clients RUN lint_go)
 step(clangd            all  NEEDS build/server RUN verify_clangd)
 step(clang-tidy        all  ALONE LIMIT 45 NEEDS build/tsan-tests RUN verify_clang_tidy)
 
