@@ -122,7 +122,10 @@ TEST_F(Http1Test, ForgetsResponsesForConnectionsThatAreGone) {
   connect();
   send_request("GET /later HTTP/1.1\r\nHost: a\r\n\r\n");
   connection.reset();
-  http.later[0]->respond({});
+  output.flush_requested = false;
+  http.later.at(0)->respond({});
+  EXPECT_FALSE(output.flush_requested);
+  EXPECT_EQ(output.bytes, "");
 }
 
 TEST_F(Http1Test, LeavesOutTheBodyForHead) {
