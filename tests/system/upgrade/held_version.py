@@ -22,7 +22,7 @@ from raw_client import RawClient, TxnClient  # noqa: E402
 from saved_index import wait_flushed  # noqa: E402
 from zookeeper_tree import Tree  # noqa: E402
 
-OLD_RELEASE, OLD_VERSION = "0.6", 5
+OLD_RELEASE, OLD_VERSION = "0.7", 6
 HOLD = {"ETCD_MAX_CLUSTER_VERSION": OLD_RELEASE}
 FLAGS = ["--snapshot-catchup-entries=1", "--log-segment-bytes=8388608", "--range-balance=false"]
 SERVICES = 4
