@@ -20,7 +20,8 @@ struct SnapshotEvent {
   std::uint64_t bytes = 0;
   std::uint64_t wire_bytes = 0;  ///< after compression
   Duration took{};
-  std::string_view reason;  ///< set only for not_received
+  std::string_view reason;          ///< set only for not_received
+  std::uint64_t missing_bytes = 0;  ///< see SnapshotEnd
 };
 
 class GroupEvents {

@@ -383,9 +383,9 @@ bool ConditionMonitor::admit_data(const WriteAdmission::Group& group, std::size_
   return false;
 }
 
-bool ConditionMonitor::lacks_space_for_snapshot(GroupId group, const consensus::Membership& members,
-                                                std::uint64_t bytes) const {
-  return !admission_.admit_snapshot({group, members}, data_disk_, bytes);
+bool ConditionMonitor::is_clear_of_reserve() const {
+  const DiskState& disk = own_.disk;
+  return !is_below_reserve() && disk.free_bytes > disk.reserve_bytes + disk.reserve_bytes / kPartsOfTheReserve;
 }
 
 }  // namespace quorate::group

@@ -119,9 +119,18 @@ class ConditionMonitor {
   }
   /// False if this node must drop a message with `bytes` of entries or of a snapshot.
   [[nodiscard]] bool admit_data(const WriteAdmission::Group& group, std::size_t bytes, bool is_snapshot);
-  /// True if this node must drop a partial snapshot, of which it has stored `bytes`, to get its space back.
-  [[nodiscard]] bool lacks_space_for_snapshot(GroupId group, const consensus::Membership& members,
-                                              std::uint64_t bytes) const;
+  /// The free space that this node lacks to receive a snapshot; see missing_for_copy().
+  [[nodiscard]] std::uint64_t missing_for_snapshot(GroupId group, const consensus::Membership& members,
+                                                   std::uint64_t stored_bytes, std::uint64_t more_bytes) const {
+    return admission_.missing_for_snapshot({group, members}, data_disk_, stored_bytes, more_bytes);
+  }
+  /// The same for a copy of its own state. That must leave the reserve alone, or writes would be refused.
+  [[nodiscard]] std::uint64_t missing_for_own_copy(std::uint64_t stored_bytes, std::uint64_t more_bytes) const {
+    return missing_for_copy(data_disk_, WriteKind::growth, stored_bytes, more_bytes);
+  }
+  /// True while the log's disk has a little more than its reserve free, even after the writes until the next
+  /// measurement.
+  [[nodiscard]] bool is_clear_of_reserve() const;
 
  private:
   void measure_space();

@@ -1,6 +1,7 @@
 #include "group/conditions/disk_reserve.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "group/host_config.h"
@@ -11,6 +12,17 @@ namespace {
 constexpr std::uint64_t kMaxDefaultReserveBytes = 2ULL << 30;
 constexpr std::uint64_t kMaxReserveInodes = 1024;
 constexpr std::uint64_t kMinFileBytes = 256U << 10;
+/// A copy of at most this part of the reserve always fits: after a deletion, it may replace a much larger state.
+constexpr std::uint64_t kSmallCopiesPerReserve = 8;
+
+/// Each pressure, from the highest down, with the free bytes below which it begins.
+std::array<std::pair<Pressure, std::uint64_t>, 5> levels_of(std::uint64_t reserve_bytes) {
+  return {{{Pressure::depleted, reserve_bytes / 8},
+           {Pressure::critical, reserve_bytes / 5},
+           {Pressure::exhausted, reserve_bytes / 3},
+           {Pressure::full, reserve_bytes / 3 * 2},
+           {Pressure::almost_full, reserve_bytes}}};
+}
 
 std::uint64_t default_reserve_of(std::uint64_t total_bytes) {
   return std::min(total_bytes / 4, kMaxDefaultReserveBytes);
@@ -26,12 +38,7 @@ Pressure next_pressure(std::uint64_t free, std::uint64_t reserve, Pressure befor
 }  // namespace
 
 Pressure pressure_at(std::uint64_t free_bytes, std::uint64_t reserve_bytes) {
-  const std::pair<Pressure, std::uint64_t> levels[] = {{Pressure::depleted, reserve_bytes / 8},
-                                                       {Pressure::critical, reserve_bytes / 5},
-                                                       {Pressure::exhausted, reserve_bytes / 3},
-                                                       {Pressure::full, reserve_bytes / 3 * 2},
-                                                       {Pressure::almost_full, reserve_bytes}};
-  for (const auto& [pressure, below_bytes] : levels) {
+  for (const auto& [pressure, below_bytes] : levels_of(reserve_bytes)) {
     if (free_bytes < below_bytes) {
       return pressure;
     }
@@ -64,6 +71,20 @@ Pressure memory_pressure_of(std::uint64_t bytes, std::uint64_t limit_bytes, Pres
     return Pressure::full;
   }
   return Pressure::none;
+}
+
+std::uint64_t missing_for_copy(const DiskState& disk, WriteKind kind, std::uint64_t stored_bytes,
+                               std::uint64_t more_bytes) {
+  if (disk.total_bytes == 0 || stored_bytes + more_bytes <= disk.reserve_bytes / kSmallCopiesPerReserve) {
+    return 0;
+  }
+  std::uint64_t needed_bytes = more_bytes;
+  for (const auto& [pressure, below_bytes] : levels_of(disk.reserve_bytes)) {
+    if (decide({Resource::disk, pressure}, kind).verdict != Verdict::admit) {
+      needed_bytes = more_bytes + below_bytes;
+    }
+  }
+  return needed_bytes - std::min(needed_bytes, disk.free_bytes);
 }
 
 bool is_space_ample(const DiskState& disk) { return disk.free_bytes >= disk.reserve_bytes / 2 * 3; }

@@ -47,6 +47,11 @@ struct Occupancy {
 /// The pressure that corresponds to `bytes` of data in memory: `full` above the limit, `exhausted` above 5/4 of it.
 [[nodiscard]] Pressure memory_pressure_of(std::uint64_t bytes, std::uint64_t limit_bytes, Pressure before);
 
+/// The free space that `disk` lacks for a second copy of a state, which is a write of this `kind`; 0 if it fits.
+/// `stored_bytes` of the copy are on the disk already, and `more_bytes` follow.
+[[nodiscard]] std::uint64_t missing_for_copy(const DiskState& disk, WriteKind kind, std::uint64_t stored_bytes,
+                                             std::uint64_t more_bytes);
+
 /// True if at least 1.5 times the reserve is free.
 [[nodiscard]] bool is_space_ample(const DiskState& disk);
 

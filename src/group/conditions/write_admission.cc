@@ -11,8 +11,6 @@ namespace {
 
 /// A rewrite is charged for the log, the memtable's flush, and the compactions that free the old copy.
 constexpr std::uint64_t kCopiesOfARewrite = 4;
-/// A snapshot of at most this part of the reserve is always kept: after a deletion, it may replace a much larger state.
-constexpr std::uint64_t kSmallSnapshotsPerReserve = 8;
 
 /// A key that is the same for the groups that share a ration.
 std::uint64_t service_of(GroupId group) {
@@ -201,13 +199,10 @@ bool WriteAdmission::fits_into_memory(const Group& group, const Data& data) cons
          memory_pressure_of(leader->data_memory_bytes, data_memory_.limit, Pressure::none) < Pressure::exhausted;
 }
 
-Admitted WriteAdmission::admit_snapshot(const Group& group, const DiskState& disk, std::uint64_t bytes) const {
-  if (bytes <= disk.reserve_bytes / kSmallSnapshotsPerReserve) {
-    return {};
-  }
-  const Decision decision = decide({Resource::disk, pressure_at(disk.free_bytes, disk.reserve_bytes)},
-                                   is_needed(group) ? WriteKind::needed_snapshot : WriteKind::snapshot);
-  return decision.verdict == Verdict::admit ? Admitted() : std::unexpected(decision.reason);
+std::uint64_t WriteAdmission::missing_for_snapshot(const Group& group, const DiskState& disk,
+                                                   std::uint64_t stored_bytes, std::uint64_t more_bytes) const {
+  return missing_for_copy(disk, is_needed(group) ? WriteKind::needed_snapshot : WriteKind::snapshot, stored_bytes,
+                          more_bytes);
 }
 
 }  // namespace quorate::group

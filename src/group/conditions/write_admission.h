@@ -53,8 +53,9 @@ class WriteAdmission {
   [[nodiscard]] Admitted admit_write(const Group& group, WriteKind kind, std::uint64_t bytes);
   /// Judges a message from the leader, and charges it to its ration. A refused message is dropped.
   [[nodiscard]] Admitted admit_data(const Group& group, const Data& data);
-  /// Judges a partial snapshot, of which `bytes` are on `disk`. A refused snapshot is dropped, to get its space back.
-  [[nodiscard]] Admitted admit_snapshot(const Group& group, const DiskState& disk, std::uint64_t bytes) const;
+  /// See missing_for_copy(). A snapshot that does not fit is dropped, to get its space back.
+  [[nodiscard]] std::uint64_t missing_for_snapshot(const Group& group, const DiskState& disk,
+                                                   std::uint64_t stored_bytes, std::uint64_t more_bytes) const;
 
   /// True if this node has dropped data, and the cause remains.
   [[nodiscard]] bool drops_data() const { return drops_data_; }

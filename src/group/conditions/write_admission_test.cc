@@ -239,7 +239,7 @@ TEST_F(WriteAdmissionTest, AMemberWithoutMemoryTakesASnapshotOnceTheLeadersDataF
 
 TEST_F(WriteAdmissionTest, ALargeSnapshotMustLeaveSpace) {
   const auto is_kept = [this](Pressure pressure, std::uint64_t bytes = kReserve / 8 + 1) {
-    return admission.admit_snapshot(group_of(), disk_at(pressure), bytes).has_value();
+    return admission.missing_for_snapshot(group_of(), disk_at(pressure), bytes, 0) == 0;
   };
   EXPECT_TRUE(is_kept(almost_full));
   EXPECT_FALSE(is_kept(full));

@@ -57,7 +57,10 @@ LogIndex ReplicaImpl::discardable() const {
     }
   }
   add_follower_holds(core_->status(), holds);
-  const LogUsage usage = node_.owner.log_usage();
+  LogUsage usage = node_.owner.log_usage();
+  if (files_ != nullptr && usage.has_low_space) {
+    fit_to_files(holds, usage);
+  }
   LogIndex target(UINT64_MAX);
   for (const LogHold& hold : holds) {
     if (hold.after < target) {
@@ -68,6 +71,24 @@ LogIndex ReplicaImpl::discardable() const {
     }
   }
   return target;
+}
+
+/// A state in files may fill most of the disk. A member then has no room for a snapshot beside its own state, so the
+/// log is its only way to catch up, and is kept until the reserve is near. A member that already needs a snapshot may
+/// wait long for that room, and must not fill the other disks meanwhile.
+void ReplicaImpl::fit_to_files(std::vector<LogHold>& holds, LogUsage& usage) const {
+  const auto has_lost_log = [this](const LogHold& hold) { return hold.after < discarded_.index; };
+  for (LogHold& hold : holds) {
+    if (hold.reader != LogHold::Reader::backup && has_lost_log(hold)) {
+      hold = {LogHold::Reader::absent_follower, hold.after, Duration::max()};
+    }
+  }
+  const bool fits_twice = missing_disk_bytes(0, state_machine_.snapshot_bytes()) == 0;
+  usage.has_low_space = fits_twice || !node_.conditions->is_clear_of_reserve();
+}
+
+std::uint64_t ReplicaImpl::missing_disk_bytes(std::uint64_t stored_bytes, std::uint64_t more_bytes) const {
+  return node_.conditions == nullptr ? 0 : node_.conditions->missing_for_own_copy(stored_bytes, more_bytes);
 }
 
 /// A short outage must not cost a member on a slow link another snapshot. So the log waits for it as long as its last
@@ -209,6 +230,10 @@ void ReplicaImpl::offer_snapshot(NodeId to, LogIndex index, bool replaces_payloa
 /// only when the files are ready.
 void ReplicaImpl::open_snapshot(NodeId to, LogIndex min_index, bool replaces_payloads) {
   openings_[to] = {min_index, replaces_payloads};
+  if (sender_.waits_for_space(to)) {
+    node_.loop.defer(Callback<>::to<&ReplicaImpl::skip_snapshot>(this, to.value()));
+    return;
+  }
   files_->open_snapshot(
       std::max(min_index, discarded_.index),
       Callback<std::shared_ptr<SnapshotFile>>::to<&ReplicaImpl::on_snapshot_opened>(this, to.value()));
@@ -217,7 +242,7 @@ void ReplicaImpl::open_snapshot(NodeId to, LogIndex min_index, bool replaces_pay
 void ReplicaImpl::on_snapshot_opened(std::uint64_t number, std::shared_ptr<SnapshotFile> file) {
   const NodeId to(number);
   const auto opening = openings_.extract(to);
-  if (opening.empty()) {
+  if (opening.empty() || stopped_) {
     return;
   }
   const auto [min_index, replaces_payloads] = opening.mapped();
@@ -229,8 +254,9 @@ void ReplicaImpl::on_snapshot_opened(std::uint64_t number, std::shared_ptr<Snaps
                   {.id = id,
                    .membership = membership_at(index),
                    .replaces_payloads = replaces_payloads,
-                   .lineage = lineage_up_to(id)},
-                  std::move(file));
+                   .lineage = lineage_up_to(id),
+                   .size_bytes = file->size_bytes()},
+                  file);
   } else if (!replaces_payloads) {
     handle(SnapshotSent{.to = to, .delivered = false, .index = LogIndex()});
   }

@@ -1,5 +1,6 @@
 #include "group/snapshot/message.h"
 
+#include <algorithm>
 #include <array>
 
 #include "codec/crc32c.h"
@@ -24,7 +25,10 @@ enum class SnapshotKind : std::uint8_t {
 
 constexpr std::uint64_t kAcceptsCompressedField = 1;
 constexpr std::uint64_t kRoundField = 2;
-constexpr std::size_t kMinRecordBytes = 2;  // the sizes of key and value
+constexpr std::uint64_t kSizeField = 1;
+constexpr std::uint64_t kMissingBytesField = 1;
+constexpr std::uint64_t kMaxSizeBytes = 1ULL << 60;  // sums of such sizes do not overflow
+constexpr std::size_t kMinRecordBytes = 2;           // the sizes of key and value
 
 struct Encoder {
   codec::Writer writer;
@@ -33,6 +37,13 @@ struct Encoder {
   void begin(SnapshotKind kind, SnapshotSession session) {
     writer.u8(static_cast<std::uint8_t>(kind));
     writer.varint(session);
+  }
+  void add_unless_zero(std::uint64_t field, std::uint64_t value) {
+    if (value != 0) {
+      codec::Writer number;
+      number.varint(value);
+      codec::write_added_field(writer, field, number.view());
+    }
   }
   void end_with_checked(const Buffer& bytes) {
     writer.u32(codec::crc32c(bytes.view(), codec::crc32c(writer.view())));
@@ -44,6 +55,7 @@ struct Encoder {
     writer.varint(one.id.index.value());
     writer.varint(one.id.term.value());
     writer.sized_bytes(encode_log_base(one.membership, one.lineage).view());
+    add_unless_zero(kSizeField, one.size_bytes);
     parts.push_back(writer.take_buffer());
   }
   void operator()(const SnapshotChunkRequest& one) {
@@ -54,11 +66,7 @@ struct Encoder {
     if (one.accepts_compressed) {
       codec::write_added_field(writer, kAcceptsCompressedField, {});
     }
-    if (one.round != 0) {
-      codec::Writer round;
-      round.varint(one.round);
-      codec::write_added_field(writer, kRoundField, round.view());
-    }
+    add_unless_zero(kRoundField, one.round);
     parts.push_back(writer.take_buffer());
   }
   void operator()(const SnapshotProbe& one) {
@@ -92,6 +100,7 @@ struct Encoder {
   void operator()(const SnapshotEnd& one) {
     begin(SnapshotKind::end, one.session);
     writer.u8(static_cast<std::uint8_t>(one.outcome));
+    add_unless_zero(kMissingBytesField, one.missing_bytes);
     parts.push_back(writer.take_buffer());
   }
 };
@@ -230,11 +239,16 @@ std::optional<SnapshotMessage> decode_snapshot_message(const Buffer& bytes, code
     return std::nullopt;
   }
   codec::AddedFields added;
+  const auto added_number = [&](std::uint64_t field) {
+    return codec::Reader(added.find(reader, field).value_or(ByteView())).varint();
+  };
   if (auto* const want = std::get_if<SnapshotChunkRequest>(&*message)) {
     want->accepts_compressed = added.find(reader, kAcceptsCompressedField).has_value();
-    if (const std::optional<ByteView> round = added.find(reader, kRoundField)) {
-      want->round = codec::Reader(*round).varint();
-    }
+    want->round = added_number(kRoundField);
+  } else if (auto* const offer = std::get_if<SnapshotOffer>(&*message)) {
+    offer->size_bytes = std::min(added_number(kSizeField), kMaxSizeBytes);
+  } else if (auto* const end = std::get_if<SnapshotEnd>(&*message)) {
+    end->missing_bytes = std::min(added_number(kMissingBytesField), kMaxSizeBytes);
   }
   if (added.finish(reader)) {
     return message;

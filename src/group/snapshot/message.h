@@ -54,7 +54,8 @@ struct SnapshotOffer {
   /// True if this offer responds to a PayloadRequest. The receiving replica has not started yet, and the offer does not
   /// come from the sender's core.
   bool replaces_payloads = false;
-  Lineage lineage{};  ///< ends with `id`; empty if the sender keeps none
+  Lineage lineage{};             ///< ends with `id`; empty if the sender keeps none
+  std::uint64_t size_bytes = 0;  ///< about the disk space that the receiver needs; 0: unknown
 };
 
 /// To the sender: all chunks below `next` have arrived, and the chunks in [`next`, `end`) may be sent.
@@ -102,6 +103,7 @@ struct SnapshotEnd {
   enum class Outcome : std::uint8_t { succeeded = 1, failed = 2 };
   SnapshotSession session = 0;
   Outcome outcome = Outcome::failed;
+  std::uint64_t missing_bytes = 0;  ///< the free space that the receiver lacks for SnapshotOffer::size_bytes
 };
 
 using SnapshotMessage =

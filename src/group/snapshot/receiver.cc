@@ -18,6 +18,7 @@ constexpr Duration kEnginePollInterval = std::chrono::milliseconds(5);
 /// The pause after a snapshot that did not fit. Its size on disk is not known in advance, so only another attempt can
 /// tell whether it fits now.
 constexpr int kTimeoutsAfterNoSpace = 3;
+constexpr std::string_view kNoRoom = "the disk has no room for it beside the current state";
 
 }  // namespace
 
@@ -48,6 +49,18 @@ void SnapshotReceiver::on_offer(NodeId from, const SnapshotOffer& offer) {
   }
   if (node_.clock.now() < ignores_offers_until_) {
     return;  // after a refusal, the sender would make a new offer at once
+  }
+  // The part of an earlier snapshot is about to be deleted, so it counts as a part of this one.
+  const std::uint64_t more_bytes = offer.size_bytes - std::min(offer.size_bytes, stored_bytes());
+  if (const std::uint64_t missing = more_bytes == 0 ? 0 : missing_bytes(offer, more_bytes); missing != 0) {
+    node_.traces.trace({"group.snapshot_lacks_space", group_.value(), missing});
+    on_event_({.what = SnapshotEvent::What::not_received,
+               .peer = from,
+               .index = offer.id.index,
+               .reason = kNoRoom,
+               .missing_bytes = missing});
+    send(from, SnapshotEnd{.session = offer.session, .missing_bytes = missing});
+    return;
   }
   if (incoming_) {
     node_.traces.trace({"group.snapshot_replaced_by_newer", group_.value(), from.value()});
@@ -415,14 +428,16 @@ void SnapshotReceiver::cancel() {
   }
 }
 
-bool SnapshotReceiver::lacks_space() const {
-  return node_.conditions != nullptr &&
-         node_.conditions->lacks_space_for_snapshot(group_, incoming_->offer.membership, incoming_->bytes);
+std::uint64_t SnapshotReceiver::missing_bytes(const SnapshotOffer& offer, std::uint64_t more_bytes) const {
+  if (node_.conditions == nullptr) {
+    return 0;
+  }
+  return node_.conditions->missing_for_snapshot(group_, offer.membership, stored_bytes(), more_bytes);
 }
 
 void SnapshotReceiver::refuse_for_space() {
   ignores_offers_until_ = node_.clock.now() + kTimeoutsAfterNoSpace * limits_.stall_timeout;
-  refuse("the disk has no room for it beside the current state");
+  refuse(kNoRoom);
 }
 
 void SnapshotReceiver::refuse(std::string_view reason) {

@@ -18,7 +18,7 @@
 // 5. A range holds a snapshot slot while its chunks arrive. While it waits for a slot, it responds to offers with an
 //    empty window.
 // 6. A snapshot is dropped before it exhausts the disk, because the node's other groups need that space. Offers are
-//    then ignored for a while.
+//    then ignored for a while. An offer that has its size is refused at once, with the space that is missing.
 // 7. Only a probe shows that chunks are lost. Link events do not end a transfer: see silence.h.
 // Owned by the replica's runtime, on the node's loop.
 
@@ -149,7 +149,10 @@ class SnapshotReceiver {
   void on_durable(std::uint64_t generation, Status flushed);
   void adopt_if_allowed();
   void on_timer(std::uint64_t generation);
-  [[nodiscard]] bool lacks_space() const;
+  [[nodiscard]] std::uint64_t stored_bytes() const { return incoming_ ? incoming_->bytes : 0; }
+  /// The free space that the disk lacks for `more_bytes` beside stored_bytes().
+  [[nodiscard]] std::uint64_t missing_bytes(const SnapshotOffer& offer, std::uint64_t more_bytes) const;
+  [[nodiscard]] bool lacks_space() const { return missing_bytes(incoming_->offer, 0) != 0; }
   void refuse_for_space();
   void refuse(std::string_view reason);
   /// Drops the partially received snapshot, and notifies the sender.

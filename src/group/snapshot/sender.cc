@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "group/conditions/condition_monitor.h"
 #include "group/group_traits.h"
 #include "group/probes.h"
 #include "group/snapshot/silence.h"
@@ -19,6 +20,9 @@ namespace {
 constexpr std::size_t kMinWindowChunks = 4;
 /// A session ends if the same chunk is lost this often, for example because the receiver lacks the memory for it.
 constexpr std::uint32_t kMaxFruitlessRounds = 16;
+/// The pause after a refusal for lack of space, in stall timeouts.
+constexpr int kFirstPauseForSpace = 3;
+constexpr int kLongestPauseForSpace = 60;
 
 bool is_file(const SnapshotSender::Source& source) {
   return std::holds_alternative<std::shared_ptr<SnapshotFile>>(source);
@@ -68,6 +72,7 @@ void SnapshotSender::begin(NodeId to, SnapshotOffer content, Source records) {
   session->membership = std::move(content.membership);
   session->replaces_payloads = content.replaces_payloads;
   session->lineage = std::move(content.lineage);
+  session->size_bytes = content.size_bytes;
   session->records = std::move(records);
   session->began = now;
   session->heard = now;
@@ -124,7 +129,8 @@ void SnapshotSender::offer(Session& session) {
                                  .id = session.id,
                                  .membership = session.membership,
                                  .replaces_payloads = session.replaces_payloads,
-                                 .lineage = session.lineage});
+                                 .lineage = session.lineage,
+                                 .size_bytes = session.size_bytes});
 }
 
 /// The receiver responds to the offer with its position, also if it has restarted, and to the probe if chunks are lost.
@@ -137,6 +143,7 @@ void SnapshotSender::ask(Session& session) {
 }
 
 void SnapshotSender::on_peer_up(NodeId node) {
+  refusals_.erase(node);  // it may have restarted on another disk
   for (const auto& session : sessions_) {
     if (session->to == node && uses_probes_with(node_, node)) {
       ask(*session);
@@ -209,9 +216,34 @@ void SnapshotSender::on_first_response(Session& session, const SnapshotChunkRequ
 
 void SnapshotSender::on_end(NodeId from, const SnapshotEnd& message) {
   Session* session = find(message.session);
-  if (session != nullptr && session->to == from) {
-    end(*session, message.outcome == SnapshotEnd::Outcome::succeeded);
+  if (session == nullptr || session->to != from) {
+    return;
   }
+  session->missing_bytes = message.missing_bytes;
+  if (message.missing_bytes == 0) {
+    refusals_.erase(from);
+  } else {
+    Refusal& refusal = refusals_[from];
+    refusal.needed_free_bytes = free_bytes_of(from) + message.missing_bytes;
+    refusal.pause = std::clamp(2 * refusal.pause, kFirstPauseForSpace * limits_.stall_timeout,
+                               kLongestPauseForSpace * limits_.stall_timeout);
+    refusal.expires = node_.clock.now() + refusal.pause;
+  }
+  end(*session, message.outcome == SnapshotEnd::Outcome::succeeded);
+}
+
+bool SnapshotSender::waits_for_space(NodeId node) const {
+  const auto refusal = refusals_.find(node);
+  return refusal != refusals_.end() && node_.clock.now() < refusal->second.expires &&
+         free_bytes_of(node) < refusal->second.needed_free_bytes;
+}
+
+std::uint64_t SnapshotSender::free_bytes_of(NodeId node) const {
+  const NodeCondition* const condition = node_.conditions == nullptr ? nullptr : node_.conditions->find(node);
+  if (condition == nullptr) {
+    return 0;
+  }
+  return condition->disk.total_bytes == 0 ? UINT64_MAX / 2 : condition->disk.free_bytes;
 }
 
 bool SnapshotSender::is_paced(const Session& session) const {
@@ -391,7 +423,8 @@ void SnapshotSender::notify(Session& session, SnapshotEvent::What what) {
              .records = session.sent_records,
              .bytes = session.sent_bytes,
              .wire_bytes = session.wire_bytes,
-             .took = session.reported_at - session.began});
+             .took = session.reported_at - session.began,
+             .missing_bytes = session.missing_bytes});
 }
 
 // ---- ending a session --------------------------------------------------------------------------------------

@@ -69,6 +69,8 @@ class SnapshotSender {
   void cancel_all();
   void stop();
 
+  /// True if `node` has refused the last snapshot for lack of space, and another would probably be prepared in vain.
+  [[nodiscard]] bool waits_for_space(NodeId node) const;
   /// The lowest index of any snapshot being sent; none if there is no transfer. The log must keep all later entries,
   /// because the receiver needs them next.
   [[nodiscard]] std::optional<LogIndex> oldest() const;
@@ -91,6 +93,8 @@ class SnapshotSender {
     consensus::Membership membership;
     bool replaces_payloads = false;  ///< the snapshot is sent in response to a PayloadRequest
     Lineage lineage;
+    std::uint64_t size_bytes = 0;
+    std::uint64_t missing_bytes = 0;  ///< see SnapshotEnd
     Source records;
     SendWindow window;
     std::uint64_t next = 0;      ///< the next chunk to send
@@ -117,6 +121,14 @@ class SnapshotSender {
     env::Timer timer;
   };
 
+  /// A receiver's refusal for lack of space. It ends when the receiver's gossip shows the space, or after a pause.
+  struct Refusal {
+    std::uint64_t needed_free_bytes = 0;
+    Duration pause{};  ///< doubles with each refusal
+    Instant expires{};
+  };
+
+  [[nodiscard]] std::uint64_t free_bytes_of(NodeId node) const;
   [[nodiscard]] Session* find(SnapshotSession number);
   void replace_session(NodeId to);
   void offer(Session& session);
@@ -151,6 +163,7 @@ class SnapshotSender {
   std::map<NodeId, std::unique_ptr<SnapshotSlots::Claim>> claims_;  ///< by follower, until its session begins
   std::vector<std::unique_ptr<Session>> sessions_;                  ///< at most one per follower
   std::map<NodeId, Duration> delivery_times_;
+  std::map<NodeId, Refusal> refusals_;
 };
 
 }  // namespace quorate::group

@@ -10,6 +10,7 @@
 // Owned by the group's service, on the loop.
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 
 #include "base/assert.h"
@@ -22,6 +23,8 @@ class SnapshotFile {
  public:
   virtual ~SnapshotFile() = default;
   [[nodiscard]] virtual LogIndex index() const = 0;
+  /// About the disk space that a receiver needs; 0 if that is unknown.
+  [[nodiscard]] virtual std::uint64_t size_bytes() const { return 0; }
   /// Reads the snapshot's next page of records asynchronously. An error ends only this snapshot transfer.
   virtual void read_page(std::size_t max_bytes, Callback<Result<env::RecordPage>> done) = 0;
 };
@@ -36,6 +39,9 @@ class FileStateMachineOwner {
   virtual void on_state_saved() = 0;
   /// Called when FileStateMachine::is_restore_behind() has become false.
   virtual void on_restore_caught_up() = 0;
+  /// The free space that the disk lacks for temporary files, of which `stored_bytes` exist and `more_bytes` follow.
+  [[nodiscard]] virtual std::uint64_t missing_disk_bytes(std::uint64_t stored_bytes,
+                                                         std::uint64_t more_bytes) const = 0;
 };
 
 class FileStateMachine : public StateMachine {

@@ -88,9 +88,10 @@ struct Election {
 struct ServiceReport {
   // The service fills in these fields.
   std::string name{};
-  std::string start_hint{};  ///< completes "start it with ...", for a member that does not run the service
-  std::string setup{};       ///< settings that must be the same on all members, as text
-  std::string policy{};      ///< settings that should match on all members; a difference does not harm the data
+  /// Completes "start it with ...", for a member that does not run the service. Empty if every member runs it.
+  std::string start_hint{};
+  std::string setup{};   ///< settings that must be the same on all members, as text
+  std::string policy{};  ///< settings that should match on all members; a difference does not harm the data
   bool needs_leader = true;
   quorum::PhaseSizes quorum_sizes{};
   std::vector<ReachedLimit> limits{};

@@ -53,7 +53,7 @@ Finding explain_missing_leader(const ClusterSummary& summary, const ServiceSumma
   const bool sees_all = std::ranges::all_of(service.working, [&summary](NodeId member) {
     return summary.report_of(member) != nullptr && summary.report_of(member)->names_all_services;
   });
-  const bool may_be_idle = !sees_all && &service != &summary.services().front();
+  const bool may_be_idle = !sees_all && &service != &summary.services().front() && !report.start_hint.empty();
   return {
       .kind = "no_leader",
       .headline = report.name + " has " + describe_outage(summary, service),
@@ -155,7 +155,8 @@ void evaluate_progress(const ClusterSummary& summary, const ServiceSummary& serv
       continue;
     }
     const std::string member = "member " + summary.name_of(progress.node);
-    const bool may_be_idle = summary.report_of(progress.node) == nullptr && &service != &summary.services().front();
+    const bool may_be_idle = summary.report_of(progress.node) == nullptr && &service != &summary.services().front() &&
+                             !report.start_hint.empty();
     findings.push_back(
         {.kind = "member_behind",
          .headline = member + " is behind by " + std::to_string(report.commit.value() - progress.match.value()) +

@@ -97,15 +97,30 @@ void GroupObserver::on_snapshot_event(const group::SnapshotEvent& event) {
                           std::string(words_of(event.what)) + ", peer " + peer +
                               (event.reason.empty() ? "" : ": " + std::string(event.reason)));
   }
-  emit_notice(words_of(event.what),
-              {{"peer", peer},
-               {"index", std::to_string(event.index.value())},
-               {"records", std::to_string(event.records)},
-               {"bytes", std::to_string(event.bytes)},
-               {"wire_bytes", std::to_string(event.wire_bytes)},
-               {"ms", std::to_string(event.took / std::chrono::milliseconds(1))},
-               {"why", std::string(event.reason)}},
-              Notice::Topic::snapshot);
+  if (event.missing_bytes != 0) {
+    const bool is_here = event.what == What::not_received;
+    node_.context().notify(
+        {.severity = Severity::warning,
+         .message = is_here ? "this member cannot catch up: its disk has no room for a snapshot beside its state"
+                            : "a member cannot catch up: its disk has no room for a snapshot beside its state",
+         .fields = {{"group", std::to_string(subject_.group.value())},
+                    {"peer", peer},
+                    {"missing_bytes", std::to_string(event.missing_bytes)},
+                    {"next",
+                     "free that space or enlarge the disk. Or remove the member, and add it again with an empty "
+                     "directory"}},
+         .topic = Notice::Topic::snapshot});
+  } else {
+    emit_notice(words_of(event.what),
+                {{"peer", peer},
+                 {"index", std::to_string(event.index.value())},
+                 {"records", std::to_string(event.records)},
+                 {"bytes", std::to_string(event.bytes)},
+                 {"wire_bytes", std::to_string(event.wire_bytes)},
+                 {"ms", std::to_string(event.took / std::chrono::milliseconds(1))},
+                 {"why", std::string(event.reason)}},
+                Notice::Topic::snapshot);
+  }
   service_.on_snapshot_event(event);
 }
 
