@@ -3,6 +3,8 @@
 # Options for those who use the library (docs/library):
 #   QUORATE_LIBRARY_ONLY      only quorate::quorate, quorate::simulate and quorate::c; always so inside another project
 #   QUORATE_TLS               with QUORATE_LIBRARY_ONLY: use OpenSSL 3 (on by default if it is installed)
+#   QUORATE_ZSTD              likewise: compress snapshots with zstd
+#   QUORATE_INSTALL           inside another project: install the library with that project (off by default)
 #
 # Options for work on Quorate:
 #   QUORATE_TESTS      unit tests beside the code (on by default; the shipping build turns them off)

@@ -62,6 +62,8 @@ bool quorate_io_write(quorate_io* io, const void* data, size_t size);
 size_t quorate_io_read(quorate_io* io, void* data, size_t size);
 /// Makes the calling function fail with this message. Returns false, so you can return its result.
 bool quorate_io_fail(quorate_io* io, const char* message);
+/// Adds a file to the frozen view, in `freeze_files`. See quorate::FrozenFile. It fails like quorate_io_write.
+bool quorate_io_add_file(quorate_io* io, const char* path, uint64_t size);
 
 /// See quorate::Step.
 typedef struct quorate_step {
@@ -94,7 +96,7 @@ typedef struct quorate_state_machine {
   /// Optional. Makes a cheap copy, which is passed to `save` on another thread and then to `destroy`.
   bool (*freeze)(const void* state, void** copy, quorate_io* io);
 
-  // An on-disk state machine sets these three instead.
+  // An on-disk state machine sets these three instead. With `freeze_files`, it needs no `copy_to`.
   bool (*commit)(void* state, uint64_t index, quorate_io* io);
   bool (*committed)(void* state, uint64_t* index, quorate_io* io);
   bool (*copy_to)(void* state, const char* empty_directory, quorate_io* io);
@@ -103,6 +105,16 @@ typedef struct quorate_state_machine {
   const bool* own_thread;
   /// Optional. Computes a hash of the state, which running members compare.
   bool (*replica_digest)(const void* state, uint64_t* digest, quorate_io* io);
+
+  /// If true, `query` runs on other threads, beside all other functions.
+  bool concurrent_reads;
+  /// Optional. Pins the files of the last commit, and lists them with quorate_io_add_file. `*view` is yours. A failure
+  /// here, in `read_view` or in `copy_to` only fails that snapshot or backup.
+  bool (*freeze_files)(void* state, void** view, quorate_io* io);
+  /// Optional. Fills `into` from a file of the view, on another thread. By default, the library reads the file.
+  bool (*read_view)(void* view, const char* path, uint64_t offset, void* into, size_t size, quorate_io* io);
+  /// Optional. Called once for each view that `freeze_files` has made successfully, before `destroy`.
+  void (*release_view)(void* view);
 } quorate_state_machine;
 
 // ---- Nodes
@@ -115,6 +127,8 @@ typedef struct quorate_member {
   const char* name;
   const char* address;  ///< `host:port`
 } quorate_member;
+
+struct quorate_member_status;
 
 /// See quorate::Options. The first five fields are required. In the others, zero or null selects the default.
 typedef struct quorate_options {
@@ -150,6 +164,9 @@ typedef struct quorate_options {
   uint32_t (*max_version)(void* context, uint32_t group);
   const uint64_t* compare_interval_ms;
   const char* max_cluster_version;
+  const char* metadata;
+  /// The list ends with a null pointer.
+  void (*on_members)(void* context, const struct quorate_member_status* const* members);
 } quorate_options;
 
 typedef struct quorate_node quorate_node;
@@ -159,6 +176,9 @@ quorate_code quorate_node_open(const quorate_options* options, quorate_node** no
 /// `backups[i]` is the backup file of `groups[i]`.
 quorate_code quorate_node_restore(const quorate_options* options, const uint32_t* groups, const char* const* backups,
                                   size_t count, quorate_result* error);
+/// `directories[i]` has the files of `groups[i]`.
+quorate_code quorate_node_import_files(const quorate_options* options, const uint32_t* groups,
+                                       const char* const* directories, size_t count, quorate_result* error);
 quorate_code quorate_node_plan_cluster_recovery(const quorate_options* options, quorate_result* result);
 quorate_code quorate_node_recover(const quorate_options* options, quorate_result* error);
 /// The handles stay valid, and their calls fail with QUORATE_STOPPED. If this function fails, or is called from a
@@ -169,6 +189,8 @@ void quorate_node_free(quorate_node* node);
 
 quorate_pending* quorate_node_add_member(quorate_node* node, const char* name, const char* address);
 quorate_pending* quorate_node_add_learner(quorate_node* node, const char* name, const char* address);
+quorate_pending* quorate_node_promote_member(quorate_node* node, const char* name);
+quorate_pending* quorate_node_demote_member(quorate_node* node, const char* name);
 quorate_pending* quorate_node_update_member(quorate_node* node, const char* name, const char* address);
 quorate_pending* quorate_node_remove_member(quorate_node* node, const char* name);
 quorate_pending* quorate_node_can_stop(quorate_node* node, const char* name);
@@ -192,6 +214,8 @@ typedef struct quorate_group quorate_group;
 /// See quorate::Node::group. Sets `*group`, to null on failure.
 quorate_code quorate_group_open(quorate_node* node, uint32_t number, const quorate_state_machine* state_machine,
                                 quorate_group** group, quorate_result* error);
+/// A new handle, which you must free. It is null if memory ran out. See quorate::Group::with_timeout.
+quorate_group* quorate_group_with_timeout(quorate_group* group, uint64_t timeout_ms);
 /// Frees only the handle, before or after the node. The group runs until the node is closed.
 void quorate_group_free(quorate_group* group);
 
@@ -232,6 +256,8 @@ typedef struct quorate_member_status {
   const char* address;
   bool is_voter;
   bool is_linked;
+  const char* metadata;  ///< Followed by a zero byte.
+  size_t metadata_size;
 } quorate_member_status;
 
 typedef struct quorate_node_status {

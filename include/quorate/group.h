@@ -1,6 +1,7 @@
 #pragma once
 // A handle to a replicated state machine. Calls are asynchronous and can be made on any member, from any thread.
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -31,7 +32,7 @@ namespace detail {
 // See Group::read, Group::read_local and Group::read_stale.
 enum class ReadKind { linearizable, local, stale };
 
-// A read. The library calls run() or fail() once, on the state machine thread. If run() throws, it then calls fail().
+// A read. The library calls run() or fail() once, on any of its threads. If run() throws, it then calls fail().
 class Query {
  public:
   virtual ~Query() = default;
@@ -62,6 +63,7 @@ class AnyGroup {
  public:
   virtual ~AnyGroup() = default;
   [[nodiscard]] virtual std::shared_ptr<Executor> executor() const = 0;
+  [[nodiscard]] virtual std::shared_ptr<AnyGroup> with_timeout(std::chrono::milliseconds timeout) const = 0;
   virtual Pending<std::string> submit(std::string command, std::optional<Once> once) = 0;
   virtual void read(std::unique_ptr<Query> query, ReadKind kind) = 0;
   virtual Pending<std::uint64_t> open_session() = 0;
@@ -81,6 +83,12 @@ class Group {
  public:
   explicit Group(std::shared_ptr<detail::AnyGroup> group) : group_(std::move(group)) {}
 
+  /// Returns a handle to the same group whose calls have this timeout, instead of Options::timeout. It may be shorter
+  /// or longer, and is limited to the range from 1 ms to a day. Only commands with equal timeouts share a log entry.
+  [[nodiscard]] Group with_timeout(std::chrono::milliseconds timeout) const {
+    return Group(group_->with_timeout(timeout));
+  }
+
   /// Applies `command` on all members. The result is the state machine's reply, which is available once the command is
   /// durably stored on a majority and applied on this member. Concurrent commands may be applied in any order.
   /// Errors: `not_done`, `unknown`, `refused`, `stopped`.
@@ -94,8 +102,8 @@ class Group {
   Pending<std::string> submit(std::string command, Once once) const { return group_->submit(std::move(command), once); }
 
   /// Performs a linearizable read: `function(const M&)` sees every command that completed on any member before this
-  /// call. The function runs between two commands, and its return value becomes the result. It must not return a
-  /// reference into the state machine.
+  /// call. The function runs between two commands, or beside them if `M` has `concurrent_reads`. Its return value
+  /// becomes the result. It must not return a reference into the state machine.
   /// Errors: `not_done`, `stopped`, or `refused` if the function throws.
   template <class Function>
   [[nodiscard]] auto read(Function function) const {
@@ -132,7 +140,7 @@ class Group {
 
   /// Writes the state, including sessions, to a new file for use with Node::restore. The backup includes every command
   /// that completed before this call. The result is the Step::index of the last command in the backup. Fails with `io`
-  /// if the file cannot be written.
+  /// if the state cannot be copied, or the file cannot be written. The group keeps serving.
   Pending<std::uint64_t> backup(Path file) const { return group_->backup(std::move(file)); }
 
   /// Takes a snapshot on this member now, so that it can discard its log and restart faster. An on-disk state machine

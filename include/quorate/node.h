@@ -34,6 +34,11 @@ class Node {
   /// Call it with the same files on every initial member, then call `open`. Errors: `refused`, `io`.
   static Result<void> restore(const Options& options, const std::map<GroupNumber, Path>& backups);
 
+  /// Like `restore`, but the groups begin with the files of existing databases, one directory per group. Each is copied
+  /// into the directory of an on-disk state machine, whose `committed` must return 0 for it. The files must be the same
+  /// on every initial member, and no program may write them during the call. Errors: `refused`, `io`.
+  static Result<void> import_files(const Options& options, const std::map<GroupNumber, Path>& directories);
+
   /// Makes a closed member the only member of its cluster, after a majority was lost permanently. Then call `open`.
   /// The member keeps every command in its directory, including unacknowledged ones. Commands that only the other
   /// members had are lost, and groups that were placed only on them are deleted. A group of which this member has an
@@ -102,13 +107,21 @@ class Node {
   Pending<void> delete_set_aside(GroupNumber number) const;
 
   /// Adds a member to the cluster. After this call, start the new member with Options::join. It becomes a voter once it
-  /// has caught up. The call succeeds even if the member already exists.
+  /// has caught up. The call succeeds even if the member already exists, and promotes it if it is a learner.
   /// Errors: `refused`, `not_done`, `unknown`, `stopped`.
   Pending<void> add_member(Member member) const;
 
   /// Like `add_member`, but the member stays a learner: it has the state and serves calls, but votes only in groups
-  /// whose Placement names it as a voter.
+  /// whose Placement names it as a voter. If the member exists and is a voter, it is demoted.
   Pending<void> add_learner(Member member) const;
+
+  /// Makes the named learner a voter, once it has caught up. The call succeeds even if it is a voter already.
+  /// Errors: `refused` if the name is unknown, `not_done` if it has not caught up in time, `unknown`, `stopped`.
+  Pending<void> promote_member(std::string name) const;
+  /// Makes the named voter a learner. The call succeeds even if it is a learner already. Placements do not change.
+  /// Errors: `refused` if the name is unknown or it is the last voter, `not_done` if a group would lose its majority,
+  /// `unknown`, `stopped`.
+  Pending<void> demote_member(std::string name) const;
 
   /// Changes the address at which the other members reach the member of this name. Needed only with TLS, before the
   /// member moves to a host that the others' Options::members do not name.

@@ -72,7 +72,7 @@ struct Options {
   /// Without TLS, peer connections are neither encrypted nor authenticated. To use TLS, build the library with OpenSSL.
   std::optional<Tls> tls{};
 
-  /// The timeout for each call. Saves and backups never time out.
+  /// The timeout for each call, unless Group::with_timeout sets another. Saves and backups never time out.
   std::chrono::milliseconds timeout{10'000};
   /// How long a follower waits to hear from a leader before starting an election. Must be between 50 ms and 50 s.
   std::chrono::milliseconds election_timeout{1'000};
@@ -108,6 +108,7 @@ struct Options {
 
   /// The maximum number of threads in the pool that the state machines share. A thread starts only when no other is
   /// free. On-disk state machines have a thread of their own instead, unless they set `own_thread` to false.
+  /// Concurrent reads have a pool of the same size.
   std::size_t state_machine_threads = 5;
   /// How long Node::close waits for state machines and callbacks. One `election_timeout` is added for the transfer of
   /// leadership.
@@ -122,10 +123,18 @@ struct Options {
   /// the old version, you can roll all members back to the old program. A limit never lowers the version. Node::group
   /// calls it once, on the calling thread, and fails with `refused` if it throws.
   std::function<std::uint32_t(GroupNumber group)> max_version{};
-  /// A release of this library, such as "0.6", or empty for no limit. While any member sets it, the cluster keeps the
+  /// A release of this library, such as "0.7", or empty for no limit. While any member sets it, the cluster keeps the
   /// data formats of that release, so you can roll back to a program that was built with it. Set it when you upgrade
   /// the library: it cannot undo an upgrade that has finished.
   std::string max_cluster_version{};
+
+  /// Any bytes, at most 4,096, that all members see as MemberStatus::metadata. For example, the address of this
+  /// member's API for clients. They are stored in the cluster at each start.
+  std::string metadata{};
+  /// Receives NodeStatus::members once this member has caught up after its start. Later it is called when a member is
+  /// added, removed, promoted or demoted, or has a new address or new metadata. Changes in quick succession may share a
+  /// call. Called on one of the node's threads.
+  std::function<void(const std::vector<struct MemberStatus>& members)> on_members{};
 };
 
 }  // namespace quorate::v1

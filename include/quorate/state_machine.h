@@ -22,6 +22,12 @@
 ///     std::string apply(quorate::Step, std::string_view command);
 ///     void commit(std::uint64_t index);                            // atomically persists the state and `index`
 ///     std::uint64_t committed();                                   // returns the last commit's index, or 0 if none
+///     quorate::FrozenView freeze();                                // pins the files; called right after a commit
+///
+/// Snapshots and backups are streamed from the frozen view while commands continue. A small state machine can implement
+/// `copy_to` instead, which blocks commands and needs the disk space for a second copy. If either function throws, only
+/// that snapshot or backup fails.
+///
 ///     void copy_to(const quorate::Path& empty_directory);          // copies the files; called right after a commit
 ///
 /// The following are optional for both kinds. `check` runs on the submitting thread, so it may be called concurrently.
@@ -31,12 +37,18 @@
 ///     std::string digest() const;                          // returns the state in canonical form, for `simulate`
 ///     static constexpr bool own_thread = true;             // a thread outside the pool; the default if on disk
 ///     std::uint64_t replica_digest() const;                // a hash of the state, which running members compare
+///     static constexpr bool concurrent_reads = true;       // reads run on other threads, beside all functions
 ///
 /// Commands are blocked while `replica_digest` runs, so a large state machine should update its hash in `apply`. Equal
 /// states must have equal hashes, also after `load`: a member whose hash differs from a majority's stops. Increase
 /// `version` when you change the hash function.
+///
+/// With `concurrent_reads`, the state machine synchronizes its reads itself. A read must see each command entirely or
+/// not at all, and every command whose `apply` has returned. If the state machine is on disk, a read need only see the
+/// last `commit`: the library commits before the read if necessary.
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <filesystem>
 #include <functional>
@@ -49,6 +61,7 @@
 #include <tuple>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "quorate/result.h"
 
@@ -71,6 +84,23 @@ struct Step {
   std::uint32_t version = 1;
 };
 
+/// One file of a FrozenView.
+struct FrozenFile {
+  Path path;                ///< Inside the state machine's directory: relative to it, or beginning with it.
+  std::uint64_t bytes = 0;  ///< The size of the file in the view. Your file may grow beyond it.
+  /// Fills `into` with `size` bytes from `offset` on, or throws. It runs on another thread, beside the state machine's
+  /// functions, but not beside another call for this view. If it is empty, the library opens the file and reads it.
+  std::function<void(std::uint64_t offset, char* into, std::size_t size)> read{};
+};
+
+/// The files of an on-disk state machine as of one commit. Their bytes must not change until the view is released,
+/// although later commands are applied and committed. Several views may exist at once.
+struct FrozenView {
+  std::vector<FrozenFile> files{};  ///< A state machine that is constructed on these files has the frozen state.
+  /// Called once, like the state machine's functions and before its destructor. May be empty.
+  std::function<void()> release{};
+};
+
 namespace detail {
 
 // A type-erased state machine. Exceptions from the state machine propagate to the caller.
@@ -89,6 +119,7 @@ class AnyStateMachine {
   virtual void commit(std::uint64_t index) = 0;
   virtual std::uint64_t committed() = 0;
   virtual void copy_to(const Path& directory) = 0;
+  virtual FrozenView freeze_files() = 0;  // in place of copy_to(), if StateMachineType::has_frozen_views
 };
 
 // Describes a state machine class.
@@ -100,6 +131,8 @@ struct StateMachineType {
   bool has_own_thread = false;
   bool has_replica_digest = false;
   std::uint32_t max_version = 0;  // see Options::max_version
+  bool has_frozen_views = false;
+  bool has_concurrent_reads = false;
 
   // The highest Step::version to which this member agrees.
   [[nodiscard]] std::uint32_t allowed_version() const {
@@ -137,9 +170,13 @@ template <class M>
 using DeclaredVersion = std::integral_constant<std::uint32_t, M::version>;
 template <class M>
 using DeclaredOwnThread = std::bool_constant<M::own_thread>;
+template <class M>
+using DeclaredConcurrentReads = std::bool_constant<M::concurrent_reads>;
+template <class M>
+using FreezeFiles = std::enable_if_t<std::is_same_v<Freeze<M>, FrozenView>>;
 
 template <class M>
-inline constexpr bool is_on_disk = has<CopyTo, M> || (has<Commit, M> && !has<Load, M>);
+inline constexpr bool is_on_disk = has<CopyTo, M> || has<FreezeFiles, M> || (has<Commit, M> && !has<Load, M>);
 
 template <class M>
 class Erased final : public AnyStateMachine {
@@ -150,8 +187,8 @@ class Erased final : public AnyStateMachine {
   static_assert(kOnDisk || has<Load, M>, "an in-memory state machine needs: void load(std::istream&)");
   static_assert(!kOnDisk || has<Commit, M>, "an on-disk state machine needs: void commit(std::uint64_t index)");
   static_assert(!kOnDisk || has<Committed, M>, "an on-disk state machine needs: std::uint64_t committed()");
-  static_assert(!kOnDisk || has<CopyTo, M>,
-                "an on-disk state machine needs: void copy_to(const quorate::Path& directory)");
+  static_assert(!kOnDisk || has<FreezeFiles, M> || has<CopyTo, M>,
+                "an on-disk state machine needs: quorate::FrozenView freeze(), or void copy_to(const quorate::Path&)");
 
  public:
   template <class... Arguments>
@@ -170,14 +207,14 @@ class Erased final : public AnyStateMachine {
     return 0;
   }
   void save([[maybe_unused]] std::ostream& out) override {
-    if constexpr (has<Freeze, M>) {
+    if constexpr (!kOnDisk && has<Freeze, M>) {
       state_machine_.freeze()(out);
     } else if constexpr (has<Save, M>) {
       state_machine_.save(out);
     }
   }
   std::function<void(std::ostream&)> freeze() override {
-    if constexpr (has<Freeze, M>) return state_machine_.freeze();
+    if constexpr (!kOnDisk && has<Freeze, M>) return state_machine_.freeze();
     return nullptr;
   }
   void load([[maybe_unused]] std::istream& in) override {
@@ -191,7 +228,11 @@ class Erased final : public AnyStateMachine {
     return 0;
   }
   void copy_to([[maybe_unused]] const Path& directory) override {
-    if constexpr (kOnDisk) state_machine_.copy_to(directory);
+    if constexpr (has<CopyTo, M>) state_machine_.copy_to(directory);
+  }
+  FrozenView freeze_files() override {
+    if constexpr (has<FreezeFiles, M>) return state_machine_.freeze();
+    return {};
   }
 
  private:
@@ -204,6 +245,8 @@ StateMachineType state_machine_type(Arguments... arguments) {
   StateMachineType type;
   type.is_on_disk = is_on_disk<M>;
   type.has_replica_digest = has<ReplicaDigest, M>;
+  type.has_frozen_views = has<FreezeFiles, M>;
+  if constexpr (has<DeclaredConcurrentReads, M>) type.has_concurrent_reads = M::concurrent_reads;
   if constexpr (has<DeclaredVersion, M>) {
     static_assert(M::version >= 1, "the version of a state machine must be at least 1");
     type.version = M::version;

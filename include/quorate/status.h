@@ -60,6 +60,7 @@ struct MemberStatus {
   std::string address;     ///< The member's `host:port`.
   bool is_voter = false;   ///< True if it votes in all groups without a placement. False for a learner.
   bool is_linked = false;  ///< True if the local node is connected to the member. Always true for the local node.
+  std::string metadata{};  ///< The member's Options::metadata at its last start. Empty until its first.
 };
 
 /// The node's status and its view of the cluster.

@@ -17,8 +17,8 @@ class Quorate(ConanFile):
     topics = ("consensus", "raft", "paxos", "replication")
     package_type = "static-library"  # only the C interface is a shared library
     settings = "os", "arch", "compiler", "build_type"
-    options = {"with_tls": [True, False]}
-    default_options = {"with_tls": True}
+    options = {"with_tls": [True, False], "with_zstd": [True, False]}
+    default_options = {"with_tls": True, "with_zstd": True}
 
     @property
     def _checkout(self):
@@ -34,6 +34,8 @@ class Quorate(ConanFile):
     def requirements(self):
         if self.options.with_tls:
             self.requires("openssl/[>=3 <4]")
+        if self.options.with_zstd:
+            self.requires("zstd/[>=1.5 <2]")
 
     def validate(self):
         if self.settings.os != "Linux":
@@ -46,7 +48,8 @@ class Quorate(ConanFile):
 
     def generate(self):
         toolchain = CMakeToolchain(self)
-        toolchain.cache_variables.update(QUORATE_LIBRARY_ONLY=True, QUORATE_TLS=bool(self.options.with_tls))
+        toolchain.cache_variables.update(QUORATE_LIBRARY_ONLY=True, QUORATE_TLS=bool(self.options.with_tls),
+                                         QUORATE_ZSTD=bool(self.options.with_zstd))
         toolchain.generate()
         CMakeDeps(self).generate()
 
@@ -78,3 +81,7 @@ class Quorate(ConanFile):
             components["quorate"].requires = ["openssl::ssl", "openssl::crypto"]
         elif self.options.with_tls:  # the profile has OpenSSL in [platform_requires]
             components["quorate"].system_libs += ["ssl", "crypto"]
+        if "zstd" in self.dependencies.host:
+            components["quorate"].requires.append("zstd::zstdlib")
+        elif self.options.with_zstd:
+            components["quorate"].system_libs.append("zstd")

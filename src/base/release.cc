@@ -14,7 +14,8 @@ struct NamedRelease {
   Version version = 0;
 };
 
-constexpr std::array kReleases{NamedRelease{kOldestRelease, kOldestVersion}, NamedRelease{"0.7", 6}, NamedRelease{"0.8", 7}};
+constexpr std::array kReleases{NamedRelease{kOldestRelease, kOldestVersion}, NamedRelease{"0.7", 6},
+                               NamedRelease{"0.8", 7}};
 static_assert(kReleases.back().version == kNextVersion - 1, "name the release that will have the new version");
 
 /// Patch releases never change a format.

@@ -19,6 +19,7 @@ struct ServedGroups;   // service/serving/served_group.h
 struct ServiceConfig {
   Version version = kNewestVersion;                    ///< the version that this node runs
   Duration request_timeout = std::chrono::seconds(7);  ///< 5 s + 2 x election timeout
+  bool caps_deadlines = true;  ///< if false, `request_timeout` applies only to reads and writes without a deadline
   std::size_t max_request_bytes = 1'572'864;
   std::size_t max_pending_requests = 20'000;
   std::size_t max_pending_bytes = 256U << 20;

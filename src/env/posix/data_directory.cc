@@ -377,13 +377,14 @@ Result<std::string> DataDirectory::process_using(const std::string& path) {
 
 Result<DataDirectory> DataDirectory::open(const std::string& path, const DataIdentity& identity,
                                           const DataOrigin& origin, const std::function<bool()>& is_unused,
-                                          DataSharing sharing) {
+                                          DataSharing sharing, const std::function<void()>& free_space) {
   DataDirectory directory;
   directory.sharing_ = sharing;
   directory.path_ = path;
   QUORATE_TRY(directory.make_or_check());
   QUORATE_TRY(directory.lock());
   QUORATE_TRY(directory.check_identity(identity, origin, is_unused));
+  free_space();
   directory.incarnation_ = directory.incarnation_.next();
   directory.data_dir_id_ = or_random(directory.data_dir_id_);
   if (sharing.has_marker) {

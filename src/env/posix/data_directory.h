@@ -113,10 +113,11 @@ class DataDirectory {
   /// - io, no_space: it cannot be written.
   /// If the directory belongs to another member, `is_unused` is called with the lock held. It returns true if that
   /// member has never participated in a cluster. This member then takes over the directory, and keeps its data
-  /// directory id and incarnation.
+  /// directory id and incarnation. `free_space` is called with the lock held, before anything is written.
   [[nodiscard]] static Result<DataDirectory> open(
       const std::string& path, const DataIdentity& identity, const DataOrigin& origin,
-      const std::function<bool()>& is_unused = [] { return false; }, DataSharing sharing = {});
+      const std::function<bool()>& is_unused = [] { return false; }, DataSharing sharing = {},
+      const std::function<void()>& free_space = [] {});
 
   /// The frame of a migration: locks an existing directory, and calls `convert`. If that succeeds, it rewrites the
   /// identity in the current format, with kOldestVersion as the required version. This does not count as a start.

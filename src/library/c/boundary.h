@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 #include <variant>
+#include <vector>
 
 #include "quorate/c.h"
 #include "quorate/node.h"
@@ -40,6 +41,20 @@ namespace quorate::library::c {
 quorate_code give(quorate_result* result, quorate_code code, std::string_view data, quorate_code on_no_memory) noexcept;
 quorate_code give(quorate_result* result, const v1::Result<void>& outcome) noexcept;
 quorate_code give(quorate_result* result, const v1::Result<std::string>& outcome) noexcept;
+
+/// Members in the form of c.h. It refers to the memory of `members`.
+class MemberList {
+ public:
+  explicit MemberList(const std::vector<v1::MemberStatus>& members);
+  MemberList(const MemberList&) = delete;
+  MemberList& operator=(const MemberList&) = delete;
+
+  [[nodiscard]] const quorate_member_status* const* data() const { return list_.data(); }
+
+ private:
+  std::vector<quorate_member_status> converted_;
+  std::vector<const quorate_member_status*> list_;
+};
 
 /// Runs `function`, which returns a v1::Result. An exception becomes QUORATE_IO.
 template <class Function>

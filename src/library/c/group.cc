@@ -1,5 +1,7 @@
 // The calls on a group.
 
+#include <algorithm>
+#include <chrono>
 #include <optional>
 #include <utility>
 
@@ -38,6 +40,12 @@ quorate_code quorate_group_open(quorate_node* node, uint32_t number, const quora
     *group = new quorate_group{*opened, *functions};
     return {};
   });
+}
+
+quorate_group* quorate_group_with_timeout(quorate_group* group, uint64_t timeout_ms) {
+  const std::chrono::milliseconds timeout(std::min<std::uint64_t>(timeout_ms, INT64_MAX));
+  return make_handle<quorate_group>(
+      [&] { return quorate_group{group->group.with_timeout(timeout), group->functions}; });
 }
 
 void quorate_group_free(quorate_group* group) { delete group; }

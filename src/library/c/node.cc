@@ -24,6 +24,12 @@ std::vector<std::string> names_of(const char* const* list) {
   return names;
 }
 
+std::map<v1::GroupNumber, v1::Path> paths_of(const uint32_t* groups, const char* const* paths, size_t count) {
+  std::map<v1::GroupNumber, v1::Path> by_group;
+  for (std::size_t i = 0; i < count; ++i) by_group[groups[i]] = paths[i];
+  return by_group;
+}
+
 template <class Field>
 void set_unless_zero(Field& field, std::uint64_t value) {
   if (value != 0) field = Field(value);
@@ -38,6 +44,11 @@ void set_callbacks(v1::Options& options, const quorate_options& given) {
   if (given.on_leader != nullptr) {
     options.on_leader = [given](v1::GroupNumber group, std::string_view leader) {
       given.on_leader(given.context, group, std::string(leader).c_str());
+    };
+  }
+  if (given.on_members != nullptr) {
+    options.on_members = [given](const std::vector<v1::MemberStatus>& members) {
+      given.on_members(given.context, MemberList(members).data());
     };
   }
   if (given.max_version != nullptr) {
@@ -60,6 +71,7 @@ v1::Options options_of(const quorate_options& given) {
   options.apply_on_loop = given.apply_on_loop;
   options.protocol = static_cast<v1::Protocol>(given.protocol);
   options.listen = text_of(given.listen);
+  options.metadata = text_of(given.metadata);
   options.max_cluster_version = text_of(given.max_cluster_version);
   if (given.tls_certificate != nullptr || given.tls_key != nullptr || given.tls_authority != nullptr) {
     options.tls = {text_of(given.tls_certificate), text_of(given.tls_key), text_of(given.tls_authority)};
@@ -107,9 +119,14 @@ quorate_code quorate_node_open(const quorate_options* options, quorate_node** no
 quorate_code quorate_node_restore(const quorate_options* options, const uint32_t* groups, const char* const* backups,
                                   size_t count, quorate_result* error) {
   return with_options(options, error, [&](const v1::Options& converted) {
-    std::map<v1::GroupNumber, v1::Path> files;
-    for (std::size_t i = 0; i < count; ++i) files[groups[i]] = backups[i];
-    return v1::Node::restore(converted, files);
+    return v1::Node::restore(converted, paths_of(groups, backups, count));
+  });
+}
+
+quorate_code quorate_node_import_files(const quorate_options* options, const uint32_t* groups,
+                                       const char* const* directories, size_t count, quorate_result* error) {
+  return with_options(options, error, [&](const v1::Options& converted) {
+    return v1::Node::import_files(converted, paths_of(groups, directories, count));
   });
 }
 
@@ -133,6 +150,14 @@ quorate_pending* quorate_node_add_member(quorate_node* node, const char* name, c
 
 quorate_pending* quorate_node_add_learner(quorate_node* node, const char* name, const char* address) {
   return make_handle([&] { return node->node.add_learner({name, address}); });
+}
+
+quorate_pending* quorate_node_promote_member(quorate_node* node, const char* name) {
+  return make_handle([&] { return node->node.promote_member(name); });
+}
+
+quorate_pending* quorate_node_demote_member(quorate_node* node, const char* name) {
+  return make_handle([&] { return node->node.demote_member(name); });
 }
 
 quorate_pending* quorate_node_update_member(quorate_node* node, const char* name, const char* address) {

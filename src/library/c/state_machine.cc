@@ -6,8 +6,9 @@
 #include <utility>
 
 struct quorate_io {
-  std::istream* in = nullptr;   // in `load`
-  std::ostream* out = nullptr;  // in `save`
+  std::istream* in = nullptr;               // in `load`
+  std::ostream* out = nullptr;              // in `save`
+  quorate::v1::FrozenView* view = nullptr;  // in `freeze_files`
   std::string reply;
   bool has_failed = false;
   std::string message;
@@ -41,13 +42,14 @@ std::string check_command(std::string_view command) {
 
 v1::Result<void> StateMachine::validate(const quorate_state_machine& functions) {
   const auto& f = functions;
-  const bool has_one_kind = is_on_disk(f) ? f.committed && f.copy_to && !f.save && !f.load && !f.freeze
-                                          : f.save && f.load && !f.committed && !f.copy_to;
+  const bool can_copy = f.copy_to || f.freeze_files;
+  const bool has_one_kind = is_on_disk(f) ? f.committed && can_copy && !f.save && !f.load && !f.freeze
+                                          : f.save && f.load && !f.committed && !can_copy;
   const bool has_required_functions = f.create && f.destroy && f.apply;
   if (has_required_functions && has_one_kind) return {};
   return v1::Error{v1::ErrorCode::refused,
                    "a state machine needs create, destroy and apply, and either save and load, or commit, committed "
-                   "and copy_to"};
+                   "and copy_to or freeze_files"};
 }
 
 void StateMachine::prepare_check(const quorate_state_machine& functions) { submitting_to = &functions; }
@@ -100,6 +102,28 @@ void StateMachine::copy_to(const v1::Path& directory) {
   call_c({}, functions_.copy_to, state_.get(), directory.c_str());
 }
 
+v1::FrozenView StateMachine::freeze_files() {
+  v1::FrozenView frozen;
+  void* view = nullptr;
+  quorate_io io{.view = &frozen};
+  const bool has_returned = functions_.freeze_files(state_.get(), &view, &io);
+  if (has_returned && functions_.release_view != nullptr) {
+    frozen.release = std::bind_front(functions_.release_view, view);
+  }
+  if (const auto failure = failure_of(has_returned, io)) {
+    if (frozen.release) frozen.release();
+    throw std::runtime_error(*failure);
+  }
+  for (v1::FrozenFile& file : frozen.files) {
+    if (const auto read = functions_.read_view; read != nullptr) {
+      file.read = [read, view, path = file.path](std::uint64_t offset, char* into, std::size_t size) {
+        call_c({}, read, view, path.c_str(), offset, static_cast<void*>(into), size);
+      };
+    }
+  }
+  return frozen;
+}
+
 // The streams catch the exceptions of their buffers.
 extern "C" {
 
@@ -110,6 +134,14 @@ bool quorate_io_write(quorate_io* io, const void* data, size_t size) try {
   } else if (!(*io->out << bytes)) {
     io->has_failed = true;
   }
+  return !io->has_failed;
+} catch (const std::exception& exception) {
+  return quorate_io_fail(io, exception.what());
+}
+
+bool quorate_io_add_file(quorate_io* io, const char* path, uint64_t size) try {
+  if (io->view == nullptr) return quorate_io_fail(io, "quorate_io_add_file works only in freeze_files");
+  io->view->files.push_back({path, size});
   return !io->has_failed;
 } catch (const std::exception& exception) {
   return quorate_io_fail(io, exception.what());
@@ -139,6 +171,8 @@ StateMachineType state_machine_type<library::c::StateMachine>(quorate_state_mach
   type.is_on_disk = library::c::is_on_disk(functions);
   type.has_own_thread = functions.own_thread == nullptr ? type.is_on_disk : *functions.own_thread;
   type.has_replica_digest = functions.replica_digest != nullptr;
+  type.has_frozen_views = functions.freeze_files != nullptr;
+  type.has_concurrent_reads = functions.concurrent_reads;
   type.version = std::max<std::uint32_t>(functions.version, 1);
   type.check = functions.check == nullptr ? nullptr : library::c::check_command;
   type.make = [functions](const Path& directory) {

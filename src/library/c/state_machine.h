@@ -33,6 +33,7 @@ class StateMachine final : public v1::detail::AnyStateMachine {
   void commit(std::uint64_t index) override;
   std::uint64_t committed() override;
   void copy_to(const v1::Path& directory) override;
+  v1::FrozenView freeze_files() override;
 
  private:
   const quorate_state_machine functions_;

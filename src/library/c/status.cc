@@ -41,11 +41,6 @@ struct OwnedGroupStatus : quorate_group_status {
 
 struct OwnedNodeStatus : quorate_node_status {
   explicit OwnedNodeStatus(v1::NodeStatus status) : source(std::move(status)) {
-    for (const v1::MemberStatus& member : source.members) {
-      converted.push_back({member.name.c_str(), member.address.c_str(), member.is_voter, member.is_linked});
-    }
-    for (const quorate_member_status& member : converted) member_list.push_back(&member);
-    member_list.push_back(nullptr);
     name = source.name.c_str();
     is_ready = source.is_ready;
     stopped = reason_of(source.stopped);
@@ -53,11 +48,19 @@ struct OwnedNodeStatus : quorate_node_status {
   }
 
   const v1::NodeStatus source;
-  std::vector<quorate_member_status> converted;
-  std::vector<const quorate_member_status*> member_list;
+  const MemberList member_list{source.members};
 };
 
 }  // namespace
+
+MemberList::MemberList(const std::vector<v1::MemberStatus>& members) {
+  for (const v1::MemberStatus& member : members) {
+    converted_.push_back({member.name.c_str(), member.address.c_str(), member.is_voter, member.is_linked,
+                          member.metadata.c_str(), member.metadata.size()});
+  }
+  for (const quorate_member_status& member : converted_) list_.push_back(&member);
+  list_.push_back(nullptr);
+}
 
 extern "C" {
 

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 #include <system_error>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -13,6 +14,8 @@
 #include "env/posix/files.h"
 #include "library/service/member/backup_restorer.h"
 #include "library/service/member_options.h"
+#include "library/state/group_files.h"
+#include "library/state/real_files.h"
 #include "migration/old_directory.h"
 
 namespace quorate::library {
@@ -36,19 +39,19 @@ Result<DataDirectory> open_as(const v1::Options& options, const cluster::Cluster
   for (const consensus::MemberUrls& member : identity.member_urls()) {
     origin.members.push_back({member.node, member.urls});
   }
-  return DataDirectory::open(options.directory, {identity.cluster, identity.self, std::string(protocol), restored},
-                             origin, /*is_unused=*/[restored] { return restored != 0; });
+  const auto free_space = [&options] {
+    std::ignore = remove_real(options.directory / kTemporaryCopy);
+    remove_temporary_files(options.directory);
+  };
+  return DataDirectory::open(
+      options.directory, {identity.cluster, identity.self, std::string(protocol), restored}, origin,
+      /*is_unused=*/[restored] { return restored != 0; }, {}, free_space);
 }
 
 /// The entries of the directory, except lost+found.
 std::vector<v1::Path> content_of(const v1::Path& directory) {
-  std::vector<v1::Path> paths;
-  std::error_code error;
-  for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
-    if (at->path().filename() != "lost+found") {
-      paths.push_back(at->path());
-    }
-  }
+  std::vector<v1::Path> paths = list_real_directory(directory);
+  std::erase_if(paths, [](const v1::Path& path) { return path.filename() == "lost+found"; });
   return paths;
 }
 
@@ -57,7 +60,8 @@ struct AwaitedRestore {
   std::optional<Status> status;
 };
 
-Result<std::uint64_t> copy_backups(const MemberConfig& config, const std::map<v1::GroupNumber, v1::Path>& backups) {
+Result<std::uint64_t> copy_backups(const MemberConfig& config, const std::map<v1::GroupNumber, v1::Path>& backups,
+                                   GroupSource source) {
   const Result<std::unique_ptr<posix::EventLoop>> loop = posix::EventLoop::make();
   QUORATE_TRY(loop);
   const auto files = posix::PosixFiles::open(config.group.files.state_machine_root, **loop);
@@ -65,7 +69,8 @@ Result<std::uint64_t> copy_backups(const MemberConfig& config, const std::map<v1
   posix::SystemEntropy entropy;
   AwaitedRestore awaited;
   BackupRestorer restorer(config, **files, **loop, **loop, entropy);
-  Result<std::uint64_t> restored = restorer.begin(backups, Callback<Status>::to<&AwaitedRestore::on_done>(&awaited));
+  Result<std::uint64_t> restored =
+      restorer.begin(backups, Callback<Status>::to<&AwaitedRestore::on_done>(&awaited), source);
   QUORATE_TRY(restored);
   while (!awaited.status) {
     (*loop)->run_once(Duration::max());
@@ -107,11 +112,7 @@ Result<std::optional<cluster::ClusterIdentity>> stored_identity(const v1::Option
 
 Result<DataDirectory> open_directory(const v1::Options& options, const cluster::ClusterIdentity& identity) {
   QUORATE_TRY(migration::migrate(options.directory));
-  Result<DataDirectory> directory = open_as(options, identity, cores_of(options).protocol, 0);
-  if (std::error_code ignored; directory) {
-    std::filesystem::remove_all(options.directory / kTemporaryCopy, ignored);
-  }
-  return directory;
+  return open_as(options, identity, cores_of(options).protocol, 0);
 }
 
 Status make_temporary_copy(const v1::Path& directory) {
@@ -127,7 +128,8 @@ Status make_temporary_copy(const v1::Path& directory) {
                : Status();
 }
 
-Status restore_directory(const v1::Options& options, const std::map<v1::GroupNumber, v1::Path>& backups) {
+Status restore_directory(const v1::Options& options, const std::map<v1::GroupNumber, v1::Path>& backups,
+                         GroupSource source) {
   if (options.join || backups.empty()) {
     return fail(ErrorCode::invalid,
                 "a restore creates a new cluster: it needs a backup, and Options::join must be false");
@@ -140,7 +142,7 @@ Status restore_directory(const v1::Options& options, const std::map<v1::GroupNum
   {
     const Result<DataDirectory> locked = open_as(options, identity, kRestoring, 0);
     QUORATE_TRY(locked);
-    const Result<std::uint64_t> copied = copy_backups(member_config(options, identity, {}), backups);
+    const Result<std::uint64_t> copied = copy_backups(member_config(options, identity, {}), backups, source);
     if (!copied) {
       std::error_code ignored;
       for (const v1::Path& path : content_of(options.directory)) {

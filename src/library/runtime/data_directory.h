@@ -10,6 +10,7 @@
 #include "base/result.h"
 #include "cluster/membership/identity.h"
 #include "env/posix/data_directory.h"
+#include "library/state/backup.h"
 #include "quorate/options.h"
 
 namespace quorate::library {
@@ -18,13 +19,15 @@ namespace quorate::library {
 /// directory belongs to another member or was created with another protocol.
 [[nodiscard]] Result<std::optional<cluster::ClusterIdentity>> stored_identity(const v1::Options& options);
 
-/// Creates the directory if it is missing, or migrates it if it is old. Then locks it, and counts the start.
+/// Creates the directory if it is missing, or migrates it if it is old. Then locks it, removes its temporary files, and
+/// counts the start.
 [[nodiscard]] Result<posix::DataDirectory> open_directory(const v1::Options& options,
                                                           const cluster::ClusterIdentity& identity);
 
 /// See v1::Node::restore(). After an error the directory is empty again. If the process crashes during the restore, the
 /// directory cannot be opened.
-[[nodiscard]] Status restore_directory(const v1::Options& options, const std::map<v1::GroupNumber, v1::Path>& backups);
+[[nodiscard]] Status restore_directory(const v1::Options& options, const std::map<v1::GroupNumber, v1::Path>& backups,
+                                       GroupSource source = restore_group);
 
 /// A subdirectory of the data directory. open_directory() deletes it, because a crash may have left it behind.
 inline constexpr std::string_view kTemporaryCopy = "recovery-plan";

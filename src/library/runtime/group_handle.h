@@ -48,6 +48,7 @@ class GroupHandle final : public v1::detail::AnyGroup {
         executor_(std::move(executor)) {}
 
   [[nodiscard]] std::shared_ptr<v1::detail::Executor> executor() const override { return executor_; }
+  [[nodiscard]] std::shared_ptr<AnyGroup> with_timeout(std::chrono::milliseconds timeout) const override;
   v1::Pending<std::string> submit(std::string command, std::optional<v1::Once> once) override;
   void read(std::unique_ptr<v1::detail::Query> query, ReadKind kind) override;
   v1::Pending<std::uint64_t> open_session() override;
@@ -58,7 +59,7 @@ class GroupHandle final : public v1::detail::AnyGroup {
   [[nodiscard]] v1::GroupStatus status() const override;
 
  private:
-  /// Starts a call on the group: runs `begin(GroupService&, Done<T>)` on the loop.
+  /// Starts a call on the group: runs `begin(GroupService&, Done<T>, Timeout)` on the loop.
   template <class T, class Begin>
   [[nodiscard]] v1::Pending<T> call(Begin begin);
 
@@ -68,7 +69,9 @@ class GroupHandle final : public v1::detail::AnyGroup {
   const std::shared_ptr<Inbox> inbox_;
   const std::shared_ptr<v1::detail::Executor> executor_;
   const std::shared_ptr<SessionOrder> order_ = std::make_shared<SessionOrder>();
-  std::mutex submitting_;  ///< commands enter the inbox in the order in which `order_` has seen them
+  /// Commands enter the inbox in the order in which `order_` has seen them.
+  const std::shared_ptr<std::mutex> submitting_ = std::make_shared<std::mutex>();
+  Timeout timeout_;
 };
 
 }  // namespace quorate::library

@@ -4,7 +4,7 @@
 
 namespace quorate::library {
 
-void Inbox::call_group(v1::GroupNumber group, std::size_t bytes, Done<GroupService*> call) {
+void Inbox::call_group(v1::GroupNumber group, std::size_t bytes, Timeout timeout, Done<GroupService*> call) {
   bytes += kBytesOfACall;
   std::unique_lock lock(mutex_);
   if (last_.stopped || (waiting_bytes_ > 0 && waiting_bytes_ + bytes > kMaxBytes)) {
@@ -15,7 +15,7 @@ void Inbox::call_group(v1::GroupNumber group, std::size_t bytes, Done<GroupServi
     return;
   }
   waiting_bytes_ += bytes;
-  waiting_.group_calls.push_back({group, bytes, std::move(call)});
+  waiting_.group_calls.push_back({group, bytes, timeout, std::move(call)});
   schedule(lock);
 }
 
@@ -69,7 +69,7 @@ void Inbox::run_batch(std::uint64_t) {
     member_ != nullptr ? call(member_) : call(*last_.stopped);
   }
   for (GroupCall& one : running_.group_calls) {
-    member_ != nullptr ? member_->groups().with_group(one.group, one.bytes, std::move(one.call))
+    member_ != nullptr ? member_->groups().with_group(one.group, one.bytes, std::move(one.call), one.timeout)
                        : one.call(*last_.stopped);
   }
   running_.jobs.clear();

@@ -34,7 +34,7 @@ class Inbox final : public NodeExecutor {
   // ---- on any thread
 
   /// Enqueues a call to a group; see MemberGroups::with_group(). `bytes` is the size of the call's command.
-  void call_group(v1::GroupNumber group, std::size_t bytes, Done<GroupService*> call);
+  void call_group(v1::GroupNumber group, std::size_t bytes, Timeout timeout, Done<GroupService*> call);
   /// Enqueues a call to the local Member object, which enforces its own limits. The call does not count toward
   /// kMaxBytes, so that status() works under any load.
   void call_member(Done<Member*> call);
@@ -69,6 +69,7 @@ class Inbox final : public NodeExecutor {
   struct GroupCall {
     v1::GroupNumber group = 0;
     std::size_t bytes = 0;
+    Timeout timeout;
     Done<GroupService*> call;
   };
   struct Batch {

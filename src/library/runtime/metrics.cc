@@ -87,7 +87,7 @@ void add_group_metrics(MetricsText& out, const Member& member, const v1::GroupSt
           member.groups().backlog(group.number), of);
   out.add("quorate_group_version", "Step::version of the next command.", group.version, of);
   out.add("quorate_group_saves_total", "Saves or commits of the state machine.", state_machine.saves, of);
-  out.add("quorate_group_saved_bytes", "Size of the last snapshot, without an on-disk state machine's files.",
+  out.add("quorate_group_saved_bytes", "Size of the last snapshot, or of an on-disk state machine's files.",
           state_machine.saved_bytes, of);
 }
 

@@ -64,6 +64,15 @@ Result<void> Node::restore(const Options& options, const std::map<GroupNumber, P
   return restored ? Result<void>() : library::public_error(restored.error());
 }
 
+Result<void> Node::import_files(const Options& options, const std::map<GroupNumber, Path>& directories) {
+  const Result<Options> checked = checked_with_absolute_paths(options);
+  if (!checked) {
+    return checked.error();
+  }
+  const quorate::Status imported = library::restore_directory(*checked, directories, library::import_group);
+  return imported ? Result<void>() : library::public_error(imported.error());
+}
+
 Result<void> Node::recover(const Options& options) {
   const Result<Options> checked = checked_with_absolute_paths(options);
   if (!checked) {
@@ -158,6 +167,16 @@ Pending<void> Node::add_member(Member member) const {
 Pending<void> Node::add_learner(Member member) const {
   return runtime_->call(
       [=](library::Member& own, library::Done<void> done) { own.changes().add_learner(member, std::move(done)); });
+}
+
+Pending<void> Node::promote_member(std::string name) const {
+  return runtime_->call(
+      [=](library::Member& own, library::Done<void> done) { own.changes().promote(name, std::move(done)); });
+}
+
+Pending<void> Node::demote_member(std::string name) const {
+  return runtime_->call(
+      [=](library::Member& own, library::Done<void> done) { own.changes().demote(name, std::move(done)); });
 }
 
 Pending<void> Node::update_member(Member member) const {

@@ -14,6 +14,10 @@
 #include "library/service/member/joiner.h"
 #include "library/service/state_machine_exceptions.h"
 
+#ifndef QUORATE_WITHOUT_ZSTD
+#include "env/zstd/compressor.h"
+#endif
+
 namespace quorate::library {
 namespace {
 
@@ -45,7 +49,10 @@ std::shared_ptr<ThreadPool> make_file_pool(std::string name, const v1::Options& 
 }  // namespace
 
 Runtime::GroupWorkers::GroupWorkers(Runtime& owner)
-    : runtime(owner), saving(owner.saving_pool_, owner.rules_), transfer(owner.transfer_pool_, owner.rules_) {}
+    : runtime(owner),
+      saving(owner.saving_pool_, owner.rules_),
+      transfer(owner.transfer_pool_, owner.rules_),
+      reads(owner.read_pool_, owner.rules_) {}
 
 void Runtime::GroupWorkers::post(Worker worker, Job job) {
   switch (worker) {
@@ -54,6 +61,7 @@ void Runtime::GroupWorkers::post(Worker worker, Job job) {
     case Worker::apply: apply_queue.load()->add(std::move(job)); return;
     case Worker::saving: saving.add(std::move(job)); return;
     case Worker::transfer: transfer.add(std::move(job)); return;
+    case Worker::read: reads.add(std::move(job)); return;
   }
 }
 
@@ -70,8 +78,11 @@ std::shared_ptr<SerialExecutor> Runtime::GroupWorkers::open(v1::GroupNumber grou
 
 void Runtime::GroupWorkers::end() {
   if (apply != nullptr) {
+    apply->drain();
+    saving.drain();  // it gives the user's objects back to the apply worker
     apply->end();
   }
+  reads.end();
   if (own_thread != nullptr) {
     own_thread->end();
   }
@@ -85,7 +96,8 @@ Runtime::Runtime(v1::Options options, std::unique_ptr<posix::EventLoop> loop)
       inbox_(std::make_shared<Inbox>(*loop_, rules_)),
       apply_pool_(std::make_shared<ThreadPool>("quorate-machine", options_.state_machine_threads)),
       saving_pool_(make_file_pool("quorate-saving", options_)),
-      transfer_pool_(make_file_pool("quorate-chunks", options_)) {
+      transfer_pool_(make_file_pool("quorate-chunks", options_)),
+      read_pool_(std::make_shared<ThreadPool>("quorate-read", options_.state_machine_threads)) {
   posix::close_descriptors_in_children();
   rules_->report = [this](std::string text) { on_log(v1::Severity::error, std::move(text), {}); };
 }
@@ -232,7 +244,7 @@ void Runtime::end_threads_and_components() {
   components_.reset();
   loop_.reset();
   events_->end();
-  for (const auto& pool : {apply_pool_, saving_pool_, transfer_pool_, events_thread_}) {
+  for (const auto& pool : {apply_pool_, saving_pool_, transfer_pool_, read_pool_, events_thread_}) {
     pool->end();
   }
 }
@@ -277,11 +289,14 @@ Status Runtime::start_member(cluster::ClusterIdentity identity) {
   // Simulated members refuse such records, because there they can only come from a bug.
   config.node.host.records_quarantined = true;
   config.group.frees_space = std::bind_front(&Runtime::frees_space, this);
-  components.member =
-      std::make_unique<Member>(std::move(config),
-                               group::Environment{*loop_, *loop_, components.entropy, *components.files,
-                                                  components.peer_transport->transport(), *components.records, *this},
-                               static_cast<MemberOwner&>(*this));
+#ifndef QUORATE_WITHOUT_ZSTD
+  components.compressor = env::make_zstd_compressor(loop_->shared_task_runner());
+#endif
+  components.member = std::make_unique<Member>(
+      std::move(config),
+      group::Environment{*loop_, *loop_, components.entropy, *components.files, components.peer_transport->transport(),
+                         *components.records, *this, components.compressor.get()},
+      static_cast<MemberOwner&>(*this));
   QUORATE_TRY(components.member->start());
   return confirm_start(components.member->node());
 }
@@ -304,6 +319,10 @@ void Runtime::on_leader(v1::GroupNumber group, std::string leader) {
   if (options_.on_leader) {
     events_->post([this, group, leader = std::move(leader)] { options_.on_leader(group, leader); });
   }
+}
+
+void Runtime::on_members(std::vector<v1::MemberStatus> members) {
+  events_->post([this, members = std::move(members)] { options_.on_members(members); });
 }
 
 bool Runtime::frees_space(v1::GroupNumber group, std::string_view command) {

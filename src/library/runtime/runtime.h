@@ -4,7 +4,7 @@
 // Invariants:
 //   1. The loop's thread creates, runs and destroys all components. So a node that has failed or was removed releases
 //      its port and its directory without close().
-//   2. Without Options::apply_on_loop, the loop runs no user code, except the state machines' destructors.
+//   2. Without Options::apply_on_loop, the loop runs no function of a state machine, not even its destructor.
 //   3. On shutdown the inbox closes first, so no other thread waits for the loop while the loop waits for that thread.
 //   4. Nothing is destroyed or unlocked before all of the user's code has returned, however long that takes.
 // Owned by v1::Node. The public functions are thread-safe.
@@ -81,6 +81,7 @@ class Runtime : private MemberOwner, private TraceSink {
     std::shared_ptr<SerialExecutor> apply;  ///< null until open()
     SerialExecutor saving;
     SerialExecutor transfer;
+    ConcurrentExecutor reads;
     std::atomic<SerialExecutor*> apply_queue{&saving};  ///< `apply`, once it exists; any worker may post to it
   };
   /// The components that live on the loop, in order of construction.
@@ -90,6 +91,7 @@ class Runtime : private MemberOwner, private TraceSink {
     std::unique_ptr<posix::PosixFiles> files;
     std::unique_ptr<RecordFile> records;
     std::unique_ptr<PeerTransport> peer_transport;
+    std::unique_ptr<env::Compressor> compressor;  ///< null if the library was built without zstd
     std::map<v1::GroupNumber, GroupWorkers> workers;
     std::unique_ptr<Member> member;
   };
@@ -106,6 +108,7 @@ class Runtime : private MemberOwner, private TraceSink {
   [[nodiscard]] GroupWorkers& workers_of(v1::GroupNumber group) override;
   void on_log(v1::Severity severity, std::string line, node::Notice::Topic topic) override;
   void on_leader(v1::GroupNumber group, std::string leader) override;
+  void on_members(std::vector<v1::MemberStatus> members) override;
   [[nodiscard]] bool frees_space(v1::GroupNumber group, std::string_view command);
   void on_ended() override { has_ended_ = true; }
   [[nodiscard]] history::Reading read_syncs() override;
@@ -119,6 +122,7 @@ class Runtime : private MemberOwner, private TraceSink {
   const std::shared_ptr<ThreadPool> apply_pool_;
   const std::shared_ptr<ThreadPool> saving_pool_;
   const std::shared_ptr<ThreadPool> transfer_pool_;
+  const std::shared_ptr<ThreadPool> read_pool_;
   const std::shared_ptr<ThreadPool> events_thread_ = std::make_shared<ThreadPool>("quorate-events", 1);
   /// Runs the user's callbacks for log lines, leader changes and node-level calls.
   const std::shared_ptr<SerialExecutor> events_ = std::make_shared<SerialExecutor>(events_thread_, rules_);

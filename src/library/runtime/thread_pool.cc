@@ -21,10 +21,59 @@ bool SerialExecutor::add(Job&& job) {
   return true;
 }
 
+void SerialExecutor::drain() {
+  std::unique_lock lock(pool_->mutex_);
+  pool_->drained_.wait(lock, [this] { return !is_scheduled_; });
+}
+
 void SerialExecutor::end() {
   std::unique_lock lock(pool_->mutex_);
   pool_->drained_.wait(lock, [this] { return !is_scheduled_; });
   has_ended_ = true;
+}
+
+void ConcurrentExecutor::add(Job job) {
+  std::unique_lock lock(mutex_);
+  jobs_.push_back(std::move(job));
+  if (idle_lanes_.empty() && lanes_.size() < pool_->max_threads()) {
+    idle_lanes_.push_back(lanes_.emplace_back(std::make_unique<SerialExecutor>(pool_, rules_)).get());
+  }
+  if (idle_lanes_.empty()) {
+    return;
+  }
+  SerialExecutor& lane = *idle_lanes_.back();
+  idle_lanes_.pop_back();
+  lock.unlock();
+  try {
+    lane.add([this, &lane] { run_next(lane); });
+  } catch (const std::system_error&) {
+    lock.lock();
+    idle_lanes_.push_back(&lane);
+    jobs_.clear();
+  }
+}
+
+/// After each job the lane queues again, so that the executors of a pool take turns.
+void ConcurrentExecutor::run_next(SerialExecutor& lane) {
+  std::unique_lock lock(mutex_);
+  if (!jobs_.empty()) {
+    Job job = std::move(jobs_.front());
+    jobs_.pop_front();
+    lock.unlock();
+    std::exchange(job, nullptr)();
+    lock.lock();
+  }
+  if (jobs_.empty()) {
+    idle_lanes_.push_back(&lane);
+  } else {
+    lane.add([this, &lane] { run_next(lane); });
+  }
+}
+
+void ConcurrentExecutor::end() {
+  for (const std::unique_ptr<SerialExecutor>& lane : lanes_) {
+    lane->end();
+  }
 }
 
 bool ThreadPool::claim_thread() {

@@ -30,6 +30,7 @@ class ThreadPool {
   ThreadPool(std::string name, std::size_t max_threads) : name_(std::move(name)), max_threads_(max_threads) {}
   ~ThreadPool() { end(); }
 
+  [[nodiscard]] std::size_t max_threads() const { return max_threads_; }
   /// Joins the threads. End the pool's executors first.
   void end();
 
@@ -61,6 +62,8 @@ class SerialExecutor final : public NodeExecutor {
 
   /// Throws std::system_error if the pool has no thread and cannot create one.
   bool add(Job&& job) override;
+  /// Waits until all jobs have finished.
+  void drain();
   /// Waits until all jobs have finished, and accepts no more.
   void end();
 
@@ -71,6 +74,29 @@ class SerialExecutor final : public NodeExecutor {
   std::vector<Job> jobs_;
   bool is_scheduled_ = false;  ///< it is in the pool's `ready_`, or a thread runs its jobs
   bool has_ended_ = false;
+};
+
+/// Runs jobs beside each other, on as many threads of the pool as are free.
+class ConcurrentExecutor {
+ public:
+  ConcurrentExecutor(std::shared_ptr<ThreadPool> pool, std::shared_ptr<const CallbackRules> rules)
+      : pool_(std::move(pool)), rules_(std::move(rules)) {}
+  ~ConcurrentExecutor() { end(); }
+
+  /// Drops the job if the pool has no thread and cannot create one.
+  void add(Job job);
+  /// Waits until all jobs have finished. No job may be added meanwhile, or later.
+  void end();
+
+ private:
+  void run_next(SerialExecutor& lane);
+
+  const std::shared_ptr<ThreadPool> pool_;
+  const std::shared_ptr<const CallbackRules> rules_;
+  std::mutex mutex_;  ///< guards the members below
+  std::deque<Job> jobs_;
+  std::vector<std::unique_ptr<SerialExecutor>> lanes_;  ///< each runs one job at a time
+  std::vector<SerialExecutor*> idle_lanes_;
 };
 
 }  // namespace quorate::library

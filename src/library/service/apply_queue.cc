@@ -17,21 +17,24 @@ constexpr std::size_t kReportsPerQueue = 4;
 }  // namespace
 
 ApplyQueue::ApplyQueue(const service::GroupContext& context, const GroupConfig& config,
-                       const GroupEnvironment& environment, Calls& calls, service::RequestEngine& engine,
-                       std::function<void()> on_changed)
+                       const GroupEnvironment& environment, Calls& calls, service::EngineContext& engine_context,
+                       service::RequestEngine& engine, std::function<void()> on_changed)
     : group_(context.group),
       config_(config),
       loop_(context.loop),
       records_(context.records),
       workers_(environment.workers),
       calls_(calls),
+      engine_context_(engine_context),
       engine_(engine),
       on_changed_(std::move(on_changed)),
       fence_(environment.fence),
       files_(context.group, config.files, environment.files),
       queue_(context.loop, environment.workers, config.applies_on_loop),
       runner_(context.group, files_, environment.workers, queue_.worker(), *this),
-      snapshots_(context, files_, environment.workers, *this),
+      snapshots_(context, config, files_, environment.workers, *this, environment.on_snapshot_failure),
+      backups_(context, files_, environment.workers, *this,
+               [this] { return owner_ == nullptr ? env::Headroom() : engine_context_.replica->headroom(); }),
       policy_(config, context.clock, context.loop, Callback<>::to<&ApplyQueue::schedule>(this)) {}
 
 // ---- start and stop -----------------------------------------------------------------------------------------
@@ -44,11 +47,24 @@ Result<LogIndex> ApplyQueue::recover(Generation generation) {
   if (manifest_.is_damaged) {
     // Check the state files again, because an operator may have restored them. This blocks the loop, but happens only
     // at a start after damage was found.
-    manifest_.is_damaged = !files_.check_state({generation, manifest_.index}, manifest_.is_on_disk);
+    manifest_.is_damaged = !check_files();
     manifest_.index = manifest_.is_damaged ? LogIndex() : manifest_.index;
   }
   manifest_index_ = enqueued_ = manifest_.index;
   return enqueued_;
+}
+
+Status ApplyQueue::check_files() {
+  const StateName name{generation_, manifest_.index};
+  if (!manifest_.is_on_disk) {
+    const Result<std::unique_ptr<BlockReader>> file = files_.open_state(name);
+    QUORATE_TRY(file);
+    return (*file)->finish();
+  }
+  if (std::error_code reason; !std::filesystem::exists(files_.state_machine_directory(generation_), reason)) {
+    return fail(ErrorCode::corrupt, "the state machine's directory is missing");
+  }
+  return check_commits(files_, name);
 }
 
 void ApplyQueue::set_owner(group::FileStateMachineOwner* owner) {
@@ -68,10 +84,11 @@ void ApplyQueue::open_state_machine(v1::detail::StateMachineType type, Done<void
     }
     opened_ = std::move(done);
     is_on_disk_ = type.is_on_disk;
+    has_frozen_views_ = type.has_frozen_views;
+    reads_last_commit_ = type.is_on_disk && type.has_concurrent_reads;
     has_digest_ = type.has_replica_digest;
-    queue_.add([this, type = std::move(type), from = StateName{generation_, manifest_.index}]() mutable {
-      runner_.start(std::move(type), from);
-    });
+    queue_.add([this, type = std::move(type), from = StateName{generation_, manifest_.index},
+                is_on_disk = manifest_.is_on_disk]() mutable { runner_.start(std::move(type), from, is_on_disk); });
   }
 }
 
@@ -112,7 +129,9 @@ void ApplyQueue::on_manifest_flushed(std::uint64_t, Status) {
 void ApplyQueue::shut_down(const v1::Error& reason) {
   files_.cancel();
   stop(reason);
-  snapshots_.shut_down(reason);
+  backups_.shut_down(reason);
+  snapshots_.shut_down();
+  queue_.add([this] { runner_.end(); });  // on its own worker, because it may be tied to that thread
 }
 
 /// Visits the workers in an order in which each one follows all workers that post jobs to it.
@@ -135,6 +154,7 @@ void ApplyQueue::stop(const v1::Error& reason) {
   }
   policy_.on_state_machine_stopped();
   calls_.fail_all(reason.text);
+  reads_after_commit_.clear();
   for (std::vector<SaveCallback>* save_callbacks : {&current_save_callbacks_, &next_save_callbacks_}) {
     for (SaveCallback& on_saved_state : std::exchange(*save_callbacks, {})) {
       on_saved_state(nullptr);
@@ -153,6 +173,7 @@ StateMachineStatus ApplyQueue::status() const {
   StateMachineStatus status = status_;
   status.applied = runner_.applied();
   status.version = runner_.version();
+  status.finished = runner_.finished() >= last_command_ ? enqueued_ : runner_.finished();
   return status;
 }
 
@@ -173,7 +194,7 @@ group::WorkStatus ApplyQueue::apply(const EntryId& id, const Buffer& command, gr
     return group::WorkStatus::pending;
   }
   work.spend(1);
-  enqueued_ = id.index;
+  last_command_ = enqueued_ = id.index;
   const Result<group::Command> decoded = group::decode_command(command.view());
   std::shared_ptr<Replies> replies = decoded ? calls_.on_committed(decoded->header.request) : nullptr;
   queue_.add([this, index = id.index, command, replies = std::move(replies)] {
@@ -239,7 +260,12 @@ std::optional<LogIndex> ApplyQueue::poll_finished_index() {
 }
 
 void ApplyQueue::run_queries(std::shared_ptr<Queries> queries) {
-  queue_.add([this, queries = std::move(queries)] { runner_.read(*queries); });
+  if (reads_last_commit_ && policy_.has_unsaved_entries()) {
+    reads_after_commit_.push_back(std::move(queries));
+    policy_.request_save();
+  } else {
+    queue_.add([this, queries = std::move(queries)] { runner_.read(queries); });
+  }
 }
 
 void ApplyQueue::open_view(const std::shared_ptr<group::StateView>& view) {
@@ -268,11 +294,12 @@ void ApplyQueue::advance(std::uint64_t) {
   if (policy_.is_due() && owner_->writable() >= enqueued_) {
     policy_.on_save_started();
     current_save_callbacks_ = std::exchange(next_save_callbacks_, {});
-    const bool is_copied = std::exchange(needs_copy_, false) && is_on_disk_;
-    queue_.add(
-        [this, index = enqueued_, copy = is_copied ? files_.copy_directory(++copies_) : std::filesystem::path()] {
-          runner_.save(index, copy);
-        });
+    const CommitOptions options{.needs_view = std::exchange(needs_view_, false),
+                                .uses_journal = engine_context_.replica->cluster_version() >= kCommitJournalVersion};
+    queue_.add([this, index = enqueued_, options] { runner_.save(index, options); });
+    for (std::shared_ptr<Queries>& queries : std::exchange(reads_after_commit_, {})) {
+      run_queries(std::move(queries));
+    }
   }
   if (resume_ && takes_entries()) {
     std::exchange(resume_, {})();
@@ -286,9 +313,25 @@ void ApplyQueue::save_soon(SaveCallback on_saved_state) {
     on_saved_state(nullptr);
     return;
   }
-  needs_copy_ = true;
+  const std::uint64_t missing = makes_copies() ? missing_disk_bytes(0, status_.saved_bytes) : 0;
+  if (missing != 0) {
+    SavedState state{.is_on_disk = true};
+    state.view = fail(ErrorCode::no_space, "the disk lacks " + std::to_string(missing) + " bytes for a copy of " +
+                                               std::to_string(status_.saved_bytes) +
+                                               " bytes beside its reserve; free that space, or give the state machine "
+                                               "a freeze function, which needs no copy");
+    on_saved_state(std::make_shared<const SavedState>(std::move(state)));
+    return;
+  }
+  needs_view_ = true;
   next_save_callbacks_.push_back(std::move(on_saved_state));
   policy_.request_save();
+}
+
+/// Removing a copy may take long, and runs none of the user's code.
+void ApplyQueue::close_view(std::shared_ptr<FileView> view, std::string reason) {
+  Job close = [view = std::move(view), reason = std::move(reason)] { view->close(reason); };
+  makes_copies() ? workers_.post(Worker::saving, std::move(close)) : queue_.add(std::move(close));
 }
 
 void ApplyQueue::save(Done<std::uint64_t> done) {
@@ -322,7 +365,9 @@ void ApplyQueue::complete_durable_saves() {
 }
 
 SavedState ApplyQueue::last_saved() const {
-  return {.name = {generation_, manifest_.index}, .is_on_disk = manifest_.is_on_disk};
+  return {.name = {generation_, manifest_.index},
+          .size_bytes = status_.saved_bytes,
+          .is_on_disk = manifest_.is_on_disk || is_on_disk_};
 }
 
 void ApplyQueue::on_state_durable(std::shared_ptr<const SavedState> state) {
@@ -335,7 +380,7 @@ void ApplyQueue::on_state_durable(std::shared_ptr<const SavedState> state) {
     manifest_ = {.index = state->name.index, .is_on_disk = state->is_on_disk};
     owner_->on_state_saved();
   }
-  snapshots_.on_saved(state);
+  snapshots_.on_saved(state, makes_copies());
   for (SaveCallback& on_saved_state : std::exchange(current_save_callbacks_, {})) {
     on_saved_state(state);
   }

@@ -10,6 +10,7 @@
 //   2. A save enters the queue only when the log is durable up to the last enqueued entry. Until then no further entry
 //      is enqueued.
 //   3. save() succeeds only when the next start would find the saved state, or a later one.
+//   4. A concurrent read of an on-disk state machine enters the queue after a commit of all entries before it.
 // Owned by the group's service, on the loop.
 
 #include <cstddef>
@@ -22,6 +23,7 @@
 
 #include "group/replica/log_reader.h"
 #include "group/state_machine/file_state_machine.h"
+#include "library/service/backups.h"
 #include "library/service/calls.h"
 #include "library/service/group_service.h"
 #include "library/service/job_queue.h"
@@ -36,7 +38,8 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
  public:
   /// `on_changed` is called when the state machine has started, and when it has stopped.
   ApplyQueue(const service::GroupContext& context, const GroupConfig& config, const GroupEnvironment& environment,
-             Calls& calls, service::RequestEngine& engine, std::function<void()> on_changed);
+             Calls& calls, service::EngineContext& engine_context, service::RequestEngine& engine,
+             std::function<void()> on_changed);
 
   /// True if a state machine is being loaded, or was loaded. False again after a failed load: no entry was consumed, so
   /// another state machine may be opened.
@@ -48,8 +51,9 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   /// An entry that the state machine has finished, unlike applied(). Each call asks the worker for a newer one. None if
   /// the state machine does not run.
   [[nodiscard]] std::optional<LogIndex> poll_finished_index();
-  [[nodiscard]] Snapshots& snapshots() { return snapshots_; }
-  [[nodiscard]] std::size_t backups() const { return snapshots_.backups(); }
+  [[nodiscard]] Backups& backups() { return backups_; }
+  [[nodiscard]] const Backups& backups() const { return backups_; }
+  [[nodiscard]] const GroupFiles& files() const { return files_; }
   /// The calls of save() that have no result yet.
   [[nodiscard]] std::size_t saves() const { return unwritten_saves_ + pending_saves_.size(); }
   [[nodiscard]] bool is_running() const { return status_.is_open && !status_.stopped; }
@@ -119,7 +123,13 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   [[nodiscard]] SavedState last_saved() const override;
   [[nodiscard]] bool is_last_saved_old() const override { return is_running() && policy_.is_last_save_old(); }
   void save_soon(SaveCallback on_saved_state) override;
+  [[nodiscard]] std::uint64_t missing_disk_bytes(std::uint64_t stored_bytes, std::uint64_t more_bytes) const override {
+    return owner_ == nullptr ? 0 : owner_->missing_disk_bytes(stored_bytes, more_bytes);
+  }
+  void close_view(std::shared_ptr<FileView> view, std::string reason) override;
 
+  [[nodiscard]] Status check_files();
+  [[nodiscard]] bool makes_copies() const { return is_on_disk_ && !has_frozen_views_; }
   void count(std::size_t bytes);
   [[nodiscard]] bool takes_entries() const;
   /// Schedules advance() for the end of the loop iteration, if apply() is blocked on an entry or a save is due.
@@ -137,6 +147,7 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   env::RecordStore& records_;
   Workers& workers_;
   Calls& calls_;
+  service::EngineContext& engine_context_;
   service::RequestEngine& engine_;
   const std::function<void()> on_changed_;
   const TimelineFence fence_;
@@ -144,11 +155,14 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   JobQueue queue_;
   StateMachineRunner runner_;
   Snapshots snapshots_;
+  Backups backups_;
   SnapshotPolicy policy_;
   group::FileStateMachineOwner* owner_ = nullptr;
   StateMachineStatus status_;
   Done<void> opened_;  ///< set while the state machine is being loaded for the first time
   bool is_on_disk_ = false;
+  bool has_frozen_views_ = false;
+  bool reads_last_commit_ = false;  ///< see invariant 4
   bool has_digest_ = false;
   v1::Error damage_;  ///< the error to report once the manifest durably records the damage
 
@@ -158,6 +172,7 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   LogIndex manifest_index_;        ///< the index in the stored manifest
   LogIndex flushed_index_;         ///< the index in the durable manifest; the state files before it were removed
   LogIndex enqueued_;              ///< the last entry that was enqueued
+  LogIndex last_command_;          ///< the same, without the entries that the state machine does not get
   LogIndex polled_;                ///< `enqueued_` at the last poll_finished_index()
   /// Shared with the jobs that set it, which may run after this object is gone.
   std::shared_ptr<LogIndex> finished_ = std::make_shared<LogIndex>();
@@ -170,8 +185,8 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   std::vector<SaveCallback> current_save_callbacks_;  ///< waiting for the save in progress
   std::size_t unwritten_saves_ = 0;                   ///< the calls of save() among these callbacks
   std::deque<PendingSave> pending_saves_;
-  std::uint64_t copies_ = 0;
-  bool needs_copy_ = false;             ///< one of `next_save_callbacks_` reads the files of an on-disk state machine
+  std::vector<std::shared_ptr<Queries>> reads_after_commit_;
+  bool needs_view_ = false;             ///< one of `next_save_callbacks_` reads the files of an on-disk state machine
   std::uint64_t bytes_since_stop_ = 0;  ///< the entries that have arrived since the state machine stopped
 
   bool is_sealed_ = false;

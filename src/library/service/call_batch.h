@@ -29,6 +29,14 @@ class Batch {
     return is_mine ? std::move(calls_[position]) : Call();
   }
 
+  /// Takes the first call that is left, for threads that share a batch; null if there is none.
+  [[nodiscard]] Call take_next() {
+    std::size_t position = taken_;
+    while (position < calls_.size() && !taken_.compare_exchange_weak(position, position + 1)) {
+    }
+    return position < calls_.size() ? std::move(calls_[position]) : Call();
+  }
+
   [[nodiscard]] std::vector<Call> take_rest() {
     std::vector<Call> rest;
     for (std::size_t position = taken_.exchange(calls_.size()); position < calls_.size(); ++position) {

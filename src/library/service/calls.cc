@@ -14,6 +14,10 @@ namespace {
 /// The approximate memory overhead of a call: the promise, the callback and their slots.
 constexpr std::size_t kCallBytes = 256;
 constexpr int kTicksPerTimeout = 10;
+/// A large command goes on for this many times GroupConfig::timeout after its last call.
+constexpr int kTimeoutsToContinue = 6;
+/// A large command that is probably still on its way is sent again only if its link seems slower than this.
+constexpr std::size_t kSlowestLinkBytesPerSecond = 64U << 10;
 
 }  // namespace
 
@@ -25,13 +29,12 @@ Calls::Calls(const GroupConfig& config, service::EngineContext& context, service
       run_queries_(std::move(run_queries)),
       waiting_({.clock = context.clock,
                 .loop = context.loop,
-                .timeout = config.timeout,
                 .sweep_interval = std::min(config.timeout, context.config.election_timeout) / kTicksPerTimeout},
                Table::OnSweep::to<&Calls::on_sweep>(this)) {}
 
 // ---- batches ------------------------------------------------------------------------------------------------
 
-void Calls::submit(const Operation& operation, Done<std::string> done) {
+void Calls::submit(const Operation& operation, Done<std::string> done, Duration timeout) {
   const std::size_t bytes = kCallBytes + operation.command.size();
   if (!has_room(bytes)) {
     done(no_room());
@@ -48,16 +51,20 @@ void Calls::submit(const Operation& operation, Done<std::string> done) {
   if (open.operations.size() + operation.command.size() > config_.max_entry_bytes) {
     close_batch(open);
   }
-  open_batch(kind, bytes).replies->add(std::move(done));
+  open_batch(kind, bytes, timeout).replies->add(std::move(done));
+  if (operation.session != 0 && operation.command.size() > config_.max_entry_bytes) {
+    open.batch->large = {operation.session, operation.number};
+  }
   write_operation(open.operations, operation);
   if (operation.session != 0) {
     note_session(*open.batch, operation.session);
   }
 }
 
-void Calls::query(std::unique_ptr<v1::detail::Query> query, ReadKind kind) {
+void Calls::query(std::unique_ptr<v1::detail::Query> query, ReadKind kind, Duration timeout) {
   if (has_room(kCallBytes)) {
-    open_batch(needs_read_index(kind) ? Kind::linearizable : Kind::local, kCallBytes).queries->add(std::move(query));
+    open_batch(needs_read_index(kind) ? Kind::linearizable : Kind::local, kCallBytes, timeout)
+        .queries->add(std::move(query));
   } else {
     query->fail(no_room());
   }
@@ -107,14 +114,19 @@ v1::Error Calls::no_room() const {
                                        std::to_string(config_.max_waiting_bytes) + " bytes"};
 }
 
-Calls::Callers& Calls::open_batch(Kind kind, std::size_t bytes) {
-  Waiting*& batch = open_[std::to_underlying(kind)].batch;
+Calls::Callers& Calls::open_batch(Kind kind, std::size_t bytes, Duration timeout) {
+  Open& open = open_[std::to_underlying(kind)];
+  if (open.batch != nullptr && open.batch->timeout != timeout) {
+    close_batch(open);
+  }
+  Waiting*& batch = open.batch;
   if (batch == nullptr) {
     const bool is_read = kind == Kind::linearizable || kind == Kind::local;
     Callers callers{.replies = is_read ? nullptr : std::make_shared<Replies>(),
                     .queries = is_read ? std::make_shared<Queries>() : nullptr};
-    batch = waiting_.add({.kind = kind}, Instant::max(), std::move(callers)).call;
+    batch = waiting_.add({.kind = kind, .timeout = timeout}, context_.clock.now() + timeout, std::move(callers)).call;
     QUORATE_ASSERT(batch != nullptr, "the table has no limits of its own", context_.group);
+    waiting_.sweep_at(batch->deadline);
     schedule_closing();
   }
   waiting_.add_bytes(*batch, bytes);
@@ -180,7 +192,7 @@ bool Calls::forget_sessions(Waiting& batch) {
 
 bool Calls::is_held(const Waiting& batch, Instant now) const {
   return must_hold_ && must_hold_() &&
-         now - batch.began < std::min(2 * context_.config.election_timeout, config_.timeout / 2);
+         now - batch.began < std::min(2 * context_.config.election_timeout, batch.timeout / 2);
 }
 
 void Calls::send(Waiting& batch) {
@@ -191,11 +203,15 @@ void Calls::send(Waiting& batch) {
   } else if (batch.kind == Kind::local || batch.kind == Kind::linearizable) {
     batch.attempt = engine_.barrier_read(service::RequestEngine::ReadConsistency::linearizable, batch.deadline,
                                          service::ResponseCallback::to<&Calls::on_read_completed>(this, batch.ticket));
+  } else if (is_retry_of_continued(batch)) {
+    batch.may_be_logged = true;
   } else if (!is_held(batch, batch.sent) && !waits_for_earlier(batch)) {
     while (!writes_.empty() && !engine_.is_pending(writes_.front().attempt)) {
       writes_.pop_front();
     }
-    batch.attempt = engine_.write(kOperationsKind, batch.request, batch.deadline,
+    const Instant deadline =
+        batch.large ? batch.deadline + std::chrono::days(1) : batch.deadline;  // it may be continued
+    batch.attempt = engine_.write(kOperationsKind, batch.request, deadline,
                                   service::ResponseCallback::to<&Calls::on_write_completed>(this, batch.ticket),
                                   /*while_behind=*/true);
     writes_.push_back({batch.attempt, batch.ticket});
@@ -266,40 +282,97 @@ bool Calls::must_send_again(const Waiting& batch, Instant now) const {
   }
   const bool has_backlog = context_.replica->applied() < context_.replica->committed();
   const bool may_be_queued = has_backlog || engine_.is_on_its_way(batch.attempt);
-  return engine_.may_be_lost(batch.attempt) && (!may_be_queued || now - batch.sent >= config_.timeout / 2);
+  const Duration max_wait =
+      config_.timeout / 2 + std::chrono::seconds(batch.request.size() / kSlowestLinkBytesPerSecond);
+  return engine_.may_be_lost(batch.attempt) && (!may_be_queued || now - batch.sent >= max_wait);
 }
 
 void Calls::on_sweep(std::uint64_t, Waiting& batch, service::CallStatus status) {
+  if (batch.is_closed && is_retry_of_continued(batch)) {
+    poll_continued(batch);
+  }
   if (batch.to.is_finished()) {
     waiting_.erase(batch.ticket);
-  } else if (status == service::CallStatus::timed_out) {
-    fail(batch, v1::ErrorCode::not_done,
-         "no result from " + group_text(context_.group) + " within " +
-             std::to_string(config_.timeout / std::chrono::milliseconds(1)) + " ms" + timeout_reason(batch));
-  } else if (must_send_again(batch, context_.clock.now())) {
+    return;
+  }
+  if (status == service::CallStatus::timed_out) {
+    const std::string reason = "no result from " + group_text(context_.group) + " within " +
+                               std::to_string(batch.timeout / std::chrono::milliseconds(1)) + " ms" +
+                               timeout_reason(batch);
+    const bool goes_on = batch.large && !batch.is_continued && engine_.may_be_appended(batch.attempt);
+    goes_on ? continue_without_caller(batch, reason) : fail(batch, v1::ErrorCode::not_done, reason);
+    return;
+  }
+  waiting_.sweep_at(batch.deadline);
+  if (must_send_again(batch, context_.clock.now())) {
     end_attempt(batch, engine_.abandon(batch.attempt));
     send(batch);
   }
 }
 
+// ---- large commands -----------------------------------------------------------------------------------------
+
+void Calls::continue_without_caller(Waiting& batch, const std::string& reason) {
+  const Instant now = context_.clock.now();
+  batch.is_continued = true;
+  batch.is_ordered = false;
+  batch.deadline = now + kTimeoutsToContinue * config_.timeout;
+  const std::vector<Ticket> dependents = take_dependents(batch);
+  const Callers caller = std::exchange(batch.to, {.replies = std::make_shared<Replies>()});
+  batch.to.replies->add(continued_.add(*batch.large, batch.ticket, now, batch.deadline));
+  caller({v1::ErrorCode::unknown, reason + "; the command may be applied, and a retry waits for its reply"});
+  for (const Ticket ticket : dependents) {
+    end_with_error(waiting_.at(ticket), v1::ErrorCode::not_done, reason);
+  }
+}
+
+bool Calls::is_retry_of_continued(const Waiting& batch) const {
+  return batch.large && !batch.is_continued && batch.attempt == 0 && !batch.is_queued &&
+         continued_.contains(*batch.large);
+}
+
+void Calls::poll_continued(Waiting& retry) {
+  const Instant expires = retry.deadline + kTimeoutsToContinue * config_.timeout;
+  std::optional<ContinuedCommands::Command> command = continued_.poll(*retry.large, expires);
+  if (Waiting* const continued = waiting_.find(command->batch); continued != nullptr && !command->result) {
+    continued->deadline = expires;
+  }
+  if (command->result && *command->result) {  // after an error, the retry is sent as usual
+    if (forget_sessions(retry)) {
+      schedule_closing();
+    }
+    retry.to.replies->take(0)(std::move(*command->result));
+  }
+}
+
 // ---- completion ---------------------------------------------------------------------------------------------
+
+std::vector<Ticket> Calls::take_dependents(Waiting& batch) {
+  std::vector<Ticket> dependents;
+  if (forget_sessions(batch)) {
+    std::copy_if(with_sessions_.upper_bound(batch.ticket), with_sessions_.end(), std::back_inserter(dependents),
+                 [this](Ticket later) { return waiting_.at(later).is_ordered; });
+  }
+  return dependents;
+}
 
 void Calls::fail(Waiting& batch, v1::ErrorCode code_without_effect, const std::string& reason) {
   end_attempt(batch, engine_.abandon(batch.attempt));
-  std::vector<Ticket> failing{batch.ticket};
-  if (forget_sessions(batch)) {
-    std::copy_if(with_sessions_.upper_bound(batch.ticket), with_sessions_.end(), std::back_inserter(failing),
-                 [this](Ticket later) { return waiting_.at(later).is_ordered; });
+  const std::vector<Ticket> dependents = take_dependents(batch);
+  end_with_error(batch, code_without_effect, reason);
+  for (const Ticket ticket : dependents) {
+    end_with_error(waiting_.at(ticket), code_without_effect, reason);
   }
-  for (const Ticket ticket : failing) {
-    Waiting& one = waiting_.at(ticket);
-    if (!one.is_closed) {
-      open_[std::to_underlying(one.kind)] = {};
-    }
-    forget_sessions(one);
-    waiting_.pass(ticket, one.may_be_logged ? v1::Error{v1::ErrorCode::unknown, reason + "; the command may be applied"}
-                                            : v1::Error{code_without_effect, reason + "; the call had no effect"});
+}
+
+void Calls::end_with_error(Waiting& batch, v1::ErrorCode code_without_effect, const std::string& reason) {
+  if (!batch.is_closed) {
+    open_[std::to_underlying(batch.kind)] = {};
   }
+  forget_sessions(batch);
+  waiting_.pass(batch.ticket, batch.may_be_logged
+                                  ? v1::Error{v1::ErrorCode::unknown, reason + "; the command may be applied"}
+                                  : v1::Error{code_without_effect, reason + "; the call had no effect"});
 }
 
 void Calls::Callers::operator()(const v1::Error& error) const {
@@ -320,7 +393,7 @@ void Calls::fail_all(const std::string& reason) {
 }
 
 bool Calls::is_empty() const {
-  return !waiting_.any_of([](const Waiting& batch) { return !batch.to.is_finished(); });
+  return !waiting_.any_of([](const Waiting& batch) { return !batch.is_continued && !batch.to.is_finished(); });
 }
 
 /// Removes the batches that the apply worker has completed. The loop polls for them instead of being notified, which

@@ -11,12 +11,16 @@
 //   3. The memory of the calls is bounded.
 //   4. A batch is not sent while an earlier batch with one of its sessions is uncommitted, and fails with that batch.
 //      So a change of the leader does not reorder them, which would make the later one fail (session_order.h).
+//   5. The calls of a batch have the same timeout. A large command has a batch of its own. In a session, that batch
+//   goes
+//      on after its timeout, for the retry (continued_commands.h).
 // One timer runs while calls wait. Owned by the group's service, on the loop.
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <unordered_map>
@@ -24,6 +28,7 @@
 
 #include "base/fifo.h"
 #include "library/service/call_batch.h"
+#include "library/service/continued_commands.h"
 #include "library/service/group_config.h"
 #include "library/service/log_entry.h"
 #include "service/engine/request_engine.h"
@@ -37,8 +42,8 @@ class Calls {
   Calls(const GroupConfig& config, service::EngineContext& context, service::RequestEngine& engine,
         std::function<void(std::shared_ptr<Queries>)> run_queries);
 
-  void submit(const Operation& operation, Done<std::string> done);
-  void query(std::unique_ptr<v1::detail::Query> query, ReadKind kind);
+  void submit(const Operation& operation, Done<std::string> done, Duration timeout);
+  void query(std::unique_ptr<v1::detail::Query> query, ReadKind kind, Duration timeout);
   /// Delays new commands while `is_so` returns true, for at most two election timeouts.
   void hold_commands_while(std::function<bool()> is_so) { must_hold_ = std::move(is_so); }
   /// Called when the committed entry with this origin is queued for applying. Returns the calls that wait for the
@@ -65,6 +70,7 @@ class Calls {
   };
   struct State {
     Kind kind = Kind::plain;
+    Duration timeout{};
     Buffer request{};    ///< the encoded operations; set once the batch accepts no more calls
     Ticket attempt = 0;  ///< the batch's pending request in the RequestEngine; 0: none
     Instant sent{};
@@ -73,6 +79,8 @@ class Calls {
     bool may_be_logged = false;  ///< an earlier attempt may have appended the batch to the log
     std::vector<std::uint64_t> sessions{};
     bool is_ordered = false;  ///< the batch shares a session with an earlier one, so it waits for all earlier ones
+    std::optional<ContinuedCommands::Key> large{};  ///< set if it is one large command of a session
+    bool is_continued = false;                      ///< its call has timed out
   };
   using Table = service::PendingCalls<State, v1::Error, Callers>;
   using Waiting = Table::Call;
@@ -94,7 +102,7 @@ class Calls {
   [[nodiscard]] group::Admitted admit(const Operation& operation) const;
   [[nodiscard]] bool has_room(std::size_t bytes);
   [[nodiscard]] v1::Error no_room() const;
-  [[nodiscard]] Callers& open_batch(Kind kind, std::size_t bytes);
+  [[nodiscard]] Callers& open_batch(Kind kind, std::size_t bytes, Duration timeout);
   void close_batch(Open& open);
   void close_batches(std::uint64_t);
   void note_session(Waiting& batch, std::uint64_t session);
@@ -109,6 +117,13 @@ class Calls {
   void note_queued(Waiting& batch);
   static void end_attempt(Waiting& batch, bool may_be_appended);
   [[nodiscard]] bool must_send_again(const Waiting& batch, Instant now) const;
+  [[nodiscard]] bool is_retry_of_continued(const Waiting& batch) const;
+  /// Completes the retry if the continued command has its reply.
+  void poll_continued(Waiting& retry);
+  void continue_without_caller(Waiting& batch, const std::string& reason);
+  /// The later batches that must fail if `batch` does not commit. Forgets the sessions of `batch`.
+  [[nodiscard]] std::vector<Ticket> take_dependents(Waiting& batch);
+  void end_with_error(Waiting& batch, v1::ErrorCode code_without_effect, const std::string& reason);
   void fail(Waiting& batch, v1::ErrorCode code_without_effect, const std::string& reason);
   void forget_finished();
   void on_sweep(std::uint64_t, Waiting& batch, service::CallStatus status);
@@ -119,6 +134,7 @@ class Calls {
   const std::function<void(std::shared_ptr<Queries>)> run_queries_;
   std::function<bool()> must_hold_;
   Table waiting_;
+  ContinuedCommands continued_;
   Open open_[kKinds];
   Fifo<Write> writes_;              ///< sorted by attempt; includes every write still pending in the RequestEngine
   Fifo<Ticket> queued_;             ///< the batches that were passed to the job queue, in that order

@@ -22,6 +22,7 @@ namespace {
 /// Relaxes the engine's limits, because the Calls class enforces its own timeout and memory limit.
 service::ServiceConfig engine_config_of(service::ServiceConfig engine, const GroupConfig& config) {
   engine.request_timeout = std::max(engine.request_timeout, config.timeout);
+  engine.caps_deadlines = false;
   engine.max_request_bytes = std::numeric_limits<std::size_t>::max();
   return engine;
 }
@@ -35,8 +36,8 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
                  context.clock, context.loop, context.traces, *this),
         calls_(config_, context_, engine_,
                [this](std::shared_ptr<Queries> queries) { apply_queue_.run_queries(std::move(queries)); }),
-        apply_queue_(context, config_, environment_, calls_, engine_, [this] { on_group_changed(); }),
-        leader_tasks_(config_, context_, engine_, apply_queue_, environment_.versions),
+        apply_queue_(context, config_, environment_, calls_, context_, engine_, [this] { on_group_changed(); }),
+        leader_tasks_(context_, engine_, apply_queue_, environment_.versions),
         announcer_(context_, engine_, apply_queue_, [this] { on_group_changed(); }) {}
 
   // service::ReplicatedService
@@ -48,18 +49,19 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
   }
   void abandon(Ticket ticket) override { engine_.abandon(ticket); }
   [[nodiscard]] std::size_t pending() const override {
-    return (calls_.is_empty() ? 0 : 1) + leader_tasks_.transfers() + apply_queue_.backups() + apply_queue_.saves();
+    return (calls_.is_empty() ? 0 : 1) + leader_tasks_.transfers() + apply_queue_.backups().size() +
+           apply_queue_.saves();
   }
   void shut_down() override { stop_serving({v1::ErrorCode::stopped, "the node has stopped"}); }
 
   // GroupService
   void open_state_machine(v1::detail::StateMachineType type, Done<void> done) override;
-  void submit(std::string_view command, std::optional<v1::Once> once, std::uint64_t after,
-              Done<std::string> done) override;
-  void query(std::unique_ptr<v1::detail::Query> query, ReadKind kind) override;
-  void open_session(Done<std::uint64_t> done) override;
-  void close_session(std::uint64_t session, Done<void> done) override;
-  void transfer_leadership(NodeId to, Done<void> done) override;
+  void submit(std::string_view command, std::optional<v1::Once> once, std::uint64_t after, Done<std::string> done,
+              Timeout timeout) override;
+  void query(std::unique_ptr<v1::detail::Query> query, ReadKind kind, Timeout timeout) override;
+  void open_session(Done<std::uint64_t> done, Timeout timeout) override;
+  void close_session(std::uint64_t session, Done<void> done, Timeout timeout) override;
+  void transfer_leadership(NodeId to, Done<void> done, Timeout timeout) override;
   void backup(v1::Path file, Done<std::uint64_t> done) override;
   void save(Done<std::uint64_t> done) override {
     apply_queue_.is_running() ? apply_queue_.save(std::move(done)) : done(stopped_error());
@@ -115,7 +117,7 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
   [[nodiscard]] v1::Error stopped_error() const;
   /// Returns the reason why the command must be refused; empty if it is acceptable.
   [[nodiscard]] std::string check(std::string_view command, const std::optional<v1::Once>& once) const;
-  void write(const Operation& operation, Done<std::string> done);
+  void write(const Operation& operation, Done<std::string> done, Timeout timeout);
 
   const GroupConfig config_;
   const GroupEnvironment environment_;
@@ -180,56 +182,60 @@ std::string GroupServiceImpl::check(std::string_view command, const std::optiona
   return called ? refusal : called.error().text;
 }
 
-void GroupServiceImpl::write(const Operation& operation, Done<std::string> done) {
+void GroupServiceImpl::write(const Operation& operation, Done<std::string> done, Timeout timeout) {
   if (apply_queue_.is_running()) {
-    calls_.submit(operation, std::move(done));
+    calls_.submit(operation, std::move(done), timeout.value_or(config_.timeout));
   } else {
     done(stopped_error());
   }
 }
 
 void GroupServiceImpl::submit(std::string_view command, std::optional<v1::Once> once, std::uint64_t after,
-                              Done<std::string> done) {
+                              Done<std::string> done, Timeout timeout) {
   if (std::string refusal = check(command, once); !refusal.empty()) {
     done(v1::Error{v1::ErrorCode::refused, std::move(refusal)});
   } else if (once) {
     const bool is_ordered = after != 0 && context_.replica->cluster_version() >= kOrderedCommandsVersion;
     write({is_ordered ? Operation::Kind::command_after : Operation::Kind::command_once, once->session, once->number,
            command, after},
-          std::move(done));
+          std::move(done), timeout);
   } else {
-    write({.command = command}, std::move(done));
+    write({.command = command}, std::move(done), timeout);
   }
 }
 
-void GroupServiceImpl::query(std::unique_ptr<v1::detail::Query> query, ReadKind kind) {
+void GroupServiceImpl::query(std::unique_ptr<v1::detail::Query> query, ReadKind kind, Timeout timeout) {
   if (apply_queue_.is_running()) {
-    calls_.query(std::move(query), kind);
+    calls_.query(std::move(query), kind, timeout.value_or(config_.timeout));
   } else {
     query->fail(stopped_error());
   }
 }
 
-void GroupServiceImpl::open_session(Done<std::uint64_t> done) {
+void GroupServiceImpl::open_session(Done<std::uint64_t> done, Timeout timeout) {
   const auto timeout_ms = static_cast<std::uint64_t>(config_.session_timeout / std::chrono::milliseconds(1));
-  write({.kind = Operation::Kind::open_session, .number = timeout_ms},
-        [done = std::move(done)](v1::Result<std::string> id) mutable {
-          done(id ? v1::Result<std::uint64_t>(codec::Reader(*id).u64()) : id.error());
-        });
+  write(
+      {.kind = Operation::Kind::open_session, .number = timeout_ms},
+      [done = std::move(done)](v1::Result<std::string> id) mutable {
+        done(id ? v1::Result<std::uint64_t>(codec::Reader(*id).u64()) : id.error());
+      },
+      timeout);
 }
 
-void GroupServiceImpl::close_session(std::uint64_t session, Done<void> done) {
-  write({.kind = Operation::Kind::close_session, .session = session},
-        [done = std::move(done)](v1::Result<std::string> closed) mutable {
-          done(closed ? v1::Result<void>() : closed.error());
-        });
+void GroupServiceImpl::close_session(std::uint64_t session, Done<void> done, Timeout timeout) {
+  write(
+      {.kind = Operation::Kind::close_session, .session = session},
+      [done = std::move(done)](v1::Result<std::string> closed) mutable {
+        done(closed ? v1::Result<void>() : closed.error());
+      },
+      timeout);
 }
 
-void GroupServiceImpl::transfer_leadership(NodeId to, Done<void> done) {
+void GroupServiceImpl::transfer_leadership(NodeId to, Done<void> done, Timeout timeout) {
   if (is_shut_down_) {
     done(stopped_error());
   } else {
-    leader_tasks_.transfer(to, std::move(done));
+    leader_tasks_.transfer(to, std::move(done), timeout.value_or(config_.timeout));
   }
 }
 
@@ -238,33 +244,24 @@ void GroupServiceImpl::backup(v1::Path file, Done<std::uint64_t> done) {
     done(stopped_error());
     return;
   }
-  const std::uint64_t number = apply_queue_.snapshots().add_backup(std::move(done));
-  auto begin = [this, number, file = std::move(file)](v1::Result<void> confirmed) {
-    environment_.workers.post(Worker::loop, [this, number, file, confirmed] {
-      confirmed
-          ? apply_queue_.snapshots().begin_backup(
-                number, [file](SnapshotReader& state, const GroupFiles& own) { return write_backup(state, file, own); })
-          : apply_queue_.snapshots().finish_backup(number, confirmed.error());
+  Backups& backups = apply_queue_.backups();
+  const std::uint64_t number = backups.add(make_backup_sink(std::move(file), apply_queue_.files()), std::move(done));
+  auto begin = [this, &backups, number](v1::Result<void> confirmed) {
+    environment_.workers.post(Worker::loop, [&backups, number, confirmed] {
+      confirmed ? backups.begin(number) : backups.finish(number, confirmed.error());
     });
   };
-  calls_.query(std::make_unique<Barrier>(std::move(begin)), ReadKind::linearizable);
+  calls_.query(std::make_unique<Barrier>(std::move(begin)), ReadKind::linearizable, config_.timeout);
 }
 
 void GroupServiceImpl::backup_copy(v1::Path file, Done<std::uint64_t> done) {
-  Snapshots& snapshots = apply_queue_.snapshots();
-  snapshots.begin_backup(snapshots.add_backup(std::move(done)),
-                         [file = std::move(file)](SnapshotReader& state, const GroupFiles& own) {
-                           return write_backup(state, file, own);
-                         });
+  Backups& backups = apply_queue_.backups();
+  backups.begin(backups.add(make_backup_sink(std::move(file), apply_queue_.files()), std::move(done)));
 }
 
 void GroupServiceImpl::seed(GroupId successor, Done<std::uint64_t> done) {
-  Snapshots& snapshots = apply_queue_.snapshots();
-  snapshots.begin_backup(snapshots.add_backup(std::move(done)),
-                         [this, successor](SnapshotReader& state, const GroupFiles& own) {
-                           GroupFiles files(successor, config_.files, environment_.files);
-                           return seed_group(state, files, own.is_cancelled());
-                         });
+  Backups& backups = apply_queue_.backups();
+  backups.begin(backups.add(make_seed_sink(successor, config_.files, environment_.files), std::move(done)));
 }
 
 }  // namespace

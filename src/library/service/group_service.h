@@ -36,6 +36,8 @@ using v1::detail::ReadKind;
 template <class T>
 using Done = std::move_only_function<void(v1::Result<T>)>;
 
+using Timeout = std::optional<Duration>;
+
 /// Reaches the members of the cluster that do not host a group, so that its leader can ask them for their versions.
 class VersionSurvey {
  public:
@@ -64,6 +66,8 @@ struct GroupEnvironment {
   /// Called on the loop when the leader, the members or StateMachineStatus::stopped may have changed. May be empty.
   std::function<void()> on_changed{};
   TimelineFence fence{};
+  /// Called on the loop if the state cannot be read for another member.
+  std::function<void(const std::string& reason)> on_snapshot_failure = [](const std::string&) {};
 };
 
 struct StateMachineStatus {
@@ -73,9 +77,10 @@ struct StateMachineStatus {
   std::optional<v1::Error> stopped{};    ///< why the state machine has stopped
   ErrorCode stop_cause = ErrorCode::io;  ///< more precise than the public code in `stopped`
   std::uint64_t saves = 0;               ///< state machine saves (commits, if on disk) since the node started
-  /// The size of the last saved state. It excludes the files of an on-disk state machine.
+  /// The size of the last saved state, or of an on-disk state machine's files at their last commit.
   std::uint64_t saved_bytes = 0;
   std::uint32_t pending_loads = 0;  ///< received snapshots that the state machine has yet to load
+  LogIndex finished{};              ///< the state machine has completed the log up to here
 };
 
 /// A read that reads nothing. `done` may run on any worker.
@@ -99,13 +104,13 @@ class GroupService : public service::ReplicatedService {
   virtual void open_state_machine(v1::detail::StateMachineType type, Done<void> done) = 0;
 
   // ---- the calls of v1::Group, with its errors. submit() checks the size, and calls the state machine's `check`.
-  /// `after` is the result of SessionOrder::begin().
+  /// `after` is the result of SessionOrder::begin(). Without a `timeout`, GroupConfig::timeout applies.
   virtual void submit(std::string_view command, std::optional<v1::Once> once, std::uint64_t after,
-                      Done<std::string> done) = 0;
-  virtual void query(std::unique_ptr<v1::detail::Query> query, ReadKind kind) = 0;
-  virtual void open_session(Done<std::uint64_t> done) = 0;
-  virtual void close_session(std::uint64_t session, Done<void> done) = 0;
-  virtual void transfer_leadership(NodeId to, Done<void> done) = 0;
+                      Done<std::string> done, Timeout timeout = {}) = 0;
+  virtual void query(std::unique_ptr<v1::detail::Query> query, ReadKind kind, Timeout timeout = {}) = 0;
+  virtual void open_session(Done<std::uint64_t> done, Timeout timeout = {}) = 0;
+  virtual void close_session(std::uint64_t session, Done<void> done, Timeout timeout = {}) = 0;
+  virtual void transfer_leadership(NodeId to, Done<void> done, Timeout timeout = {}) = 0;
   /// Writes a backup to `file`, a path in the real file system. See restore_group() in library/state/backup.h.
   virtual void backup(v1::Path file, Done<std::uint64_t> done) = 0;
   virtual void save(Done<std::uint64_t> done) = 0;

@@ -17,21 +17,19 @@ constexpr int kSweepsPerElectionTimeout = 10;
 
 }  // namespace
 
-LeaderTasks::LeaderTasks(const GroupConfig& config, service::EngineContext& context, service::RequestEngine& engine,
-                         const ApplyQueue& apply_queue, VersionSurvey& survey)
-    : config_(config),
-      context_(context),
+LeaderTasks::LeaderTasks(service::EngineContext& context, service::RequestEngine& engine, const ApplyQueue& apply_queue,
+                         VersionSurvey& survey)
+    : context_(context),
       engine_(engine),
       apply_queue_(apply_queue),
       survey_(survey),
       transfers_({.clock = context.clock,
                   .loop = context.loop,
-                  .timeout = config.timeout,
                   .sweep_interval = context.config.election_timeout / kSweepsPerElectionTimeout},
                  Transfers::OnSweep::to<&LeaderTasks::advance>(this)) {}
 
-void LeaderTasks::transfer(NodeId to, Done<void> done) {
-  transfers_.add({.target = to}, Instant::max(), std::move(done));
+void LeaderTasks::transfer(NodeId to, Done<void> done, Duration timeout) {
+  transfers_.add({.target = to, .timeout = timeout}, context_.clock.now() + timeout, std::move(done));
   on_changed();
 }
 
@@ -89,8 +87,8 @@ void LeaderTasks::advance(std::uint64_t, Transfers::Call& transfer, service::Cal
     fail_with(v1::ErrorCode::refused, "that member is not a voter of " + group_text(context_.group));
   } else if (status == service::CallStatus::timed_out) {
     fail_with(v1::ErrorCode::not_done, "that member did not become the leader of " + group_text(context_.group) +
-                                           " within " + std::to_string(config_.timeout / std::chrono::milliseconds(1)) +
-                                           " ms");
+                                           " within " +
+                                           std::to_string(transfer.timeout / std::chrono::milliseconds(1)) + " ms");
   } else if (now >= transfer.next_attempt && !leader.is_none() &&
              (leader == context_.self || engine_.can_query(leader))) {
     // The leader accepts no commands during a transfer attempt, which lasts one election timeout. So leave another

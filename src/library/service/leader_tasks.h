@@ -23,15 +23,15 @@ namespace quorate::library {
 
 class LeaderTasks {
  public:
-  LeaderTasks(const GroupConfig& config, service::EngineContext& context, service::RequestEngine& engine,
-              const ApplyQueue& apply_queue, VersionSurvey& survey);
+  LeaderTasks(service::EngineContext& context, service::RequestEngine& engine, const ApplyQueue& apply_queue,
+              VersionSurvey& survey);
 
   /// Sets the highest version of the state machine that this member allows.
   void set_version(std::uint32_t version) { version_ = version; }
   /// See GroupService::on_member_version() and GroupService::members_blocking_version().
   void on_version(NodeId member, std::uint32_t version);
   [[nodiscard]] std::vector<NodeId> members_blocking_version() const;
-  void transfer(NodeId to, Done<void> done);
+  void transfer(NodeId to, Done<void> done, Duration timeout);
   /// Call when the leader, the members or the state machine's status may have changed.
   void on_changed();
   /// Responds to another member with the allowed version (0 if no state machine is running). If the query names a
@@ -43,6 +43,7 @@ class LeaderTasks {
  private:
   struct Transfer {
     NodeId target{};
+    Duration timeout{};
     Instant next_attempt{};
     bool was_requested = false;
   };
@@ -58,7 +59,6 @@ class LeaderTasks {
   [[nodiscard]] std::map<NodeId, std::uint32_t> versions_of_others() const;
   void raise_version();
 
-  const GroupConfig& config_;
   service::EngineContext& context_;
   service::RequestEngine& engine_;
   const ApplyQueue& apply_queue_;

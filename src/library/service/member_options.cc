@@ -164,6 +164,7 @@ Status check_options(const v1::Options& options) {
       check_between<std::int64_t>("close_timeout", options.close_timeout.count(), 1, 1000 * kDaySeconds, " ms"));
   QUORATE_TRY(check_between<std::int64_t>("compare_interval", options.compare_interval.count(), 0,
                                           365'000 * kDaySeconds, " ms"));
+  QUORATE_TRY(check_between<std::size_t>("metadata", options.metadata.size(), 0, 4096, " bytes"));
   QUORATE_TRY(check_between<std::size_t>("state_machine_threads", options.state_machine_threads, 1, 10'000, ""));
   QUORATE_TRY(check_between<std::size_t>("max_command_bytes", options.max_command_bytes, 1, kLargestCommandLimit, ""));
   return check_between<std::uint64_t>("save_after_bytes", options.save_after_bytes, 1, 1ULL << 40, "");
@@ -223,8 +224,12 @@ MemberConfig member_config(const v1::Options& options, cluster::ClusterIdentity 
                 .save_after_bytes = options.save_after_bytes,
                 .applies_on_loop = options.apply_on_loop,
                 .bootstraps_with_majority = options.bootstrap_with_majority},
-      .listed = options.members};
+      .listed = options.members,
+      .reports_members = options.on_members != nullptr};
   node::NodeOptions& node = config.node;
+  if (!options.metadata.empty()) {
+    node.published.client_urls = {options.metadata};  // the member table does not interpret these
+  }
   node.start = start_settings_of(options);
   node.advice_after_removal =
       "move the directory aside, call Node::add_member, and open an empty one with Options::join";

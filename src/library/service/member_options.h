@@ -46,6 +46,7 @@ struct MemberConfig {
   GroupConfig group;
   std::vector<v1::Member> listed{};  ///< v1::Options::members
   bool is_recovery = false;          ///< see v1::Node::recover(); the member stops when that is done
+  bool reports_members = false;      ///< see MemberOwner::on_members()
 };
 [[nodiscard]] MemberConfig member_config(const v1::Options& options, cluster::ClusterIdentity identity,
                                          peer::ProcessInstance instance);

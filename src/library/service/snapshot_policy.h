@@ -2,10 +2,10 @@
 // Decides when a group saves its state machine. That snapshot lets the replica discard the log before it.
 //
 // A save is due:
-//   - when the entries since the last save exceed both GroupConfig::save_after_bytes and the size of that save. So
-//     saving a large state never costs more than writing the log;
+//   - when the entries since the last save exceed GroupConfig::save_after_bytes, and for an in-memory state machine
+//     also the size of that save. So saving a large state never costs more than writing the log;
 //   - for an on-disk state machine, GroupConfig::commit_interval after an entry;
-//   - on request, for a backup or for a follower that needs a snapshot.
+//   - on request, for a backup, a concurrent read of a state on disk, or a follower that needs a snapshot.
 // Invariant: one save is in progress at a time. Owned by the apply queue, on the loop.
 
 #include <algorithm>
@@ -29,6 +29,8 @@ class SnapshotPolicy {
         commit_timer_(loop, Callback<>::to<&SnapshotPolicy::on_commit_timer>(this)) {}
 
   [[nodiscard]] bool is_due() const { return is_wanted_ && !is_saving_; }
+  /// True if entries were given to the state machine after the start of the last save.
+  [[nodiscard]] bool has_unsaved_entries() const { return unsaved_bytes_ > 0; }
   /// True if the last saved state should not be sent as a snapshot: it is far behind, or a newer one is being saved.
   [[nodiscard]] bool is_last_save_old() const { return is_saving_ || unsaved_bytes_ > config_.save_after_bytes; }
 
@@ -36,7 +38,7 @@ class SnapshotPolicy {
   /// the last save.
   void on_entry(std::size_t bytes, std::uint64_t saved_bytes, bool is_on_disk) {
     unsaved_bytes_ += bytes;
-    if (unsaved_bytes_ >= std::max(config_.save_after_bytes, saved_bytes)) {
+    if (unsaved_bytes_ >= std::max<std::uint64_t>(config_.save_after_bytes, is_on_disk ? 0 : saved_bytes)) {
       request_save();
     }
     if (is_on_disk && !commit_timer_.is_armed()) {

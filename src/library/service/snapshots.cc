@@ -1,32 +1,31 @@
 #include "library/service/snapshots.h"
 
+#include <algorithm>
 #include <limits>
 #include <string>
 #include <tuple>
-
-#include "library/state/group_number.h"
-#include "library/state/real_files.h"
 
 namespace quorate::library {
 namespace {
 
 /// With more unwritten bytes than this, the receiver requests no further chunks. One window of chunks may still arrive.
 constexpr std::size_t kMaxUnwrittenBytes = 4U << 20;
-/// An unused copy of an on-disk state machine is kept for at most this many election timeouts, so a failed transfer can
-/// restart with it.
-constexpr int kCopyElectionTimeouts = 10;
+/// After a failure, the next snapshot waits for this many election timeouts, or this many times the wasted time.
+constexpr int kPauseAfterFailure = 10;
 
 }  // namespace
 
-Snapshots::Snapshots(const service::GroupContext& context, GroupFiles& files, Workers& workers, StateSource& source)
+Snapshots::Snapshots(const service::GroupContext& context, const GroupConfig& config, GroupFiles& files,
+                     Workers& workers, StateSource& source, std::function<void(const std::string&)> on_failure)
     : group_(context.group),
       clock_(context.clock),
       records_(context.records),
-      copy_lifetime_(kCopyElectionTimeouts * context.config.election_timeout),
+      election_timeout_(context.config.election_timeout),
       files_(files),
       workers_(workers),
       source_(source),
-      copy_timer_(context.loop, Callback<>::to<&Snapshots::on_copy_timer>(this)) {}
+      on_failure_(std::move(on_failure)),
+      views_(context, config, source) {}
 
 // ---- sending ------------------------------------------------------------------------------------------------
 
@@ -37,11 +36,14 @@ class Snapshots::Outgoing final : public group::SnapshotFile {
 
   [[nodiscard]] SnapshotReader& reader() { return *reader_; }
   [[nodiscard]] LogIndex index() const override { return index_; }
+  [[nodiscard]] std::uint64_t size_bytes() const override { return reader_->size_bytes(); }
 
   void read_page(std::size_t max_bytes, Callback<Result<env::RecordPage>> done) override {
     all_.workers_.post(Worker::transfer, [&all = all_, reader = reader_, max_bytes, done] {
       all.workers_.post(Worker::loop, [&all, page = reader->read_page(max_bytes), done]() mutable {
-        all.is_last_unreadable_ |= !page;
+        if (!page) {
+          all.on_unreadable(page.error(), Duration());
+        }
         if (all.owner_ != nullptr) {
           done(std::move(page));
         }
@@ -56,28 +58,36 @@ class Snapshots::Outgoing final : public group::SnapshotFile {
 };
 
 void Snapshots::open(LogIndex min_index, Callback<std::shared_ptr<group::SnapshotFile>> opened) {
+  const Instant now = clock_.now();
   auto last = std::make_shared<const SavedState>(source_.last_saved());
   if (last->is_on_disk) {
-    last = copies_.empty() ? nullptr : copies_.back();
+    last = views_.find(min_index);
   } else if (source_.is_last_saved_old()) {
     last = nullptr;
   }
   const bool is_usable = last != nullptr && !is_last_unreadable_ && !last->name.index.is_none();
   if (is_usable && last->name.index >= min_index) {
-    open_state(std::move(last), opened);
+    open_state(std::move(last), now, opened);
+  } else if (now < next_attempt_) {
+    open_state(nullptr, now, opened);
   } else {
     source_.save_soon(
-        [this, opened](std::shared_ptr<const SavedState> state) { open_state(std::move(state), opened); });
+        [this, now, opened](std::shared_ptr<const SavedState> state) { open_state(std::move(state), now, opened); });
   }
 }
 
-void Snapshots::open_state(std::shared_ptr<const SavedState> state,
+void Snapshots::open_state(std::shared_ptr<const SavedState> state, Instant began,
                            Callback<std::shared_ptr<group::SnapshotFile>> opened) {
-  workers_.post(Worker::transfer, [this, state = std::move(state), opened] {
+  if (state != nullptr) {
+    views_.keep_for_retry(*state);
+  }
+  workers_.post(Worker::transfer, [this, state = std::move(state), began, opened] {
     auto file = state == nullptr ? nullptr : std::make_shared<Outgoing>(*this, state);
-    const bool has_failed = file != nullptr && !file->reader().open();
-    workers_.post(Worker::loop, [this, file = has_failed ? nullptr : std::move(file), has_failed, opened] {
-      is_last_unreadable_ |= has_failed;
+    const Status is_open = file == nullptr ? Status() : file->reader().open();
+    workers_.post(Worker::loop, [this, file = is_open ? std::move(file) : nullptr, is_open, began, opened] {
+      if (!is_open) {
+        on_unreadable(is_open.error(), clock_.now() - began);
+      }
       if (owner_ != nullptr) {
         opened(file);
       }
@@ -85,67 +95,20 @@ void Snapshots::open_state(std::shared_ptr<const SavedState> state,
   });
 }
 
-void Snapshots::on_saved(std::shared_ptr<const SavedState> state) {
-  is_last_unreadable_ &= state->is_on_disk && state->copy.empty();
-  if (!state->copy.empty()) {
-    copies_.push_back(std::move(state));
+void Snapshots::on_unreadable(const Error& reason, Duration wasted) {
+  is_last_unreadable_ = true;
+  if (source_.last_saved().is_on_disk) {
+    next_attempt_ = clock_.now() + kPauseAfterFailure * std::max(election_timeout_, wasted);
   }
-  if (!copies_.empty()) {
-    copy_timer_.arm_no_later_than(clock_.now() + copy_lifetime_);
-  }
-}
-
-/// Deletes the copies of an on-disk state machine that no reader uses. Checking use_count() is safe, because only the
-/// loop's thread creates new references.
-void Snapshots::on_copy_timer(std::uint64_t) {
-  std::erase_if(copies_, [this](const std::shared_ptr<const SavedState>& state) {
-    if (state.use_count() > 1) {
-      return false;
-    }
-    workers_.post(Worker::saving, [copy = state->copy] { std::ignore = remove_real(copy); });
-    return true;
-  });
-  if (!copies_.empty()) {
-    copy_timer_.arm(clock_.now() + copy_lifetime_);
+  if (owner_ != nullptr) {
+    on_failure_(reason.text);
   }
 }
 
-// ---- backups ------------------------------------------------------------------------------------------------
-
-std::uint64_t Snapshots::add_backup(Done<std::uint64_t> done) {
-  backups_.emplace(++last_backup_, std::move(done));
-  return last_backup_;
-}
-
-void Snapshots::begin_backup(std::uint64_t number, std::function<Status(SnapshotReader&, const GroupFiles&)> write) {
-  source_.save_soon([this, number, write = std::move(write)](std::shared_ptr<const SavedState> state) {
-    if (state == nullptr) {
-      finish_backup(number, v1::Error{v1::ErrorCode::stopped,
-                                      "cannot copy the state: " + group_text(group_) + " has stopped on this member"});
-      return;
-    }
-    workers_.post(Worker::saving, [this, number, write, state = std::move(state)] {
-      SnapshotReader reader(files_, state);
-      const Status opened = reader.open();
-      const Status written = opened ? write(reader, files_) : opened;
-      workers_.post(Worker::loop, [this, number, written, index = state->command_index] {
-        finish_backup(number, written ? v1::Result<std::uint64_t>(index)
-                                      : v1::Error{v1::ErrorCode::io, "cannot copy the state: " + written.error().text});
-      });
-    });
-  });
-}
-
-void Snapshots::finish_backup(std::uint64_t number, v1::Result<std::uint64_t> result) {
-  if (auto backup = backups_.extract(number); !backup.empty()) {
-    backup.mapped()(std::move(result));
-  }
-}
-
-void Snapshots::shut_down(const v1::Error& reason) {
-  while (!backups_.empty()) {
-    finish_backup(backups_.begin()->first, reason);
-  }
+void Snapshots::on_saved(std::shared_ptr<const SavedState> state, bool is_copy) {
+  const bool is_readable = !state->is_on_disk || (state->view && *state->view != nullptr);
+  is_last_unreadable_ &= !is_readable;
+  views_.on_saved(std::move(state), is_copy);
 }
 
 // ---- receiving ----------------------------------------------------------------------------------------------

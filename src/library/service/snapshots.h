@@ -1,61 +1,41 @@
 #pragma once
-// Sends and receives a group's snapshots, and writes its backups.
+// Sends and receives a group's snapshots.
 //
 // Invariants:
-//   1. File I/O runs on the transfer worker for snapshots, and on the saving worker for backups; never on the loop.
+//   1. File I/O runs on the transfer worker, never on the loop.
 //   2. The amount of received data that is not yet written to disk is bounded.
-//   3. A copy of an on-disk state machine is shared by all readers while it is recent enough. It is removed when it has
-//      been unused for a while.
+//   3. A view of an on-disk state machine is shared by all transfers while it is recent enough.
+//   4. If the state cannot be read, only that transfer fails. The next attempt waits, because a copy blocks commands.
 // Owned by the apply queue, on the loop.
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
+#include <string>
 #include <utility>
-#include <vector>
 
-#include "env/timer.h"
 #include "group/state_machine/file_state_machine.h"
 #include "library/service/group_service.h"
+#include "library/service/open_views.h"
+#include "library/service/state_source.h"
 #include "library/state/manifest.h"
 #include "library/state/snapshot_records.h"
 
 namespace quorate::library {
 
-class StateSource {
- public:
-  /// Receives the saved state, ready to be read, or null if no such state could be saved.
-  using SaveCallback = std::move_only_function<void(std::shared_ptr<const SavedState>)>;
-
-  virtual ~StateSource() = default;
-  /// The last saved state. Only `name` and `is_on_disk` are set.
-  [[nodiscard]] virtual SavedState last_saved() const = 0;
-  /// True if many log entries follow the last saved state, and a new state can be saved. Such an old state should not
-  /// be sent as a snapshot: the receiver would start so far behind that the leader would throttle writes for it.
-  [[nodiscard]] virtual bool is_last_saved_old() const = 0;
-  /// Saves the state machine's state, after it has applied all entries that are in the job queue now.
-  virtual void save_soon(SaveCallback on_saved_state) = 0;
-};
-
 class Snapshots {
  public:
-  Snapshots(const service::GroupContext& context, GroupFiles& files, Workers& workers, StateSource& source);
+  /// `on_failure` reports why a snapshot could not be read.
+  Snapshots(const service::GroupContext& context, const GroupConfig& config, GroupFiles& files, Workers& workers,
+            StateSource& source, std::function<void(const std::string& reason)> on_failure);
 
   void set_owner(group::FileStateMachineOwner* owner) { owner_ = owner; }
-  void on_saved(std::shared_ptr<const SavedState> state);
+  /// See OpenViews::on_saved().
+  void on_saved(std::shared_ptr<const SavedState> state, bool is_copy);
   /// Removes the unfinished snapshots of earlier incarnations. Only the first call does anything.
   void remove_stale_snapshots(Generation present);
-  void shut_down(const v1::Error& reason);
-
-  /// Registers a backup and returns its number, for begin_backup() and finish_backup(). The backup completes at the
-  /// latest in shut_down().
-  [[nodiscard]] std::uint64_t add_backup(Done<std::uint64_t> done);
-  /// Saves the state, and passes it to `write` on the saving worker.
-  void begin_backup(std::uint64_t number, std::function<Status(SnapshotReader&, const GroupFiles&)> write);
-  void finish_backup(std::uint64_t number, v1::Result<std::uint64_t> result);
-  [[nodiscard]] std::size_t backups() const { return backups_.size(); }
+  void shut_down() { views_.close_all("the group has stopped"); }
 
   // See group::FileStateMachine.
   void open(LogIndex min_index, Callback<std::shared_ptr<group::SnapshotFile>> opened);
@@ -70,25 +50,24 @@ class Snapshots {
   class Outgoing;
   struct Incoming;
 
-  void open_state(std::shared_ptr<const SavedState> state, Callback<std::shared_ptr<group::SnapshotFile>> opened);
-  void on_copy_timer(std::uint64_t);
+  void open_state(std::shared_ptr<const SavedState> state, Instant began,
+                  Callback<std::shared_ptr<group::SnapshotFile>> opened);
+  void on_unreadable(const Error& reason, Duration wasted);
 
   const GroupId group_;
   const env::Clock& clock_;
   env::RecordStore& records_;
-  const Duration copy_lifetime_;
+  const Duration election_timeout_;
   GroupFiles& files_;
   Workers& workers_;
   StateSource& source_;
+  const std::function<void(const std::string&)> on_failure_;
   group::FileStateMachineOwner* owner_ = nullptr;
 
   /// Reading the last saved state failed, so the next snapshot needs a new save.
   bool is_last_unreadable_ = false;
-  /// Copies of an on-disk state machine, oldest first. Readers share them.
-  std::vector<std::shared_ptr<const SavedState>> copies_;
-  env::Timer copy_timer_;
-  std::map<std::uint64_t, Done<std::uint64_t>> backups_;
-  std::uint64_t last_backup_ = 0;
+  Instant next_attempt_;
+  OpenViews views_;
   std::shared_ptr<Incoming> incoming_;
   std::size_t unwritten_bytes_ = 0;
   bool may_have_stale_snapshots_ = true;

@@ -55,6 +55,7 @@ void StateMachineRunner::apply(LogIndex index, ByteView entry, Replies* replies)
       done(std::move(*result));
     }
   }
+  finished_.store(index.value(), std::memory_order_relaxed);
 }
 
 std::optional<v1::Result<std::string>> StateMachineRunner::apply_operation(const Operation& operation,
@@ -122,16 +123,12 @@ std::optional<std::string> StateMachineRunner::run_command(ByteView command, std
   return reply;
 }
 
-void StateMachineRunner::read(Queries& queries) {
-  for (std::size_t position = 0; !is_stopped_; ++position) {
-    const std::unique_ptr<v1::detail::Query> query = queries.take(position);
-    if (query == nullptr) {
-      return;
-    }
-    if (const Status called =
-            call_state_machine("the function of a read", [&] { query->run(state_machine_->object()); });
-        !called) {
-      query->fail({v1::ErrorCode::refused, called.error().text});
+void StateMachineRunner::read(const std::shared_ptr<Queries>& queries) {
+  for (std::size_t position = 0; position < queries->size() && !is_stopped_; ++position) {
+    if (type_.has_concurrent_reads) {
+      workers_.post(Worker::read, [reads = reads_, queries] { reads->run_next(*queries); });
+    } else if (const std::unique_ptr<v1::detail::Query> query = queries->take(position)) {
+      run_query(*query, state_machine_->object());
     }
   }
 }
@@ -153,11 +150,19 @@ void StateMachineRunner::publish() {
   version_.store(metadata_.version, std::memory_order_relaxed);
 }
 
+void StateMachineRunner::destroy_state_machine() {
+  reads_->set_state_machine(nullptr);
+  for (const std::shared_ptr<FileView>& view : std::exchange(frozen_views_, {})) {
+    view->close("the state machine was replaced or has stopped");
+  }
+  state_machine_.reset();
+}
+
 void StateMachineRunner::stop(const Error& reason, Generation damaged) {
   if (std::exchange(is_stopped_, true)) {
     return;
   }
-  state_machine_.reset();
+  destroy_state_machine();
   v1::ErrorCode code = v1::ErrorCode::io;
   if (reason.code == kStateMachineFailed) {
     code = v1::ErrorCode::stopped;

@@ -9,6 +9,7 @@
 
 #include "library/service/state_machine_exceptions.h"
 #include "library/service/state_machine_runner.h"
+#include "library/service/state_machine_views.h"
 #include "library/state/real_files.h"
 #include "library/state/stream_format.h"
 
@@ -26,19 +27,17 @@ Status write_state_machine(BlockWriter& file, const std::function<void(std::ostr
   return out ? Status() : fail(kStateMachineFailed, "save has left its stream in a failed state");
 }
 
-Result<Metadata> read_state_metadata(GroupFiles& files, StateName name) {
-  const Result<std::unique_ptr<BlockReader>> file = files.open_state(name);
-  QUORATE_TRY(file);
-  return read_metadata(**file);
-}
-
 }  // namespace
 
 // ---- loading ------------------------------------------------------------------------------------------------
 
-void StateMachineRunner::start(v1::detail::StateMachineType type, StateName from) {
+void StateMachineRunner::start(v1::detail::StateMachineType type, StateName from, bool is_on_disk) {
   type_ = std::move(type);
   is_stopped_ = false;
+  if (const Status fits = check_metadata({.is_on_disk = is_on_disk}); !fits && !from.index.is_none()) {
+    stop(fits.error());
+    return;
+  }
   std::ignore = files_.remove_copies();  // left by an earlier incarnation
   load(from);
 }
@@ -47,7 +46,8 @@ void StateMachineRunner::load(StateName from) {
   if (is_stopped_) {
     return;
   }
-  state_machine_.reset();
+  destroy_state_machine();
+  journal_.reset();
   metadata_ = {.is_on_disk = type_.is_on_disk};
   reached_ = from;
   std::uint64_t size_bytes = 0;
@@ -55,13 +55,15 @@ void StateMachineRunner::load(StateName from) {
   // over from a snapshot transfer.
   Status loaded = from.index.is_none() ? files_.remove_generations(from.generation, from.generation) : Status();
   if (loaded) {
-    loaded = type_.is_on_disk ? open_on_disk(from) : load_in_memory(from, size_bytes);
+    loaded = type_.is_on_disk ? open_on_disk(from, size_bytes) : load_in_memory(from, size_bytes);
   }
   if (!loaded) {
     stop(loaded.error(), loaded.error().code == ErrorCode::corrupt ? from.generation : Generation());
     return;
   }
   publish();
+  finished_.store(reached_.index.value(), std::memory_order_relaxed);
+  reads_->set_state_machine(state_machine_->object());
   workers_.post(Worker::loop, [this, size_bytes] { events_.on_loaded(size_bytes); });
 }
 
@@ -100,45 +102,41 @@ Status StateMachineRunner::load_in_memory(StateName from, std::uint64_t& size_by
   return called;
 }
 
-/// Opens an on-disk state machine, and loads the newest state file that matches the index it reports as committed.
-/// Several files can match, because a file is also saved when only client sessions have changed.
-Status StateMachineRunner::open_on_disk(StateName from) {
+/// Opens an on-disk state machine, and loads the newest metadata that matches the index it reports as committed.
+/// Several commits can match, because metadata is also saved when only client sessions have changed.
+Status StateMachineRunner::open_on_disk(StateName from, std::uint64_t& size_bytes) {
   const std::filesystem::path directory = files_.state_machine_directory(from.generation);
   if (std::error_code reason; from.index.is_none()) {
     QUORATE_TRY(make_real_directory(directory, files_.config()));
   } else if (!std::filesystem::exists(directory, reason) && !reason) {
-    const Result<Metadata> marked = read_state_metadata(files_, from);
-    if (marked) {
-      QUORATE_TRY(check_metadata(*marked));
-    }
     return fail(ErrorCode::corrupt, "the saved state is damaged: '" + directory.string() + "' is missing");
   }
   QUORATE_TRY(call_state_machine("the state machine's constructor", [&] { state_machine_ = type_.make(directory); }));
   QUORATE_TRY(call_state_machine("committed", [this] { committed_index_ = state_machine_->committed(); }));
-  Result<std::vector<LogIndex>> indexes = files_.saved_indexes(from.generation);
-  QUORATE_TRY(indexes);
-  std::erase_if(*indexes, [from](LogIndex index) { return index <= from.index; });
-  indexes->push_back(from.index);
-  Status failure;
-  for (const LogIndex index : *indexes) {
-    Result<Metadata> metadata = index.is_none() ? metadata_ : read_state_metadata(files_, {from.generation, index});
-    if (!metadata) {
-      failure = std::unexpected(metadata.error());
-    } else if (metadata->index == committed_index_) {
-      metadata_ = std::move(*metadata);
-      reached_.index = index;
-      return check_metadata(metadata_);
-    }
+  size_bytes = real_directory_bytes(directory);
+  Result<std::optional<Commit>> commit = find_commit(files_, from, committed_index_);
+  QUORATE_TRY(commit);
+  if (*commit) {
+    metadata_ = std::move((*commit)->metadata);
+    reached_.index = (*commit)->index;
+    QUORATE_TRY(check_metadata(metadata_));
+    return files_.remove_states_after(reached_);
   }
-  QUORATE_TRY(failure);
+  if (from.index.is_none() && committed_index_ == 0) {
+    return {};
+  }
   return fail(kStateMachineFailed,
-              "committed returned " + std::to_string(committed_index_) +
-                  ", which is not the index of the last commit; commit must make that index durable");
+              "the files in '" + directory.string() +
+                  "' are not those of this member's last commit: committed returned " +
+                  std::to_string(committed_index_) +
+                  ". They were deleted or replaced, or else commit has not made its index durable. Put the right files "
+                  "back, or move that directory aside: the next start reports that it is missing, and the one after "
+                  "gets the state from the other members");
 }
 
 // ---- saving -------------------------------------------------------------------------------------------------
 
-void StateMachineRunner::save(LogIndex index, const std::filesystem::path& copy) {
+void StateMachineRunner::save(LogIndex index, CommitOptions options) {
   if (is_stopped_) {
     return;
   }
@@ -147,8 +145,10 @@ void StateMachineRunner::save(LogIndex index, const std::filesystem::path& copy)
   // The state may be ahead of the replica: during a recovery, or if an on-disk state machine has restarted. It then has
   // that later index. A leader cannot wait for its replica: it may need a follower's snapshot to commit anything.
   state->name.index = std::max(index, reached_.index);
-  const Status saved = type_.is_on_disk ? commit_on_disk(std::move(state), copy) : save_in_memory(std::move(state));
+  const Status saved = type_.is_on_disk ? commit_on_disk(std::move(state), options) : save_in_memory(std::move(state));
+  metadata_.sessions.forget_changes();
   if (!saved) {
+    std::ignore = files_.remove_unfinished_state(reached_.generation);
     stop({saved.error().code, "at index " + std::to_string(metadata_.index) + ", " + saved.error().text});
   }
 }
@@ -173,6 +173,8 @@ Status StateMachineRunner::save_in_memory(std::shared_ptr<SavedState> state) {
     state->size_bytes = file->size();
     if (saved) {
       workers_.post(Worker::loop, [this, state] { events_.on_state_durable(state); });
+    } else {
+      std::ignore = files_.remove_unfinished_state(state->name.generation);
     }
     // The user's objects are destroyed on the apply worker.
     workers_.post(
@@ -187,25 +189,31 @@ Status StateMachineRunner::save_in_memory(std::shared_ptr<SavedState> state) {
   return {};
 }
 
-Status StateMachineRunner::commit_on_disk(std::shared_ptr<SavedState> state, const std::filesystem::path& copy) {
-  std::string metadata = encode_metadata(metadata_);
-  const Result<std::unique_ptr<BlockWriter>> file = files_.begin_state(state->name.generation);
-  QUORATE_TRY(file);
-  (*file)->write(metadata);
-  QUORATE_TRY(files_.finish_state(**file, state->name));
-  state->size_bytes = (*file)->size();
+Status StateMachineRunner::commit_on_disk(std::shared_ptr<SavedState> state, CommitOptions options) {
+  QUORATE_TRY(journal_.write(state->name, metadata_, options.uses_journal));
   if (std::exchange(committed_index_, metadata_.index) != metadata_.index) {
     QUORATE_TRY(call_state_machine("commit", [this] { state_machine_->commit(committed_index_); }));
   }
-  if (!copy.empty()) {
-    QUORATE_TRY(remove_real(copy));
-    QUORATE_TRY(make_real_directory(copy, files_.config()));
-    QUORATE_TRY(call_state_machine("copy_to", [&] { state_machine_->copy_to(copy); }));
-    state->copy = copy;
-    state->metadata = std::move(metadata);
+  if (options.needs_view) {
+    state->view = make_view();
+    state->metadata = encode_metadata(metadata_);
   }
+  state->size_bytes = real_directory_bytes(files_.state_machine_directory(reached_.generation));
   workers_.post(Worker::loop, [this, state] { events_.on_state_durable(state); });
   return {};
+}
+
+Result<std::shared_ptr<FileView>> StateMachineRunner::make_view() {
+  if (!type_.has_frozen_views) {
+    return copied_view_of(*state_machine_, files_.copy_directory(++copies_), files_.config());
+  }
+  Result<std::shared_ptr<FileView>> view =
+      frozen_view_of(*state_machine_, files_.state_machine_directory(reached_.generation), files_.config());
+  if (view) {
+    std::erase_if(frozen_views_, [](const std::shared_ptr<FileView>& earlier) { return earlier->is_closed(); });
+    frozen_views_.push_back(*view);
+  }
+  return view;
 }
 
 }  // namespace quorate::library

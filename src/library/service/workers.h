@@ -3,7 +3,8 @@
 // time.
 //
 // Invariants:
-//   1. The jobs of one worker run one at a time, in the order of posting, and never inside post().
+//   1. The jobs of one worker run one at a time, in the order of posting, and never inside post(). Only the jobs
+//      of Worker::read may run beside each other.
 //   2. The owner stops all workers before it destroys the group's service. Jobs that have not run by then are dropped.
 // post() may be called on any worker.
 
@@ -17,6 +18,7 @@ enum class Worker : std::uint8_t {
   apply,     ///< runs the user's state machine; not used with GroupConfig::applies_on_loop
   saving,    ///< runs long file operations: saving a state, writing a backup, deleting files
   transfer,  ///< reads and writes snapshot chunks, which must not queue behind long file operations
+  read,      ///< runs the reads of a state machine with `concurrent_reads`
 };
 
 using Job = std::move_only_function<void()>;

@@ -331,7 +331,7 @@ class Clients::Read final : public v1::detail::Query {
       state_machine.compare_state();
     }
     state_machine.read();
-    done_(state_machine.ordinal());
+    done_(state_machine.visible_ordinal());
   }
   void fail(v1::Error error) override { done_(std::move(error)); }
 

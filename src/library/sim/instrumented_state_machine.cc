@@ -24,6 +24,12 @@ std::string saved_by(StateMachineChecker& checker, ProcessState& host, std::uint
   return with_number(ordinal, with_number(out.view().size(), out.view()));
 }
 
+void maybe_fail_copy(const ProcessState& host, const v1::Path& copy = {}) {
+  if (host.fails_copy && host.fails_copy(copy)) {
+    throw std::runtime_error(std::string(kSimulatedException));
+  }
+}
+
 }  // namespace
 
 InstrumentedStateMachine::InstrumentedStateMachine(StateMachineChecker& checker, std::shared_ptr<ProcessState> host,
@@ -40,7 +46,7 @@ InstrumentedStateMachine::InstrumentedStateMachine(StateMachineChecker& checker,
                    "later, committed() of " + who_ + " returns " + std::to_string(index) +
                        ", which was never passed to commit()");
     }
-    ordinal_ = ordinal.value_or(0);
+    committed_ordinal_ = ordinal_ = ordinal.value_or(0);
     who_ += index == 0 ? "" : " (which has opened its commit " + std::to_string(index) + ")";
     history.count(index == 0 ? "sim.empty_machine" : "sim.state_loaded");
     if (history.wants_state(ordinal_)) {
@@ -117,10 +123,15 @@ void InstrumentedStateMachine::compare_state() const {
   }
 }
 
+std::uint64_t InstrumentedStateMachine::visible_ordinal() const {
+  const v1::detail::StateMachineType& type = checker_.kinds()[kind()].type;
+  return type.is_on_disk && type.has_concurrent_reads ? committed_ordinal_ : ordinal_;
+}
+
 void InstrumentedStateMachine::read() const {
   History& history = checker_.history();
   const auto& users_read = checker_.kinds()[kind()].read;
-  if (!users_read || history.has_failed() || !history.wants_state(ordinal_)) {
+  if (!users_read || history.has_failed() || !history.wants_state(ordinal_) || visible_ordinal() != ordinal_) {
     return;
   }
   const std::string before = state().value_or("");
@@ -194,6 +205,11 @@ void InstrumentedStateMachine::commit(std::uint64_t index) {
         kCommitted, ordinal_,
         "committed() returns " + std::to_string(reported) + " after commit(" + std::to_string(index) + ")");
   }
+  const bool was_hidden = visible_ordinal() != ordinal_;
+  committed_ordinal_ = ordinal_;
+  if (was_hidden) {
+    read();
+  }
 }
 
 std::uint64_t InstrumentedStateMachine::committed() {
@@ -204,6 +220,24 @@ std::uint64_t InstrumentedStateMachine::committed() {
 
 void InstrumentedStateMachine::copy_to(const v1::Path& directory) {
   checker_.call(*host_, "copy_to()", ordinal_, [&] { state_machine_->copy_to(directory); });
+  maybe_fail_copy(*host_, directory);
+}
+
+v1::FrozenView InstrumentedStateMachine::freeze_files() {
+  maybe_fail_copy(*host_);
+  v1::FrozenView view;
+  checker_.call(*host_, "freeze()", ordinal_, [&] { view = state_machine_->freeze_files(); });
+  for (v1::FrozenFile& file : view.files) {
+    if (file.read) {
+      file.read = [this, read = std::move(file.read)](std::uint64_t offset, char* into, std::size_t size) {
+        if (offset == 0) {
+          maybe_fail_copy(*host_);
+        }
+        checker_.call(*host_, "the read of a frozen file", ordinal_, [&] { read(offset, into, size); });
+      };
+    }
+  }
+  return view;
 }
 
 }  // namespace quorate::library::simulated

@@ -32,6 +32,9 @@ struct ProcessState {
   /// Called before `apply`, `save` and `commit`. If it returns true, that call throws a simulated exception. May be
   /// empty.
   std::function<bool()> throws{};
+  /// Called after `copy_to` has filled its directory, and with an empty path for `freeze` and for the first read
+  /// of a frozen file. If it returns true, that call throws a simulated exception. May be empty.
+  std::function<bool(const v1::Path& copy)> fails_copy{};
   std::uint32_t state_machines_made = 0;
 };
 
@@ -52,8 +55,11 @@ class InstrumentedStateMachine final : public v1::detail::AnyStateMachine {
   void commit(std::uint64_t index) override;
   std::uint64_t committed() override;
   void copy_to(const v1::Path& directory) override;
+  v1::FrozenView freeze_files() override;
 
   [[nodiscard]] std::uint64_t ordinal() const { return ordinal_; }
+  /// The number of commands that a read sees now.
+  [[nodiscard]] std::uint64_t visible_ordinal() const;
   [[nodiscard]] std::size_t kind() const { return host_->kind; }
   [[nodiscard]] const void* users_object() const { return state_machine_->object(); }
   /// Reports the state to the history, if the state machine exposes it.
@@ -76,6 +82,7 @@ class InstrumentedStateMachine final : public v1::detail::AnyStateMachine {
   std::string who_;
   std::unique_ptr<v1::detail::AnyStateMachine> state_machine_;  ///< null only after a violation
   std::uint64_t ordinal_ = 0;
+  std::uint64_t committed_ordinal_ = 0;
   mutable bool has_digest_ = false;
 };
 

@@ -21,11 +21,28 @@ constexpr std::uint32_t kMaxHosts = 9;
 void Operator::change_members() {
   const std::vector<Server*> servers = cluster_.servers<Server>();
   const bool can_add = servers.size() < kMaxMembers && cluster_.host_count() < kMaxHosts;
-  if (can_add && (servers.size() == 1 || random_.chance(servers.size() <= 3 ? 3 : 1, 4))) {
+  if (servers.size() > 1 && random_.chance(1, 6)) {
+    demote_and_promote(*servers[random_.between(0, servers.size() - 1)]);
+  } else if (can_add && (servers.size() == 1 || random_.chance(servers.size() <= 3 ? 3 : 1, 4))) {
     add_member();
   } else if (servers.size() > 1) {
     remove_member(*servers[random_.between(0, servers.size() - 1)]);
   }
+}
+
+void Operator::demote_and_promote(const Server& server) {
+  const auto promote = [this](const Server& one) {
+    retry_until_success("promote " + one.name(), [&one](Member& member, Done<void> done) {
+      member.changes().promote(one.name(), std::move(done));
+    });
+  };
+  promote(*cluster_.any<Server>(random_, [&server](const Server& one) { return &one != &server; }));  // it may be new
+  retry_until_success("demote " + server.name(), [&server](Member& member, Done<void> done) {
+    member.changes().demote(server.name(), std::move(done));
+  });
+  cluster_.run_for(cluster_.election_timeout() * static_cast<int>(random_.between(0, 4)));
+  promote(server);
+  cluster_.trace({"sim.member_demoted"});
 }
 
 Server& Operator::add_member() {

@@ -19,7 +19,7 @@ class Operator {
  public:
   Operator(Supervisor& supervisor, sim::Random random) : supervisor_(supervisor), random_(random) {}
 
-  /// Adds or removes one member.
+  /// Adds or removes one member, or demotes one and promotes it again.
   void change_members();
   /// Restarts one server that runs an old state machine class, with the newest class. False if there is none.
   bool upgrade_one();
@@ -49,6 +49,7 @@ class Operator {
 
  private:
   [[nodiscard]] v1::Placement draw_placement(const Server* left_out);
+  void demote_and_promote(const Server& server);
   void restart_with(Server& server, std::size_t kind);
   void delete_set_aside(v1::GroupNumber group);
   void request_deletion(v1::GroupNumber group);

@@ -55,6 +55,8 @@ Plan draw_plan(std::uint64_t seed, std::optional<v1::Protocol> protocol, std::ui
   plan.ends_with_recovery = plan.kind != Plan::Kind::damaged_disks && random.chance(1, groups > 1 ? 3 : 6);
   plan.ends_with_deletion = random.chance(1, 6);
   plan.holds_version = random.chance(1, 4);
+  plan.has_bad_copies = random.chance(1, 2);
+  plan.has_small_disks = random.chance(1, 3);
   return plan;
 }
 

@@ -44,6 +44,8 @@ struct Plan {
   bool ends_with_recovery = false;  ///< at the end all members but one are lost, and return after its recovery
   bool ends_with_deletion = false;
   bool holds_version = false;     ///< during the faults, so that upgraded members can be rolled back
+  bool has_bad_copies = false;    ///< the snapshots and backups of an on-disk state machine may fail or be slow
+  bool has_small_disks = false;   ///< at times, a disk has little room beside an on-disk state machine's files
   bool has_slow_network = false;  ///< no faults, and the default limits and timeouts; see run_on_slow_network()
   /// Log2 of the minimum block and chunk size. Lower it only for small states; otherwise snapshots take too long.
   std::uint32_t min_block_bits = 9;

@@ -3,10 +3,13 @@
 #include <cstring>
 #include <exception>
 #include <filesystem>
+#include <fstream>
 #include <memory>
 #include <sstream>
+#include <stdexcept>
 #include <utility>
 
+#include "library/service/state_machine_views.h"
 #include "library/sim/scratch.h"
 #include "library/sim/state_machine_checker.h"
 
@@ -37,6 +40,12 @@ class Replay {
         random_(seed),
         checker_(kinds_, replayer.options, history_, random_.split("twins"),
                  trial == Trial::restore || trial == Trial::reads ? kTwinsOfAReplay : 0) {}
+
+  ~Replay() {
+    if (view_ != nullptr) {
+      view_->close("the replay has ended");
+    }
+  }
 
   History& run(std::span<const AppliedCommand> commands) {
     std::size_t count = 2;
@@ -95,7 +104,8 @@ class Replay {
     if (trial_ == Trial::upgrade && command.step.version > kinds_.front().type.version) {
       replicas_.resize(1);
     }
-    const auto write_frozen = trial_ == Trial::freeze ? replicas_.back().state_machine->freeze() : nullptr;
+    const auto write_frozen =
+        trial_ == Trial::freeze && !is_on_disk() ? replicas_.back().state_machine->freeze() : nullptr;
     for (const Replica& replica : replicas_) {
       replica.state_machine->apply(command.step, with_number(id, command.bytes));
     }
@@ -104,6 +114,12 @@ class Replay {
     }
     if (std::ostringstream ignored; write_frozen) {
       write_frozen(ignored);
+    } else if (trial_ == Trial::freeze && kinds_.back().type.has_frozen_views) {
+      check_frozen_view(replicas_.back(), command.step.index);
+    } else if (trial_ == Trial::reads && is_on_disk() && kinds_.back().type.has_concurrent_reads) {
+      for (const Replica& replica : replicas_) {
+        replica.state_machine->commit(command.step.index);
+      }
     } else if (trial_ == Trial::restore && is_on_disk()) {
       reopen(replicas_.back(), command.step.index);
     } else if (trial_ == Trial::upgrade && !is_on_disk() && replicas_.size() == 2) {
@@ -120,13 +136,53 @@ class Replay {
     fs::remove_all(at_crash);
   }
 
-  /// Commits, and goes on with what copy_to() has written.
+  /// An error becomes an exception, which run() reports.
+  template <class T>
+  static T value_of(Result<T> result) {
+    return result ? std::move(*result) : throw std::runtime_error(result.error().text);
+  }
+
+  static std::shared_ptr<FileView> freeze(const Replica& replica) {
+    return value_of(frozen_view_of(*replica.state_machine, replica.directory, {}));
+  }
+
+  /// Writes the files of the view into `directory`, and closes it.
+  static void write_view(FileView& view, const v1::Path& directory) {
+    for (std::size_t position = 0; position < view.entries().size(); ++position) {
+      const FileView::Entry& entry = view.entries()[position];
+      if (entry.is_directory) {
+        fs::create_directory(directory / entry.path);
+      } else {
+        std::ofstream(directory / entry.path) << value_of(view.read(position, 0, SIZE_MAX));
+      }
+    }
+    view.close("it was read");
+  }
+
+  /// Commits, checks the view of the commit before, and makes the next one.
+  void check_frozen_view(const Replica& replica, std::uint64_t index) {
+    replica.state_machine->commit(index);
+    if (view_ != nullptr) {
+      const v1::Path copy = new_directory();
+      write_view(*std::exchange(view_, nullptr), copy);
+      open_commit("a frozen view", copy, view_index_);
+      fs::remove_all(copy);
+    }
+    view_ = freeze(replica);
+    view_index_ = index;
+  }
+
+  /// Commits, and goes on with a snapshot of the files.
   void reopen(Replica& replica, std::uint64_t index) {
     check_crash(replica);
     replica.state_machine->commit(index);
     check_crash(replica);
     const v1::Path copy = new_directory();
-    replica.state_machine->copy_to(copy);
+    if (kinds_.back().type.has_frozen_views) {
+      write_view(*freeze(replica), copy);
+    } else {
+      replica.state_machine->copy_to(copy);
+    }
     const v1::Path former = std::exchange(replica, open_commit("a copy", copy, index)).directory;
     fs::remove_all(former);
   }
@@ -140,6 +196,8 @@ class Replay {
   History history_{result_};
   StateMachineChecker checker_;
   std::vector<Replica> replicas_;
+  std::shared_ptr<FileView> view_;
+  std::uint64_t view_index_ = 0;
 };
 
 /// The rule that is broken if replicas differ in `trial`, but in no earlier one.
@@ -147,7 +205,7 @@ const Rule& rule_of(Trial trial, bool is_on_disk) {
   switch (trial) {
     case Trial::members: return kDeterministic;
     case Trial::restore: return is_on_disk ? kCommitted : kRestorable;
-    case Trial::freeze: return kFrozen;
+    case Trial::freeze: return is_on_disk ? kFrozenFiles : kFrozen;
     case Trial::reads: return kReadOnly;
     case Trial::upgrade: return kCompatible;
     case Trial::second_process: return kSameInAllProcesses;
@@ -177,7 +235,8 @@ Outcome Replayer::replay(Trial trial, std::span<const AppliedCommand> commands) 
     compare_with(*second_process, commands, history);
   }
   Outcome outcome = history.outcome();
-  if (outcome.broken == &kSameReplies || outcome.broken == &kSameState) {
+  const bool is_other_commit = trial == Trial::freeze && outcome.broken == &kCommitted;
+  if (outcome.broken == &kSameReplies || outcome.broken == &kSameState || is_other_commit) {
     outcome.broken = &rule_of(trial, kinds.back().type.is_on_disk);
   }
   return outcome;

@@ -33,10 +33,13 @@ inline constexpr Rule kRestorable = {
     "does not rebuild an index."};
 inline constexpr Rule kFrozen = {"LB-2", "The function that freeze() returns must write the state as of that call.",
                                  "it captures `this` or shares data with the state machine, instead of a copy."};
+inline constexpr Rule kFrozenFiles = {
+    "LB-2", "The files of a frozen view must keep the state of its commit until it is released.",
+    "a later commit() changes bytes of the view, as a checkpoint or a compaction does, or the view lacks a file."};
 inline constexpr Rule kCommitted = {
     "LB-2", "A state machine that is opened from its files must have exactly the state of the last commit().",
-    "apply() writes to the files before commit(), commit() leaves out a field or its index, or copy_to() leaves out a "
-    "file."};
+    "apply() writes to the files before commit(), commit() leaves out a field or its index, or freeze() or copy_to() "
+    "leaves out a file."};
 inline constexpr Rule kCompatible = {
     "LB-1", "The old and the new class must behave the same until Step::version increases.",
     "the new apply() does not check Step::version, or one class cannot load what the other saves."};

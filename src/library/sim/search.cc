@@ -53,10 +53,23 @@ class JournalOnDisk {
   }
   [[nodiscard]] std::string digest() const { return journal_.text; }
 
- private:
+ protected:
   const v1::Path file_;
   std::uint64_t committed_ = 0;
   Journal journal_;
+};
+
+/// Its views hold the file in memory.
+class FrozenJournalOnDisk : public JournalOnDisk<2> {
+ public:
+  static constexpr bool concurrent_reads = true;
+
+  using JournalOnDisk::JournalOnDisk;
+  [[nodiscard]] v1::FrozenView freeze() const {
+    const std::string bytes = std::to_string(committed_) + ' ' + journal_.text;
+    const auto read = [bytes](std::uint64_t offset, char* into, std::size_t size) { bytes.copy(into, size, offset); };
+    return {.files = {{file_, bytes.size(), read}, {"folder/empty"}}};
+  }
 };
 
 /// Keeps all commands, so that its snapshot is as large as the log.
@@ -98,7 +111,7 @@ sim::RunResult run_builtin_state_machine(std::uint64_t seed, std::string_view pr
   Plan plan = draw_plan(seed, chosen_protocol, random.chance(1, 3) ? 3 : 1);
   plan.min_block_bits = 6;
   const auto kinds = random.chance(1, 2) ? draw_kinds<Journal, FrozenJournal>(random)
-                                         : draw_kinds<JournalOnDisk<1>, JournalOnDisk<2>>(random);
+                                         : draw_kinds<JournalOnDisk<1>, FrozenJournalOnDisk>(random);
   const v1::Simulation options{.on_event = std::move(print)};
   sim::RunResult result = run(seed, plan, kinds, draw_command, options);
   if (result.violation.empty() && random.chance(1, 8)) {
@@ -137,7 +150,11 @@ std::vector<std::string> untested(std::uint64_t runs, const std::function<std::u
                                                                           {"sim.group_recovered", 50},
                                                                           {"sim.incomplete_copy", 200},
                                                                           {"sim.strangers_found", 100},
-                                                                          {"sim.recovered", 40}};
+                                                                          {"sim.recovered", 40},
+                                                                          {"sim.member_demoted", 50},
+                                                                          {"sim.small_disk", 30},
+                                                                          {"sim.failed_copy", 20},
+                                                                          {"sim.slow_copy", 50}};
   std::vector<std::string> missing;
   for (const auto& [name, runs_for_one] : kCases) {
     if (count_of(name) < runs / runs_for_one) {

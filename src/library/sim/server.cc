@@ -9,6 +9,7 @@
 #include "library/service/member/backup_restorer.h"
 #include "library/sim/supervisor.h"
 #include "library/state/group_files.h"
+#include "library/state/real_files.h"
 
 namespace quorate::library::simulated {
 
@@ -124,10 +125,10 @@ Status Server::start_member() {
   }
   MemberOwner& owner = *this;
   const group::Environment plain = environment(*records_);
-  member_ = std::make_unique<Member>(
-      std::move(config),
-      group::Environment{plain.clock, plain.loop, plain.entropy, plain.files, ports_, plain.records, plain.traces},
-      owner);
+  member_ = std::make_unique<Member>(std::move(config),
+                                     group::Environment{plain.clock, plain.loop, plain.entropy, plain.files, ports_,
+                                                        plain.records, plain.traces, plain.compressor},
+                                     owner);
   QUORATE_TRY(member_->start());
   if (recovers) {
     return {};
@@ -160,8 +161,9 @@ void Server::open_group(v1::GroupNumber group) {
     }
     return does;
   };
-  auto host = std::make_shared<ProcessState>(
-      ProcessState{name(), running_kind_, FakeProcessEnv(number(), random_.split("surroundings")), throws});
+  auto host = std::make_shared<ProcessState>(ProcessState{name(), running_kind_,
+                                                          FakeProcessEnv(number(), random_.split("surroundings")),
+                                                          throws, std::bind_front(&Server::fails_copy, this)});
   v1::detail::StateMachineType type = supervisor_.checker(group).type_for(std::move(host));
   type.max_version = supervisor_.held_version;
   member_->groups().open_group(group, std::move(type), [this, group](const v1::Result<void>& opened) {
@@ -195,6 +197,47 @@ void Server::set_engine(const env::MemoryStoreBehaviour& behaviour) {
   workers_.rare_delay = behaviour.flush_delay;
 }
 
+void Server::shrink_disk() {
+  const std::uint64_t state_bytes = real_directory_bytes(state_machine_root_);
+  if (state_bytes != 0 && !small_disk_bytes_) {
+    disk().behaviour.total_bytes = 16 * state_bytes;  // the reserve is a quarter
+    small_disk_bytes_ = 5 * state_bytes + random_.between(0, 2 * state_bytes);
+    cluster_.log_event(name() + " has a small disk");
+    trace({"sim.small_disk"});
+    measure_disk();
+  }
+}
+
+void Server::enlarge_disk() {
+  if (std::exchange(small_disk_bytes_, std::nullopt)) {
+    disk().behaviour.total_bytes = sim::DiskBehaviour().total_bytes;
+    disk().behaviour.free_bytes.reset();
+  }
+}
+
+void Server::measure_disk() {
+  if (small_disk_bytes_) {
+    disk().behaviour.free_bytes =
+        *small_disk_bytes_ - std::min(*small_disk_bytes_, real_directory_bytes(state_machine_root_));
+  }
+}
+
+bool Server::fails_copy(const v1::Path& copy) {
+  const bool is_bad = supervisor_.plan().has_bad_copies && supervisor_.has_faults() && random_.chance(1, 3);
+  if (is_bad && !copy.empty() && random_.chance(1, 2)) {
+    trace({"sim.slow_copy"});
+    stall(cluster_.election_timeout() * static_cast<int>(random_.between(1, 4)));
+    return false;
+  }
+  const bool fills_disk = small_disk_bytes_ && real_directory_bytes(state_machine_root_) > *small_disk_bytes_;
+  if (is_bad || (fills_disk && !copy.empty())) {
+    trace({"sim.failed_copy"});
+    failed_copy_ = copy;
+    return true;
+  }
+  return false;
+}
+
 void Server::run_job(Worker worker, Job job) {
   sim::Disk& disk = *directory_->disk;
   const bool may_interrupt = worker != Worker::loop && supervisor_.plan().interrupts_jobs && supervisor_.has_faults();
@@ -203,6 +246,9 @@ void Server::run_job(Worker worker, Job job) {
   }
   std::exchange(job, nullptr)();
   disk.changes_left.reset();
+  if (const v1::Path copy = std::exchange(failed_copy_, {}); !copy.empty() && std::filesystem::exists(copy)) {
+    cluster_.fail("LB-14: " + name() + " keeps the files of a copy that has failed");
+  }
   if (std::exchange(disk.has_dropped_changes, false)) {
     trace({"sim.job_interrupted"});
     supervisor_.take_down(*this, /*loses_power=*/random_.chance(2, 3));
@@ -261,6 +307,7 @@ void Server::close() {
   }
   // A real crash runs no destructors, but this simulated one must. So keep them from calling clients or changing files.
   supervisor_.on_process_ends(*this);
+  enlarge_disk();
   disk().changes_left = 0;
   workers_.end();
   member_.reset();

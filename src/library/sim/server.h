@@ -4,7 +4,8 @@
 // The library's own files are on the simulated disk. An on-disk state machine has a real directory. When the process
 // ends, that directory keeps its files as they are, without anything that a destructor would write.
 //
-// Checks LB-12: after save() has succeeded, the next process starts from that state or a later one.
+// Checks LB-12: after save() has succeeded, the next process starts from that state or a later one. LB-14: a failed
+// copy leaves no file behind.
 // Owned by the cluster.
 
 #include <cstddef>
@@ -58,6 +59,12 @@ class Server final : public sim::Server, private MemberOwner {
   void open_groups(std::uint64_t = 0);
   /// For `time` from now, the state machines are busy, as in a slow load(), and a new process opens no group.
   void stall(Duration time);
+
+  /// Makes the disk so small that the files of the state machines may not fit a second time.
+  void shrink_disk();
+  void enlarge_disk();
+  /// Lets a small disk's free space follow those files.
+  void measure_disk();
 
   /// Records the result of a successful save().
   void on_saved(v1::GroupNumber group, std::uint64_t index) { saved_[group] = index; }
@@ -113,6 +120,7 @@ class Server final : public sim::Server, private MemberOwner {
   [[nodiscard]] Status start_member();
   void open_group(v1::GroupNumber group);
   void check_loaded_state(v1::GroupNumber group);
+  [[nodiscard]] bool fails_copy(const v1::Path& copy);
   void run_job(Worker worker, Job job);
 
   Supervisor& supervisor_;
@@ -124,6 +132,8 @@ class Server final : public sim::Server, private MemberOwner {
   Ports ports_{*this};
   std::set<v1::GroupNumber> thrown_in_;  ///< the groups in which this process had a simulated exception
   std::uint64_t disk_errors_at_start_ = 0;
+  std::optional<std::uint64_t> small_disk_bytes_;  ///< the space for the files of the state machines and the reserve
+  v1::Path failed_copy_;                           ///< of the running job
   std::unique_ptr<Joiner> joiner_;
   std::unique_ptr<RecordFile> records_;
   std::unique_ptr<Member> member_;

@@ -295,6 +295,15 @@ TEST(Simulate, FindsAMachineOnDiskThatWritesBeforeItsCommit) {
   EXPECT_HAS(failure, "n2 after a crash");
 }
 
+TEST(Simulate, FindsAFrozenViewThatALaterCommitChanges) {
+  struct Overwriting : OnDisk {
+    explicit Overwriting(const Path& directory) : OnDisk(directory) { commit(index); }
+    void commit(std::uint64_t at) { std::ofstream(file) << (index = at) << ' ' << value << std::string(40, ' '); }
+    FrozenView freeze() const { return {{{file, 40}}}; }
+  };
+  EXPECT_HAS(simulate<Overwriting>(digit), "must keep the state of its commit until it is released");
+}
+
 struct Negating : Sum {
   static constexpr std::uint32_t version = 2;
   explicit Negating(bool waits) : waits_for_version(waits) {}

@@ -38,7 +38,7 @@ class SimulatedWorkers final : public Workers {
   sim::Random random_;
   const Runner runner_;
   sim::Owner process_;
-  std::array<std::deque<Job>, 4> jobs_;  ///< by worker; each non-empty queue has a scheduled event
+  std::array<std::deque<Job>, 5> jobs_;  ///< by worker; each non-empty queue has a scheduled event
 };
 
 }  // namespace quorate::library::simulated

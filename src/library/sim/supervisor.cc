@@ -93,6 +93,12 @@ void Supervisor::on_tick(std::uint64_t) {
   }
   for (Server* server : cluster_.servers<Server>(&Server::member)) {
     check_versions(*server);
+    if (!has_faults() || (plan_.has_small_disks && random_.chance(1, 10))) {
+      server->enlarge_disk();
+    } else if (plan_.has_small_disks && random_.chance(1, 20)) {
+      server->shrink_disk();
+    }
+    server->measure_disk();
     if (server->stop_reason() && random_.chance(1, 3)) {
       handle_stop(*server);
     } else if (server->has_group() && !cluster_.is_paused(*server)) {

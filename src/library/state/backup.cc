@@ -2,9 +2,12 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 
+#include "codec/crc32c.h"
 #include "codec/reader.h"
 #include "codec/writer.h"
 #include "group/restored_log.h"
@@ -20,24 +23,81 @@ namespace {
 constexpr std::string_view kBackupMagic = "quorate group backup 1\n";
 constexpr std::size_t kBackupRecordHeadBytes = 8;  // the sizes of key and value
 
-Status write_backup_records(SnapshotReader& snapshot, BlockWriter& out) {
-  out.write(kBackupMagic);
-  for (bool is_last = false; !is_last;) {
-    const Result<env::RecordPage> page = snapshot.read_page(kMaxBlockBytes);
-    QUORATE_TRY(page);
-    codec::Reader records(page->bytes);
-    for (const auto [key, value] : page->sizes) {
+class BackupSink final : public SnapshotSink {
+ public:
+  BackupSink(std::filesystem::path backup, const GroupFiles& files)
+      : backup_(std::move(backup)), unfinished_(backup_.string() + ".part"), files_(files) {}
+
+  Status write(const env::RecordPage& page) override {
+    if (!out_) {
+      QUORATE_TRY(begin());
+    }
+    codec::Reader records(page.bytes);
+    for (const auto [key, value] : page.sizes) {
       codec::Writer head;
       head.u32(key);
       head.u32(value);
-      out.write(head.view());
-      out.write(records.bytes(key + value));
+      out_->write(head.view());
+      out_->write(records.bytes(key + value));
     }
-    QUORATE_TRY(out.status());
-    is_last = page->is_last;
+    return page.is_last ? finish() : out_->status();
   }
-  return out.finish();
-}
+
+  [[nodiscard]] bool uses_data_disk() const override { return uses_data_disk_; }
+
+  void abandon() override {
+    if (std::error_code ignored; out_) {
+      out_.reset();
+      std::filesystem::remove(unfinished_, ignored);
+    }
+  }
+
+ private:
+  Status begin() {
+    std::error_code reason;
+    if (std::filesystem::exists(backup_, reason)) {
+      return file_error("create", backup_, std::make_error_code(std::errc::file_exists));
+    }
+    std::filesystem::remove(unfinished_, reason);
+    Result<std::unique_ptr<env::File>> file = open_real_file(unfinished_, env::OpenMode::create_new, files_.config());
+    QUORATE_TRY(file);
+    uses_data_disk_ = are_on_one_disk(unfinished_, files_.config().state_machine_root);
+    out_.emplace(std::move(*file), files_.config().block_bytes, files_.is_cancelled()).write(kBackupMagic);
+    return {};
+  }
+
+  Status finish() {
+    QUORATE_TRY(out_->finish());
+    std::error_code reason;
+    std::filesystem::rename(unfinished_, backup_, reason);
+    if (reason) {
+      return file_error("create", backup_, reason);
+    }
+    return sync_real_directory(backup_.parent_path(), files_.config());
+  }
+
+  const std::filesystem::path backup_;
+  const std::filesystem::path unfinished_;
+  const GroupFiles& files_;
+  std::optional<BlockWriter> out_;
+  bool uses_data_disk_ = false;
+};
+
+class SeedSink final : public SnapshotSink {
+ public:
+  SeedSink(GroupId group, const FileConfig& config, env::FileSystem& files) : files_(group, config, files) {}
+
+  Status write(const env::RecordPage& page) override {
+    QUORATE_TRY(state_.write(page));
+    return page.is_last ? state_.finish(group::kRestoredEntry.index) : Status();
+  }
+  [[nodiscard]] bool uses_data_disk() const override { return true; }
+  void abandon() override { std::ignore = files_.remove_generations(group::kFirstGeneration, group::kFirstGeneration); }
+
+ private:
+  GroupFiles files_;
+  SnapshotWriter state_{files_, group::kFirstGeneration};
+};
 
 Status read_backup_records(BlockReader& in, const std::string& name, SnapshotWriter& state) {
   const auto refused = [&name] { return fail(ErrorCode::invalid, "'" + name + "' is not a backup of a group"); };
@@ -72,43 +132,12 @@ Status finish_restored_state(SnapshotWriter& state, GroupFiles& files, LogIndex 
 
 }  // namespace
 
-Status write_backup(SnapshotReader& snapshot, const std::filesystem::path& backup, const GroupFiles& files) {
-  const FileConfig& config = files.config();
-  std::error_code reason;
-  if (std::filesystem::exists(backup, reason)) {
-    return file_error("create", backup, std::make_error_code(std::errc::file_exists));
-  }
-  const std::filesystem::path unfinished = backup.string() + ".part";
-  std::filesystem::remove(unfinished, reason);
-  Result<std::unique_ptr<env::File>> file = open_real_file(unfinished, env::OpenMode::create_new, config);
-  QUORATE_TRY(file);
-  BlockWriter out(std::move(*file), config.block_bytes, files.is_cancelled());
-  if (const Status written = write_backup_records(snapshot, out); !written) {
-    std::filesystem::remove(unfinished, reason);
-    return written;
-  }
-  std::filesystem::rename(unfinished, backup, reason);
-  if (reason) {
-    return file_error("create", backup, reason);
-  }
-  return sync_real_directory(backup.parent_path(), config);
+std::unique_ptr<SnapshotSink> make_backup_sink(std::filesystem::path backup, const GroupFiles& files) {
+  return std::make_unique<BackupSink>(std::move(backup), files);
 }
 
-Status seed_group(SnapshotReader& snapshot, GroupFiles& files, const std::atomic<bool>& is_cancelled) {
-  SnapshotWriter state(files, group::kFirstGeneration);
-  while (!is_cancelled) {
-    const Result<env::RecordPage> page = snapshot.read_page(kMaxBlockBytes);
-    QUORATE_TRY(page);
-    codec::Reader records(page->bytes);
-    for (const auto [key_size, value_size] : page->sizes) {
-      const ByteView key = records.bytes(key_size);
-      QUORATE_TRY(state.write(key, records.bytes(value_size)));
-    }
-    if (page->is_last) {
-      return state.finish(group::kRestoredEntry.index);
-    }
-  }
-  return fail(ErrorCode::io, "the group has stopped");
+std::unique_ptr<SnapshotSink> make_seed_sink(GroupId group, const FileConfig& config, env::FileSystem& files) {
+  return std::make_unique<SeedSink>(group, config, files);
 }
 
 Result<std::uint32_t> restore_group(GroupId group, const std::filesystem::path& backup, const FileConfig& config,
@@ -126,6 +155,31 @@ Result<std::uint32_t> restore_group(GroupId group, const std::filesystem::path& 
   QUORATE_TRY(
       write_manifest(records, {group, group::kFirstGeneration}, {.index = index, .is_on_disk = state.is_on_disk()}));
   return in.sum();
+}
+
+Result<std::uint32_t> import_group(GroupId group, const std::filesystem::path& directory, const FileConfig& config,
+                                   env::FileSystem& files, env::RecordStore& records) {
+  const auto view = std::make_shared<FileView>(directory, config, nullptr);
+  QUORATE_TRY(view->list_root());
+  if (view->size_bytes() == 0) {
+    return fail(ErrorCode::invalid, "'" + directory.string() + "' has no data to import");
+  }
+  GroupFiles group_files(group, config, files);
+  SnapshotReader reader(group_files,
+                        std::make_shared<SavedState>(SavedState{
+                            .is_on_disk = true, .view = view, .metadata = encode_metadata({.is_on_disk = true})}));
+  SeedSink sink(group, config, files);
+  std::uint32_t sum = 0;
+  for (bool is_last = false; !is_last;) {
+    const Result<env::RecordPage> page = reader.read_page(kMaxBlockBytes);
+    QUORATE_TRY(page);
+    QUORATE_TRY(sink.write(*page));
+    sum = codec::crc32c(page->bytes, sum);
+    is_last = page->is_last;
+  }
+  QUORATE_TRY(write_manifest(records, {group, group::kFirstGeneration},
+                             {.index = group::kRestoredEntry.index, .is_on_disk = true}));
+  return sum;
 }
 
 }  // namespace quorate::library

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <charconv>
+#include <iterator>
+#include <set>
+#include <tuple>
 #include <utility>
 
 #include "library/state/group_number.h"
@@ -87,35 +90,30 @@ Result<std::vector<std::string>> GroupFiles::list() {
   return names || names.error().code != ErrorCode::not_found ? names : std::vector<std::string>();
 }
 
-Result<std::vector<LogIndex>> GroupFiles::saved_indexes(Generation generation) {
-  const Result<std::vector<std::string>> names = list();
-  QUORATE_TRY(names);
-  std::vector<LogIndex> indexes;
-  for (const std::string& name : *names) {
-    if (const Numbers numbers = numbers_in_name(name, "state");
-        numbers.size() == 2 && numbers[0] == generation.value()) {
-      indexes.emplace_back(numbers[1]);
-    }
+Result<std::unique_ptr<env::File>> GroupFiles::open_journal(StateName name, env::OpenMode mode) {
+  const std::string path = path_of(name.generation, std::to_string(name.index.value()) + "-journal");
+  if (mode == env::OpenMode::existing) {
+    return files_.open(path, mode);
   }
-  std::ranges::sort(indexes, std::greater());
-  return indexes;
+  QUORATE_TRY(unless_code(files_.remove(path), ErrorCode::not_found));
+  Result<std::unique_ptr<env::File>> file = files_.open(path, mode);
+  QUORATE_TRY(file);
+  QUORATE_TRY(files_.sync_directory(directory_));
+  return file;
 }
 
-Status GroupFiles::check_state(StateName name, bool is_on_disk) {
-  Result<std::vector<LogIndex>> indexes = saved_indexes(name.generation);
-  QUORATE_TRY(indexes);
-  std::erase_if(*indexes, [&](LogIndex index) { return !is_on_disk || index <= name.index; });
-  indexes->push_back(name.index);
-  for (const LogIndex index : *indexes) {
-    const Result<std::unique_ptr<BlockReader>> file = open_state({name.generation, index});
-    QUORATE_TRY(file);
-    QUORATE_TRY((*file)->finish());
+Result<std::vector<LogIndex>> GroupFiles::bases_from(StateName name) {
+  const Result<std::vector<std::string>> names = list();
+  QUORATE_TRY(names);
+  std::set<LogIndex, std::greater<>> indexes;
+  for (const std::string& one : *names) {
+    if (const Numbers numbers = numbers_in_name(one, "state");
+        numbers.size() == 2 && numbers[0] == name.generation.value()) {
+      indexes.emplace(numbers[1]);
+    }
   }
-  if (std::error_code reason;
-      is_on_disk && !std::filesystem::exists(state_machine_directory(name.generation), reason)) {
-    return fail(ErrorCode::corrupt, "the state machine's directory is missing");
-  }
-  return {};
+  const auto oldest = indexes.lower_bound(name.index);
+  return std::vector(indexes.begin(), oldest == indexes.end() ? oldest : std::next(oldest));
 }
 
 Status GroupFiles::remove_states(const Filter& is_removed) {
@@ -149,9 +147,22 @@ Status GroupFiles::remove_directories(std::string_view prefix, const Filter& is_
 }
 
 Status GroupFiles::remove_states_before(StateName name) {
-  return remove_states([name](const Numbers& numbers) {
-    return numbers.size() == 2 && numbers[0] == name.generation.value() && numbers[1] < name.index.value();
+  const Result<std::vector<LogIndex>> kept = bases_from(name);
+  QUORATE_TRY(kept);
+  const LogIndex oldest = kept->empty() ? LogIndex() : kept->back();
+  return remove_states([&](const Numbers& numbers) {
+    return numbers.size() == 2 && numbers[0] == name.generation.value() && numbers[1] < oldest.value();
   });
+}
+
+Status GroupFiles::remove_states_after(StateName name) {
+  return remove_states([name](const Numbers& numbers) {
+    return numbers.size() == 2 && numbers[0] == name.generation.value() && numbers[1] > name.index.value();
+  });
+}
+
+Status GroupFiles::remove_unfinished_state(Generation generation) {
+  return unless_code(files_.remove(path_of(generation, kUnfinishedEnding)), ErrorCode::not_found);
 }
 
 Status GroupFiles::remove_generations(Generation first, Generation last) {
@@ -169,6 +180,34 @@ Status GroupFiles::remove_copies() {
 Status GroupFiles::remove_all() {
   QUORATE_TRY(remove_states([](const Numbers&) { return true; }));
   return remove_real(config_.state_machine_root / directory_);
+}
+
+void remove_temporary_files(const std::filesystem::path& data_directory) {
+  for (const std::filesystem::path& group : list_real_directory(data_directory)) {
+    if (!group.filename().string().starts_with("group-")) {
+      continue;
+    }
+    std::set<std::uint64_t> unfinished;
+    std::set<std::uint64_t> finished;
+    for (const std::filesystem::path& path : list_real_directory(group)) {
+      const std::string name = path.filename().string();
+      const std::vector<std::uint64_t> numbers = numbers_in_name(name, "state");
+      const bool is_unfinished = numbers.size() == 1 && name.ends_with(kUnfinishedEnding);
+      if (!numbers.empty()) {
+        (is_unfinished ? unfinished : finished).insert(numbers.front());
+      }
+      if (!numbers_in_name(name, "copy").empty()) {
+        std::ignore = remove_real(path);
+      }
+    }
+    for (const std::uint64_t generation : unfinished) {
+      const std::string number = std::to_string(generation);
+      if (!finished.contains(generation)) {  // a snapshot was arriving, or the first commit has not happened
+        std::ignore = remove_real(group / ("machine-" + number));
+      }
+      std::ignore = remove_real(group / ("state-" + number + "-" + std::string(kUnfinishedEnding)));
+    }
+  }
 }
 
 }  // namespace quorate::library

@@ -2,6 +2,7 @@
 // The files of one group on one member.
 //
 //   group-7/state-G-I    generation G at log index I: the metadata, then the bytes of an in-memory state machine
+//   group-7/state-G-I-journal   the later commits of an on-disk state machine (commit_journal.h)
 //   group-7/machine-G/   the directory of an on-disk state machine
 //   group-7/copy-N/      a copy of that directory, while a snapshot or a backup needs it
 //   group-7.T/           the same for timeline T, after a recovery
@@ -46,16 +47,19 @@ class GroupFiles {
   [[nodiscard]] Status finish_state(BlockWriter& file, StateName name);
   /// Opens a state file for reading. Fails with ErrorCode::corrupt if it is missing.
   [[nodiscard]] Result<std::unique_ptr<BlockReader>> open_state(StateName name);
-  /// The indexes of the generation's state files, from the highest down.
-  [[nodiscard]] Result<std::vector<LogIndex>> saved_indexes(Generation generation);
-
-  /// Verifies the checksums of all state files from which the state `name` would be loaded.
-  [[nodiscard]] Status check_state(StateName name, bool is_on_disk);
+  /// Opens the journal of a state file. A new one replaces any existing one, and its name is durable.
+  [[nodiscard]] Result<std::unique_ptr<env::File>> open_journal(StateName name, env::OpenMode mode);
+  /// The indexes of the state files that can hold the state `name` or a later one, from the highest down.
+  [[nodiscard]] Result<std::vector<LogIndex>> bases_from(StateName name);
 
   [[nodiscard]] std::filesystem::path state_machine_directory(Generation generation) const;
   [[nodiscard]] std::filesystem::path copy_directory(std::uint64_t number) const;
 
+  /// Keeps the files that bases_from() lists.
   [[nodiscard]] Status remove_states_before(StateName name);
+  [[nodiscard]] Status remove_states_after(StateName name);
+  /// Removes the file of begin_state(), after a failure.
+  [[nodiscard]] Status remove_unfinished_state(Generation generation);
   /// Removes the state files and the state machine's directories of the generations from `first` to `last`.
   [[nodiscard]] Status remove_generations(Generation first, Generation last);
   [[nodiscard]] Status remove_copies();
@@ -78,5 +82,9 @@ class GroupFiles {
   std::atomic<bool> has_directory_ = false;
   std::atomic<bool> is_cancelled_ = false;
 };
+
+/// Removes the copies and the unfinished states of all groups from a real data directory, which must be locked and
+/// unused. It needs no free space, so a start can call it first. Errors are ignored.
+void remove_temporary_files(const std::filesystem::path& data_directory);
 
 }  // namespace quorate::library

@@ -121,6 +121,33 @@ Status make_real_directory(const std::filesystem::path& path, const FileConfig& 
   return sync_real_directory(path.parent_path(), config);
 }
 
+std::vector<std::filesystem::path> list_real_directory(const std::filesystem::path& path) {
+  std::vector<std::filesystem::path> paths;
+  std::error_code reason;
+  for (std::filesystem::directory_iterator at(path, reason), end; !reason && at != end; at.increment(reason)) {
+    paths.push_back(at->path());
+  }
+  return paths;
+}
+
+std::uint64_t real_directory_bytes(const std::filesystem::path& path) {
+  std::uint64_t total = 0;
+  std::error_code reason;
+  for (std::filesystem::recursive_directory_iterator at(path, reason), end; !reason && at != end;
+       at.increment(reason)) {
+    std::error_code is_no_file;
+    const std::uintmax_t bytes = at->file_size(is_no_file);
+    total += is_no_file ? 0 : bytes;
+  }
+  return total;
+}
+
+bool are_on_one_disk(const std::filesystem::path& first, const std::filesystem::path& second) {
+  struct stat one{};
+  struct stat other{};
+  return ::stat(first.c_str(), &one) == 0 && ::stat(second.c_str(), &other) == 0 && one.st_dev == other.st_dev;
+}
+
 Status remove_real(const std::filesystem::path& path) {
   std::error_code reason;
   std::filesystem::remove_all(path, reason);

@@ -3,10 +3,12 @@
 //
 // Everything here blocks. Any thread.
 
+#include <cstdint>
 #include <filesystem>
 #include <memory>
 #include <string_view>
 #include <system_error>
+#include <vector>
 
 #include "base/result.h"
 #include "env/files.h"
@@ -23,6 +25,12 @@ namespace quorate::library {
 [[nodiscard]] Status sync_real_directory(const std::filesystem::path& path, const FileConfig& config);
 /// Durably creates the directory and its missing parents. Succeeds if the directory already exists.
 [[nodiscard]] Status make_real_directory(const std::filesystem::path& path, const FileConfig& config);
+/// The entries of a directory, as far as it can be read.
+[[nodiscard]] std::vector<std::filesystem::path> list_real_directory(const std::filesystem::path& path);
+/// The total size of the files below a directory. Files that vanish meanwhile do not count.
+[[nodiscard]] std::uint64_t real_directory_bytes(const std::filesystem::path& path);
+/// False also if one of them does not exist.
+[[nodiscard]] bool are_on_one_disk(const std::filesystem::path& first, const std::filesystem::path& second);
 /// Removes a file, or a directory with its content. Succeeds if the path does not exist.
 [[nodiscard]] Status remove_real(const std::filesystem::path& path);
 

@@ -18,6 +18,7 @@ std::uint64_t Sessions::open(std::uint64_t random, std::uint64_t timeout_ms, std
   }
   sessions_.emplace(id, Session{.timeout_ms = timeout_ms, .expires_ms = now_ms + timeout_ms});
   by_expiry_.emplace(now_ms + timeout_ms, id);
+  note_change(id, sessions_.at(id));
   return id;
 }
 
@@ -26,6 +27,7 @@ void Sessions::close(std::uint64_t id) {
   if (closed.empty()) {
     return;
   }
+  note_change(id, closed.mapped());
   by_expiry_.erase({closed.mapped().expires_ms, id});
   set_reply_bytes(id, closed.mapped(), 0);
 }
@@ -46,6 +48,7 @@ Sessions::Known Sessions::look_up(std::uint64_t id, std::uint64_t number, std::u
     auto place = by_expiry_.extract({session.expires_ms, id});
     place.value().first = session.expires_ms = expires_ms;
     by_expiry_.insert(std::move(place));
+    note_change(id, session);
   }
   if (const auto reply = session.replies.find(number); reply != session.replies.end()) {
     return {Known::Kind::completed, &reply->second};
@@ -59,6 +62,7 @@ Sessions::Known Sessions::look_up(std::uint64_t id, std::uint64_t number, std::u
 
 void Sessions::remember(std::uint64_t id, std::uint64_t number, std::string reply) {
   Session& session = sessions_.at(id);
+  note_change(id, session);
   std::map<std::uint64_t, std::string>& replies = session.replies;
   std::uint64_t bytes = session.reply_bytes + cost_of_reply(reply);
   replies.emplace(number, std::move(reply));
@@ -81,18 +85,57 @@ void Sessions::set_reply_bytes(std::uint64_t id, Session& session, std::uint64_t
   session.reply_bytes = bytes;
 }
 
+void Sessions::note_change(std::uint64_t id, Session& session) {
+  if (!std::exchange(session.is_changed, true)) {
+    changed_.push_back(id);
+  }
+}
+
+void Sessions::forget_changes() {
+  for (const std::uint64_t id : std::exchange(changed_, {})) {
+    if (const auto found = sessions_.find(id); found != sessions_.end()) {
+      found->second.is_changed = false;
+    }
+  }
+}
+
+void Sessions::write_session(codec::Writer& out, std::uint64_t id, const Session& session) {
+  out.u64(id);
+  out.varint(session.timeout_ms);
+  out.varint(session.expires_ms);
+  out.varint(session.replies.size());
+  for (const auto& [number, reply] : session.replies) {
+    out.varint(number);
+    out.sized_bytes(reply);
+  }
+}
+
 void Sessions::write(codec::Writer& out) const {
   out.varint(sessions_.size());
   for (const auto& [id, session] : sessions_) {
-    out.u64(id);
-    out.varint(session.timeout_ms);
-    out.varint(session.expires_ms);
-    out.varint(session.replies.size());
-    for (const auto& [number, reply] : session.replies) {
-      out.varint(number);
-      out.sized_bytes(reply);
-    }
+    write_session(out, id, session);
   }
+}
+
+void Sessions::write_changes(codec::Writer& out) const {
+  std::set<std::uint64_t> ids(changed_.begin(), changed_.end());
+  out.varint(ids.size());
+  for (const std::uint64_t id : ids) {
+    out.u64(id);
+  }
+  std::erase_if(ids, [this](std::uint64_t id) { return !sessions_.contains(id); });
+  out.varint(ids.size());
+  for (const std::uint64_t id : ids) {
+    write_session(out, id, sessions_.at(id));
+  }
+}
+
+void Sessions::read_changes(codec::Reader& in) {
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+    close(in.u64());
+  }
+  read(in);
+  forget_changes();
 }
 
 void Sessions::read(codec::Reader& in) {

@@ -15,6 +15,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "codec/reader.h"
 #include "codec/writer.h"
@@ -47,8 +48,16 @@ class Sessions {
   void remember(std::uint64_t id, std::uint64_t number, std::string reply);
 
   void write(codec::Writer& out) const;
-  /// Reads the output of write() into this table, which must be empty. Invalid bytes put `in` into its failed state.
+  /// Reads the output of write() into this table, which must lack those sessions. Invalid bytes put `in` into its
+  /// failed state.
   void read(codec::Reader& in);
+
+  /// Writes the sessions that were opened, used or closed since forget_changes().
+  void write_changes(codec::Writer& out) const;
+  /// Applies the output of write_changes().
+  void read_changes(codec::Reader& in);
+  /// Call it at each save, because the table remembers its changes until then.
+  void forget_changes();
 
  private:
   struct Session {
@@ -56,14 +65,18 @@ class Sessions {
     std::uint64_t expires_ms = 0;
     std::map<std::uint64_t, std::string> replies{};  ///< by the command's sequence number
     std::uint64_t reply_bytes = 0;
+    bool is_changed = false;  ///< its id is in `changed_`
   };
 
+  static void write_session(codec::Writer& out, std::uint64_t id, const Session& session);
+  void note_change(std::uint64_t id, Session& session);
   void set_reply_bytes(std::uint64_t id, Session& session, std::uint64_t bytes);
 
   std::map<std::uint64_t, Session> sessions_;
   std::set<std::pair<std::uint64_t, std::uint64_t>> by_expiry_;  ///< (expires_ms, id) of each session
   std::set<std::pair<std::uint64_t, std::uint64_t>> large_;      ///< (reply_bytes, id) of sessions above kLargeBytes
   std::uint64_t reply_bytes_ = 0;
+  std::vector<std::uint64_t> changed_;
 };
 
 }  // namespace quorate::library

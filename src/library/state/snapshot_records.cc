@@ -1,11 +1,9 @@
 #include "library/state/snapshot_records.h"
 
-#include <algorithm>
-#include <functional>
 #include <utility>
 
-#include "base/text.h"
 #include "codec/quoted.h"
+#include "codec/reader.h"
 #include "library/state/real_files.h"
 
 namespace quorate::library {
@@ -20,45 +18,22 @@ void add_to_page(env::RecordPage& page, ByteView key, ByteView value) {
   page.bytes.append(key).append(value);
 }
 
-/// True for the path of a file or directory below a state machine's directory. The limits bound the recursion that
-/// creates and removes it.
-bool stays_inside(std::string_view path) {
-  constexpr std::size_t kMaxPathBytes = 4096;
-  constexpr std::size_t kMaxDepth = 64;
-  if (path.empty() || path.size() > kMaxPathBytes || path.ends_with('/') || path.contains('\0')) {
-    return false;
-  }
-  const std::vector<std::string_view> names = split(path, '/');
-  const auto is_special = [](std::string_view name) { return name.empty() || name == "." || name == ".."; };
-  return names.size() <= kMaxDepth && std::ranges::none_of(names, is_special);
-}
-
 }  // namespace
 
 // ---- reading ------------------------------------------------------------------------------------------------
 
 Status SnapshotReader::open() {
-  if (!state_->is_on_disk) {
+  if (!state_->is_on_disk && state_file_ == nullptr) {
     Result<std::unique_ptr<BlockReader>> file = files_.open_state(state_->name);
     QUORATE_TRY(file);
     state_file_ = std::move(*file);
-    return {};
   }
-  keys_ = {std::string(1, kDirectoryKey)};
-  std::error_code reason;
-  for (std::filesystem::recursive_directory_iterator
-           at(state_->copy, std::filesystem::directory_options::follow_directory_symlink, reason),
-       end;
-       !reason && at != end; at.increment(reason)) {
-    std::error_code ignored;  // an unreadable entry fails later, when it is opened
-    keys_.push_back((at->is_directory(ignored) ? kDirectoryKey : kFileKey) +
-                    at->path().lexically_relative(state_->copy).string());
-  }
-  if (reason) {
-    return file_error("list", state_->copy, reason);
-  }
-  std::ranges::sort(keys_, std::greater());  // keys are taken from the back, so a directory precedes its content
+  QUORATE_TRY(state_->view);
   return {};
+}
+
+std::uint64_t SnapshotReader::size_bytes() const {
+  return state_->is_on_disk ? state_->metadata.size() + (*state_->view)->size_bytes() : state_->size_bytes;
 }
 
 Result<env::RecordPage> SnapshotReader::read_page(std::size_t max_bytes) {
@@ -83,34 +58,26 @@ Result<bool> SnapshotReader::read_record(env::RecordPage& page) {
   }
   if (!piece.empty()) {
     add_to_page(page, kStateKey, piece);
-  } else if (!keys_.empty()) {
-    QUORATE_TRY(read_from_copy(page));
+  } else if (state_->is_on_disk && !std::exchange(has_read_root_, true)) {
+    add_to_page(page, ByteView(&kDirectoryKey, 1), {});
+  } else if (state_->is_on_disk && position_ < (*state_->view)->entries().size()) {
+    QUORATE_TRY(read_from_view(page));
   } else {
     return false;
   }
   return true;
 }
 
-Status SnapshotReader::read_from_copy(env::RecordPage& page) {
-  const std::string& key = keys_.back();
-  if (key.front() == kDirectoryKey) {
-    add_to_page(page, key, {});
-    keys_.pop_back();
-    return {};
-  }
-  if (file_ == nullptr) {
-    auto opened = open_real_file(state_->copy / key.substr(1), env::OpenMode::existing, files_.config());
-    QUORATE_TRY(opened);
-    file_ = std::move(*opened);
-    offset_ = 0;
-  }
-  const Result<std::string> piece = file_->read(offset_, files_.config().block_bytes);
+Status SnapshotReader::read_from_view(env::RecordPage& page) {
+  FileView& view = **state_->view;
+  const FileView::Entry& entry = view.entries()[position_];
+  const Result<std::string> piece = view.read(position_, offset_, files_.config().block_bytes);
   QUORATE_TRY(piece);
-  add_to_page(page, key, *piece);
+  add_to_page(page, (entry.is_directory ? kDirectoryKey : kFileKey) + entry.path, *piece);
   offset_ += piece->size();
-  if (piece->size() < files_.config().block_bytes) {
-    file_.reset();
-    keys_.pop_back();
+  if (offset_ == entry.bytes) {
+    offset_ = 0;
+    ++position_;
   }
   return {};
 }
@@ -129,6 +96,15 @@ Status SnapshotWriter::write(ByteView key, ByteView value) {
   }
   state_file_->write(value);
   return state_file_->status();
+}
+
+Status SnapshotWriter::write(const env::RecordPage& page) {
+  codec::Reader records(page.bytes);
+  for (const auto [key_size, value_size] : page.sizes) {
+    const ByteView key = records.bytes(key_size);
+    QUORATE_TRY(write(key, records.bytes(value_size)));
+  }
+  return {};
 }
 
 Status SnapshotWriter::write_to_directory(ByteView key, ByteView value) {

@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "env/record_store.h"
+#include "library/state/file_view.h"
 #include "library/state/group_files.h"
 
 namespace quorate::library {
@@ -27,37 +28,38 @@ namespace quorate::library {
 struct SavedState {
   StateName name;
   std::uint64_t command_index = 0;  ///< the number of applied commands (Metadata::index)
-  std::uint64_t size_bytes = 0;     ///< size of the state file
+  std::uint64_t size_bytes = 0;     ///< of the state file, or of an on-disk state machine's directory
   bool is_on_disk = false;
-  /// The next two fields are set only for an on-disk state machine, and only if a copy of its data was requested.
-  /// `copy` is the directory that copy_to() has filled. `metadata` is the content of the state file, kept in memory
-  /// because the copy may outlive that file.
-  std::filesystem::path copy{};
+  /// The next two fields are set only for an on-disk state machine, and only if its files were requested. `metadata` is
+  /// what a state file would contain.
+  Result<std::shared_ptr<FileView>> view{};
   std::string metadata{};
 };
 
 class SnapshotReader {
  public:
-  /// For an on-disk state machine, `state->copy` must be set.
+  /// For an on-disk state machine, `state->view` must be set.
   SnapshotReader(GroupFiles& files, std::shared_ptr<const SavedState> state)
       : files_(files), state_(std::move(state)) {}
 
-  /// Opens the files. After that, reading still works if the state file is deleted.
+  /// Opens the files, unless they are open. After that, reading still works if the state file is deleted.
   [[nodiscard]] Status open();
+  /// About the disk space that the records need. Call it after open().
+  [[nodiscard]] std::uint64_t size_bytes() const;
   /// The next records, about `max_bytes` of them. The last page may be empty.
   [[nodiscard]] Result<env::RecordPage> read_page(std::size_t max_bytes);
 
  private:
   /// Appends at most one record. False at the end.
   [[nodiscard]] Result<bool> read_record(env::RecordPage& page);
-  [[nodiscard]] Status read_from_copy(env::RecordPage& page);
+  [[nodiscard]] Status read_from_view(env::RecordPage& page);
 
   GroupFiles& files_;
   const std::shared_ptr<const SavedState> state_;
   std::unique_ptr<BlockReader> state_file_;  ///< null for an on-disk state machine
   std::size_t metadata_offset_ = 0;
-  std::vector<std::string> keys_;  ///< the copy's unread directories and files, in reverse order
-  std::unique_ptr<env::File> file_;
+  bool has_read_root_ = false;
+  std::size_t position_ = 0;  ///< in FileView::entries()
   std::uint64_t offset_ = 0;
 };
 
@@ -67,6 +69,7 @@ class SnapshotWriter {
 
   /// Writes one record. The first call removes any files of this generation that a crash has left behind.
   [[nodiscard]] Status write(ByteView key, ByteView value);
+  [[nodiscard]] Status write(const env::RecordPage& page);
   /// Makes everything durable, as the state at `index`.
   [[nodiscard]] Status finish(LogIndex index);
   [[nodiscard]] bool is_on_disk() const { return !directories_.empty(); }

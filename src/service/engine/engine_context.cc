@@ -63,7 +63,8 @@ void EngineContext::refuse_query(NodeId from, Incarnation from_incarnation, cons
 
 Instant EngineContext::response_deadline(Instant deadline, bool waits_for_catch_up) const {
   const Duration extra = deadline == Instant::max() && state.slows_clients() ? recheck_interval(config) : Duration();
-  const Instant latest = std::min(deadline, clock.now() + config.request_timeout + extra);
+  const bool is_capped = config.caps_deadlines || deadline == Instant::max();
+  const Instant latest = is_capped ? std::min(deadline, clock.now() + config.request_timeout + extra) : deadline;
   return waits_for_catch_up ? std::min(latest, serving().waits_until()) : latest;
 }
 

@@ -220,7 +220,9 @@ void MemberChanger::plan(Request& request) {
     fail(request, next.refusal, next.reason);
     return;
   }
-  if (next.target == view.membership && change->kind != MemberChange::Kind::update) {
+  const bool cancels_promotion =
+      change->kind == MemberChange::Kind::demote && std::ranges::count(joining_, change->node) != 0;
+  if (next.target == view.membership && change->kind != MemberChange::Kind::update && !cancels_promotion) {
     if (const NodeId successor = successor_of(context_.self, *change, view); !successor.is_none()) {
       transfer_to(successor);
     }

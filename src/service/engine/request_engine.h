@@ -90,6 +90,11 @@ class RequestEngine final : public group::GroupEvents, private ServiceTransportE
   [[nodiscard]] bool is_pending(Ticket ticket) const { return context_.requests.find(ticket) != nullptr; }
   [[nodiscard]] std::size_t pending() const { return context_.requests.size(); }
   [[nodiscard]] std::size_t pending_bytes() const { return context_.requests.bytes(); }
+  /// True if the write is pending, and may take effect even if it is abandoned.
+  [[nodiscard]] bool may_be_appended(Ticket ticket) const {
+    const Request* const request = context_.requests.find(ticket);
+    return request != nullptr && request->may_be_appended();
+  }
   /// True if the write may have been lost with a leader or a link. The engine never sends it again. A caller whose
   /// command is idempotent may abandon it and write it again.
   [[nodiscard]] bool may_be_lost(Ticket ticket) const;

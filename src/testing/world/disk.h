@@ -38,9 +38,10 @@ struct DiskBehaviour {
   std::uint64_t fail_writes_per_million = 0;  ///< rate at which write_durably() fails with EIO
   std::uint64_t capacity_bytes = UINT64_MAX;  ///< ENOSPC if all files together would exceed this size
   bool writes_in_order = false;               ///< a power loss keeps no sector that was written after a lost one
-  /// If set, space() reports this much of a large disk as free. Other programs are assumed to use the rest.
+  /// If set, space() reports this much of `total_bytes` as free. Other programs are assumed to use the rest.
   std::optional<std::uint64_t> free_bytes{};
   std::optional<std::uint64_t> free_inodes{};  ///< likewise; the disk then has ample bytes
+  std::uint64_t total_bytes = 1ULL << 40;
 };
 
 class Disk : public env::FileSystem {
@@ -62,7 +63,7 @@ class Disk : public env::FileSystem {
     if (behaviour.free_inodes) {
       return {1ULL << 39, 1ULL << 40, *behaviour.free_inodes, 1U << 20};
     }
-    return behaviour.free_bytes ? env::DiskSpace{*behaviour.free_bytes, 1ULL << 40} : env::DiskSpace();
+    return behaviour.free_bytes ? env::DiskSpace{*behaviour.free_bytes, behaviour.total_bytes} : env::DiskSpace();
   }
   void prepare_async(std::string path, std::uint64_t size, Callback<Status> done) override;
 

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 // ---- A state machine of both kinds that sums the sizes of its commands
 
@@ -76,6 +77,25 @@ static bool committed(void* state, uint64_t* index, quorate_io* io) {
   return true;
 }
 
+static int open_views;
+
+static bool freeze_files(void* state, void** view, quorate_io* io) {
+  *view = malloc(100);
+  ++open_views;
+  const int size = snprintf(*view, 100, "%" PRIu64 " %" PRIu64, ((Sum*)state)->sum, ((Sum*)state)->index);
+  return quorate_io_add_file(io, "sum", (uint64_t)size);
+}
+
+static bool read_view(void* view, const char* path, uint64_t offset, void* into, size_t size, quorate_io* io) {
+  memcpy(into, (char*)view + offset, size);
+  return strcmp(path, "sum") == 0;
+}
+
+static void release_view(void* view) {
+  --open_views;
+  free(view);
+}
+
 static const quorate_state_machine kInMemory = {
     sizeof kInMemory, 2, "forbidden", create, free, apply, query, check, save, load, freeze};
 static const quorate_state_machine kOnDisk = {sizeof kOnDisk,   0,         NULL,   create, free, apply, query,
@@ -85,7 +105,7 @@ static const quorate_state_machine kOnDisk = {sizeof kOnDisk,   0,         NULL,
 
 static quorate_result result;
 static quorate_member members[3];
-static sem_t logged, elected, called;
+static sem_t logged, elected, called, notified;
 
 /// A reply must be equal to `text`, and an error message must contain it. Returns the result's number.
 #define EXPECT(call, code, text) expect(__LINE__, call, code, text)
@@ -110,6 +130,10 @@ static void on_leader(void* context, uint32_t group, const char* leader) {
   if (group == 1 && strcmp(leader, "a") == 0) sem_post(&elected);
 }
 
+static void on_members(void* context, const quorate_member_status* const* list) {
+  if (list[1] != NULL && list[1]->is_voter && strcmp(list[1]->metadata, "b") == 0) sem_post(&notified);
+}
+
 static uint32_t max_version(void* context, uint32_t group) { return group == 3 ? 1 : 0; }
 
 static void on_result(void* context, quorate_code code, const quorate_result* reply) {
@@ -132,7 +156,9 @@ static quorate_options options_of(int first, int own) {
                            .on_log = on_log,
                            .on_leader = on_leader,
                            .max_version = max_version,
-                           .max_cluster_version = "0.6"};
+                           .max_cluster_version = "0.6",
+                           .metadata = members[own].name,
+                           .on_members = on_members};
 }
 
 typedef struct {
@@ -245,6 +271,9 @@ static void a_learner_joins_and_hosts_a_group(Member a) {
   const Member b = start(options_of(0, 1));
   expect_sums(b);
   EXPECT_WAIT(quorate_group_transfer_leadership(a.in_memory, "b"), QUORATE_REFUSED, "");
+  EXPECT_WAIT(quorate_node_promote_member(a.node, "b"), QUORATE_OK, "");
+  sem_wait(&notified);
+  EXPECT_WAIT(quorate_node_demote_member(a.node, "b"), QUORATE_OK, "");
   EXPECT_WAIT(quorate_node_can_stop(a.node, "a"), QUORATE_NOT_DONE, "");
   EXPECT_WAIT(quorate_node_place_group(a.node, 2, (const char*[]){"a", NULL}, (const char*[]){"b", NULL}), QUORATE_OK,
               "");
@@ -291,12 +320,45 @@ static void the_state_survives(quorate_options options) {
   stop(member);
 }
 
+static void a_cluster_begins_with_files_and_is_backed_up_from_a_frozen_view(void) {
+  assert(mkdir("files", 0700) == 0);
+  Sum seven = {.sum = 7};
+  assert(copy_to(&seven, "files", NULL));
+  quorate_state_machine frozen = kOnDisk;
+  frozen.copy_to = NULL;
+  frozen.freeze_files = freeze_files;
+  frozen.read_view = read_view;
+  frozen.release_view = release_view;
+  frozen.concurrent_reads = true;
+  quorate_options options = options_of(2, 2);
+  options.directory = "imported";
+  EXPECT(quorate_node_import_files(&options, (uint32_t[]){1}, (const char*[]){"files"}, 1, &result), QUORATE_OK, "");
+  for (int start = 0; start < 2; ++start) {
+    quorate_node* node;
+    quorate_group* group;
+    EXPECT(quorate_node_open(&options, &node, &result), QUORATE_OK, "");
+    EXPECT(quorate_group_open(node, 1, &frozen, &group, &result), QUORATE_OK, "");
+    quorate_group* patient = quorate_group_with_timeout(group, UINT64_MAX);
+    EXPECT_WAIT(quorate_group_submit(patient, "x", 1), QUORATE_OK, start == 0 ? "8" : "9");
+    EXPECT_WAIT(quorate_group_read(patient, NULL, 0), QUORATE_OK, start == 0 ? "8" : "9");
+    EXPECT_WAIT(quorate_group_backup(group, start == 0 ? "frozen.backup" : "other.backup"), QUORATE_OK, "");
+    quorate_group_free(patient);
+    quorate_group_free(group);
+    quorate_node_free(node);
+    assert(open_views == 0);
+    options.directory = start == 0 ? "restored" : "unused";
+    EXPECT(quorate_node_restore(&options, (uint32_t[]){1}, (const char*[]){"frozen.backup"}, 1, &result), QUORATE_OK,
+           "");
+  }
+}
+
 int main(int count, char** words) {
   assert(count == 4);
   for (int i = 0; i < 3; ++i) members[i] = (quorate_member){(const char*[]){"a", "b", "c"}[i], words[i + 1]};
   sem_init(&logged, 0, 0);
   sem_init(&elected, 0, 0);
   sem_init(&called, 0, 0);
+  sem_init(&notified, 0, 0);
   invalid_arguments_are_refused();
 
   const quorate_options original = options_of(0, 0);
@@ -321,5 +383,6 @@ int main(int count, char** words) {
   EXPECT(quorate_node_restore(&restored, (uint32_t[]){1, 2}, (const char*[]){"1.backup", "2.backup"}, 2, &result),
          QUORATE_OK, "");
   the_state_survives(restored);
+  a_cluster_begins_with_files_and_is_backed_up_from_a_frozen_view();
   return 0;
 }

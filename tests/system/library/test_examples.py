@@ -1,7 +1,6 @@
 """The programs of examples/, as they are."""
 
 import functools
-import http.client
 import subprocess
 import time
 
@@ -10,61 +9,31 @@ import pytest
 from ipv6_host import ipv6_host  # noqa: F401
 from library_members import BUILT, Program, check_counter, killed_at_end, read_counter, repeating
 from power import three_domains
-from processes import free_ports, wait_for
-
-
-class Queue(Program):
-    def __init__(self, name, directory, log_directory=None):
-        super().__init__(name, directory, log_directory)
-        self.port, peer_port = free_ports(2)
-        self.address = f"127.0.0.1:{peer_port}"
-
-    def start(self, members, verb="start"):
-        return self.run(BUILT / "queue/queue", verb, self.name, self.port, *listed(members))
-
-    def attempt(self, method, path, body="", **headers):
-        """The answer's text in a list. None if the request should be repeated."""
-        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=60)
-        try:
-            connection.request(method, path, None if method == "GET" else body, headers)
-            answer = connection.getresponse()
-            text = answer.read().decode()
-        except (OSError, http.client.HTTPException):
-            return None
-        finally:
-            connection.close()
-        assert answer.status in (200, 503, 504), f"{method} {path}: {answer.status} {text}"
-        return [text.strip()] if answer.status == 200 else None
-
-    def request(self, method, path, body="", **headers):
-        return wait_for(lambda: self.attempt(method, path, body, **headers), 120, f"{self.name}: {method} {path}")[0]
-
-    def jobs(self):
-        """The text of each job, by its id."""
-        return dict(line.split(" ", 1) for line in self.request("GET", "/jobs").splitlines())
-
-    def voters(self):
-        return sorted(line.split()[1] for line in self.request("GET", "/status").splitlines() if line.startswith("voter "))
+from processes import wait_for
+from sqlite_members import PROGRAM, Sqlite, listed
 
 
 class Producer:
-    """Adds jobs in a session, and repeats each request until it has an answer."""
+    """Adds rows in a session, and repeats each request until it has an answer."""
 
-    def __init__(self, queue, added):
-        self.queue, self.added = queue, added
-        self.session = queue.request("POST", "/sessions")
+    def __init__(self, member, added):
+        self.member, self.added = member, added
+        member.execute("CREATE TABLE IF NOT EXISTS jobs(id INTEGER PRIMARY KEY, text)")
+        self.session = member.request("POST", "/sessions")
         self.number = 0
 
     def add(self):
         self.number += 1
-        self.added[self.repeat(self.queue)] = f"{self.session}/{self.number}"
+        self.added[self.repeat(self.member)] = f"{self.session}/{self.number}"
 
-    def repeat(self, queue):
-        return queue.request("POST", "/jobs", f"{self.session}/{self.number}", Session=self.session, Number=self.number)
+    def repeat(self, member):
+        insert = f"INSERT INTO jobs(text) VALUES('{self.session}/{self.number}') RETURNING id"
+        return member.execute(insert, Session=self.session, Number=self.number)
 
 
-def listed(queues):
-    return [f"{queue.name}={queue.address}" for queue in queues]
+def jobs_of(member):
+    """The text of each row, by its id."""
+    return dict(line.split("|") for line in member.query("SELECT * FROM jobs").splitlines())
 
 
 class Crash:
@@ -137,75 +106,74 @@ def test_the_counter_keeps_every_answered_command(crash, tmp_path):
             assert max(answers) <= read_counter(counter) <= len(answers) + len(doubts)
 
 
-def test_the_queue_has_each_job_exactly_once(crash, tmp_path):
-    with killed_at_end([Queue(name, place, tmp_path) for name, place in zip("abc", crash.directories)]) as queues:
-        for queue in queues:
-            queue.start(queues)
+def test_sqlite_has_each_job_exactly_once(crash, tmp_path):
+    with killed_at_end([Sqlite(name, place, tmp_path) for name, place in zip("abc", crash.directories)]) as members:
+        for member in members:
+            member.start(members)
         added = {}
-        early = Producer(queues[0], added)
+        early = Producer(members[0], added)
         early.add()
-        with repeating(*(Producer(queue, added).add for queue in queues)):
-            crash.under_load(queues, lambda queue: queue.start(queues), lambda: len(added))
-        for queue in queues:
-            assert early.repeat(queue) == next(iter(added))
-            assert queue.jobs() == added
+        with repeating(*(Producer(member, added).add for member in members)):
+            crash.under_load(members, lambda member: member.start(members), lambda: len(added))
+        for member in members:
+            assert early.repeat(member) == next(iter(added))
+            assert jobs_of(member) == added
 
 
 @pytest.fixture
-def queues(tmp_path):
-    with killed_at_end([Queue(name, tmp_path) for name in "abc"]) as made:
-        for queue in made:
-            queue.start(made)
+def members(tmp_path):
+    with killed_at_end([Sqlite(name, tmp_path) for name in "abc"]) as made:
+        for member in made:
+            member.start(made)
         yield made
 
 
-def test_a_member_of_the_queue_is_replaced_under_load(queues, tmp_path):
-    a, b, c = queues
+def test_a_member_of_sqlite_is_replaced_under_load(members, tmp_path):
+    a, b, c = members
     added = {}
     with repeating(Producer(b, added).add):
         wait_for(lambda: len(added) > 20 and a.voters() == ["a", "b", "c"], 60, "the first jobs")
         c.kill()
         a.request("DELETE", "/members/c")
-        d = Queue("d", tmp_path)
-        queues.append(d)
+        d = Sqlite("d", tmp_path)
+        members.append(d)
         a.request("PUT", "/members/d", d.address)
         d.start([a, d], "join")
         wait_for(lambda: d.voters() == ["a", "b", "d"], 60, "the new member votes")
     a.kill()
     Producer(d, added).add()
-    assert d.jobs() == added
+    assert jobs_of(d) == added
 
 
-def test_a_backup_of_the_queue_begins_a_new_cluster(queues, tmp_path):
-    a, b, c = queues
+def test_a_backup_of_sqlite_begins_a_new_cluster(members, tmp_path):
+    a, b, c = members
     added = {}
     producer = Producer(a, added)
     for _ in range(3):
         producer.add()
     first, second, third = added
-    assert b.request("POST", "/leases") == f"{first} {added[first]}"
-    assert c.request("DELETE", f"/jobs/{second}") == second
+    c.execute(f"DELETE FROM jobs WHERE id = {second}")
     backup = b.request("POST", "/backups")
-    for queue in queues:
-        queue.kill()
-    queues[:] = [Queue(name, tmp_path) for name in "xyz"]
-    for queue in queues:
-        subprocess.run([BUILT / "queue/queue", "restore", queue.name, backup, *listed(queues)], cwd=tmp_path, check=True)
-        queue.start(queues)
-    assert producer.repeat(queues[0]) == third
-    assert list(queues[1].jobs()) == [first, third]
-    producer.queue = queues[2]
+    for member in members:
+        member.kill()
+    members[:] = [Sqlite(name, tmp_path) for name in "xyz"]
+    for member in members:
+        subprocess.run([PROGRAM, "restore", member.name, backup, *listed(members)], cwd=tmp_path, check=True)
+        member.start(members)
+    assert producer.repeat(members[0]) == third
+    assert list(jobs_of(members[1])) == [first, third]
+    producer.member = members[2]
     producer.add()
-    assert list(queues[0].jobs()) == [first, third, list(added)[-1]], "Step::index goes on rising"
+    assert list(jobs_of(members[0])) == [first, third, list(added)[-1]]
 
 
-@pytest.mark.parametrize("example", ["counter", "locks", "queue", "sharded"])
+@pytest.mark.parametrize("example", ["counter", "locks", "sharded", "sqlite"])
 def test_the_simulation_finds_nothing(example):
     subprocess.run([BUILT / example / f"{example}_test"], check=True)
 
 
 @pytest.mark.long
 def test_long_simulations_on_disk_and_in_memory_find_nothing():
-    subprocess.run([BUILT / "queue/queue_test", "300"], check=True)
+    subprocess.run([BUILT / "sqlite/sqlite_test", "300"], check=True)
     subprocess.run(["cmake", "--build", BUILT / "member", "--target", "store_test"], check=True)
     subprocess.run([BUILT / "member/store_test", "2000"], check=True)

@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shutil
 import subprocess
 
 import pytest
@@ -68,8 +69,8 @@ def test_each_header_compiles_alone_as_cpp17(compiler):
             f"-I{PREFIX / 'include'}", "-x", "c++", "-", input=f"#include <quorate/{header.name}>\n")
 
 
-def test_a_program_links_only_the_standard_libraries_and_openssl():
-    assert libraries_of(BUILT / "counter/counter") <= {"ssl", "crypto"}
+def test_a_program_links_only_the_standard_libraries_openssl_and_zstd():
+    assert libraries_of(BUILT / "counter/counter") <= {"ssl", "crypto", "zstd"}
 
 
 def test_pkg_config_gives_a_program_and_a_shared_object(tmp_path):
@@ -99,6 +100,24 @@ def test_a_subproject_has_only_the_library_and_changes_nothing_of_the_users(tmp_
     assert "quorate_library_runtime" in planned and "quorate_library_sim" not in planned
 
 
+@pytest.mark.parametrize("installs_quorate", ["OFF", "ON"])
+def test_a_parent_project_exports_a_static_library_that_links_ours(tmp_path, installs_quorate):
+    folder = configure_outside(tmp_path, "FetchContent", "-DEXPORTS=ON", f"-DQUORATE_INSTALL={installs_quorate}")
+    assert "quorate::quorate" in (folder / "outside-targets.cmake").read_text()
+    planned = run("make", "-C", folder, "--dry-run", "--keep-going", "--ignore-errors")
+    assert ("quorate_library_sim" in planned) == (installs_quorate == "ON")
+
+
+@pytest.mark.long
+def test_the_sqlite_example_builds_outside_the_checkout(tmp_path):
+    """With the installed library, and with the checkout's last commit."""
+    shutil.copytree(ROOT / "examples/sqlite", tmp_path / "sqlite")
+    for name, setting in ("installed", f"-DCMAKE_PREFIX_PATH={PREFIX}"), ("fetched", f"-DQUORATE_GIT={ROOT.as_uri()}"):
+        run("cmake", "-S", tmp_path / "sqlite", "-B", tmp_path / name, setting, "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_CXX_FLAGS_DEBUG=")
+        build(tmp_path / name)
+        run(tmp_path / name / "sqlite_test", 1)
+
+
 @pytest.mark.long
 def test_the_library_alone_is_built_and_installed_from_nothing(tmp_path):
     run("cmake", "-S", ROOT, "-B", tmp_path / "build", "-DQUORATE_LIBRARY_ONLY=ON", "-DQUORATE_CCACHE=")
@@ -113,8 +132,8 @@ def test_the_library_alone_is_built_and_installed_from_nothing(tmp_path):
 
 
 @pytest.mark.long
-def test_fetch_content_builds_the_library_without_openssl(tmp_path):
-    folder = configure_outside(tmp_path / "build", "FetchContent", WITHOUT_OPENSSL, "-DCMAKE_BUILD_TYPE=Debug",
+def test_fetch_content_builds_the_library_without_openssl_and_zstd(tmp_path):
+    folder = configure_outside(tmp_path / "build", "FetchContent", WITHOUT_OPENSSL, "-DQUORATE_ZSTD=OFF", "-DCMAKE_BUILD_TYPE=Debug",
                                "-DCMAKE_CXX_FLAGS=-Wall -Wconversion -Werror", "-DCMAKE_CXX_FLAGS_DEBUG=")
     build(folder)
     assert not list(folder.rglob("libquorate_simulate.a"))

@@ -5,12 +5,12 @@
 #include "codec/crc32c.h"
 #include "codec/writer.h"
 #include "group/restored_log.h"
-#include "library/state/backup.h"
 #include "node/member_group.h"
 
 namespace quorate::library {
 
-Result<std::uint64_t> BackupRestorer::begin(const std::map<v1::GroupNumber, v1::Path>& backups, Callback<Status> done) {
+Result<std::uint64_t> BackupRestorer::begin(const std::map<v1::GroupNumber, v1::Path>& backups, Callback<Status> done,
+                                            GroupSource source) {
   done_ = done;
   Result<std::unique_ptr<RecordFile>> records = RecordFile::open(files_, loop_, clock_, entropy_);
   QUORATE_TRY(records);
@@ -19,8 +19,7 @@ Result<std::uint64_t> BackupRestorer::begin(const std::map<v1::GroupNumber, v1::
   for (const auto& [number, backup] : backups) {
     QUORATE_TRY(check_group_number(number));
     groups_.push_back(group_of(number));
-    const Result<std::uint32_t> checksum =
-        restore_group(groups_.back(), backup, config_.group.files, files_, *records_);
+    const Result<std::uint32_t> checksum = source(groups_.back(), backup, config_.group.files, files_, *records_);
     QUORATE_TRY(checksum);
     checksums.u32(number);
     checksums.u32(*checksum);

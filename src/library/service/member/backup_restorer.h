@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "library/service/member_options.h"
+#include "library/state/backup.h"
 #include "library/state/record_file.h"
 #include "wal/log.h"
 
@@ -27,7 +28,8 @@ class BackupRestorer final : private wal::LogEvents {
 
   /// Blocking: copies the backups. Returns a nonzero number that identifies this set of backups. On success, `done` is
   /// called later, when everything is durable.
-  [[nodiscard]] Result<std::uint64_t> begin(const std::map<v1::GroupNumber, v1::Path>& backups, Callback<Status> done);
+  [[nodiscard]] Result<std::uint64_t> begin(const std::map<v1::GroupNumber, v1::Path>& backups, Callback<Status> done,
+                                            GroupSource source = restore_group);
 
  private:
   [[nodiscard]] Status write_member_table();

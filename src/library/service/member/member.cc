@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -27,10 +28,11 @@ Member::Member(MemberConfig config, const group::Environment& environment, Membe
     : owner_(owner),
       group_config_(std::move(config.group)),
       is_recovery_(config.is_recovery),
+      reports_members_(config.reports_members && !is_recovery_),
       addresses_(node_, std::move(config.listed), is_recovery_ ? nullptr : &environment.transport),
       node_(node_options_of(config),
             {environment.clock, environment.loop, environment.entropy, environment.files, addresses_,
-             environment.records, environment.traces},
+             environment.records, environment.traces, environment.compressor},
             *this),
       changes_(node_, group_config_.timeout, [this](NodeId member) { return groups_->mover().demote(member); }) {}
 
@@ -39,7 +41,8 @@ Status Member::start() {
   auto groups = std::make_unique<MemberGroups>(
       node_, group_config_,
       MemberGroups::Hooks{[this](v1::GroupNumber group) -> Workers& { return owner_.workers_of(group); },
-                          [this](v1::GroupNumber group, NodeId leader) { on_leader(group, leader); }});
+                          [this](v1::GroupNumber group, NodeId leader) { on_leader(group, leader); },
+                          [this] { schedule_member_report(); }});
   groups_ = groups.get();
   std::vector<std::unique_ptr<node::Service>> services;
   services.push_back(std::move(groups));
@@ -71,6 +74,7 @@ Status Member::check_markers() const {
 }
 
 void Member::on_ready() {
+  schedule_member_report();
   if (is_recovery_) {
     await_recovery(0);
   } else if (addresses_.is_own_stored()) {
@@ -197,20 +201,45 @@ group::JoinResponse Member::on_join_request(std::string_view urls) {
   return {group::JoinStatus::awaited};
 }
 
-void Member::transfer_leadership(v1::GroupNumber group, const std::string& name, Done<void> done) {
-  groups_->with_group(group, name.size(), [this, name, done = std::move(done)](v1::Result<GroupService*> open) mutable {
+void Member::transfer_leadership(v1::GroupNumber group, const std::string& name, Done<void> done, Timeout timeout) {
+  auto begin = [this, name, timeout, done = std::move(done)](v1::Result<GroupService*> open) mutable {
     if (!open) {
       done(open.error());
       return;
     }
     for (const consensus::MemberUrls& member : node_.member_sync().members().urls()) {
       if (member_at(member.urls).name == name) {
-        (*open)->transfer_leadership(member.node, std::move(done));
+        (*open)->transfer_leadership(member.node, std::move(done), timeout);
         return;
       }
     }
     done(v1::Error{v1::ErrorCode::refused, "the cluster has no member '" + name + "'"});
-  });
+  };
+  groups_->with_group(group, name.size(), std::move(begin), timeout);
+}
+
+void Member::schedule_member_report() {
+  if (reports_members_ && !stopped_) {
+    members_timer_.arm_no_later_than(node_.context().clock.now() + node_.options().core.heartbeat_interval);
+  }
+}
+
+void Member::report_members(std::uint64_t) {
+  if (stopped_ || !node_.is_ready()) {
+    return;
+  }
+  if (node_.member_sync().members().status().is_changing_members) {
+    schedule_member_report();  // the change may yet be lost
+    return;
+  }
+  const auto facts = [](const v1::MemberStatus& one) {
+    return std::tie(one.name, one.address, one.is_voter, one.metadata);
+  };
+  std::vector<v1::MemberStatus> members = member_statuses();
+  if (!std::ranges::equal(members, reported_members_, {}, facts, facts)) {
+    reported_members_ = members;
+    owner_.on_members(std::move(members));
+  }
 }
 
 // ---- status and log -------------------------------------------------------------------------------------
@@ -234,16 +263,25 @@ v1::GroupStatus Member::status_of(v1::GroupNumber group) const {
 }
 
 v1::NodeStatus Member::status() const {
-  const service::ClusterMembers& members = node_.member_sync().members();
-  const consensus::Membership cluster = members.status().membership;
   const node::ReadinessFacts facts{.has_started = node_.is_ready(),
                                    .is_stopping = stopped_.has_value(),
                                    .lacks_votes = node_.member_sync().lacks_votes(),
                                    .is_address_stored = addresses_.is_own_stored(),
                                    .has_stopped_state_machine = groups_->has_stopped_state_machine(),
                                    .poll_lag = [this] { return node_.serving().unready_reason(); }};
-  v1::NodeStatus status{
-      .name = node_.options().published.name, .is_ready = node::readiness_of(facts).is_ready(), .stopped = stopped_};
+  v1::NodeStatus status{.name = node_.options().published.name,
+                        .is_ready = node::readiness_of(facts).is_ready(),
+                        .members = member_statuses(),
+                        .stopped = stopped_};
+  for (const v1::GroupNumber group : groups_->opened()) {
+    status.groups.push_back(status_of(group));
+  }
+  return status;
+}
+
+std::vector<v1::MemberStatus> Member::member_statuses() const {
+  const service::ClusterMembers& members = node_.member_sync().members();
+  const consensus::Membership cluster = members.status().membership;
   // While the local replica waits for its first snapshot, its voter list is empty. In that case, report this node as a
   // non-voter of the group, and assume that the other nodes are voters.
   const auto votes_in_all_groups = [&](NodeId node) {
@@ -256,17 +294,17 @@ v1::NodeStatus Member::status() const {
              return group.voters.empty() ? node != node_.identity().self : group.is_voter(node);
            });
   };
+  service::PublishedMembers published = members.published();
+  std::vector<v1::MemberStatus> statuses;
   // Just after joining, this member has no membership yet, so list the members whose URLs it learned from its peers.
   for (const consensus::MemberUrls& one : cluster.voters.empty() ? node_.host().member_urls() : members.urls()) {
     v1::Member member = member_at(one.urls);
-    status.members.push_back({std::move(member.name), std::move(member.address), votes_in_all_groups(one.node),
-                              members.is_linked(one.node)});
+    const std::vector<std::string>& metadata = published[one.node].client_urls;
+    statuses.push_back({std::move(member.name), std::move(member.address), votes_in_all_groups(one.node),
+                        members.is_linked(one.node), metadata.empty() ? "" : metadata.front()});
   }
-  std::ranges::sort(status.members, {}, &v1::MemberStatus::name);
-  for (const v1::GroupNumber group : groups_->opened()) {
-    status.groups.push_back(status_of(group));
-  }
-  return status;
+  std::ranges::sort(statuses, {}, &v1::MemberStatus::name);
+  return statuses;
 }
 
 void Member::on_notice(const node::Notice& notice) {
@@ -367,6 +405,7 @@ void Member::end_when_idle(std::uint64_t) {
   }
   address_timer_.cancel();
   recovery_timer_.cancel();
+  members_timer_.cancel();
   changes_.shut_down(is_removed_);
   node_.shut_down();
   owner_.on_ended();

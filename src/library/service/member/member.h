@@ -37,6 +37,8 @@ class MemberOwner {
   [[nodiscard]] virtual Workers& workers_of(v1::GroupNumber group) = 0;
   virtual void on_log(v1::Severity severity, std::string line, node::Notice::Topic topic) = 0;
   virtual void on_leader(v1::GroupNumber /*group*/, std::string /*leader*/) {}
+  /// See v1::Options::on_members. Called only with MemberConfig::reports_members.
+  virtual void on_members(std::vector<v1::MemberStatus> /*members*/) {}
   /// Called once, when the member has shut down. Its code is still running, so destroy it only after this returns.
   virtual void on_ended() = 0;
   [[nodiscard]] virtual history::Reading read_syncs() { return {}; }
@@ -63,7 +65,7 @@ class Member final : private node::NodeEvents {
   [[nodiscard]] MemberGroups& groups() const { return *groups_; }
   [[nodiscard]] MemberChanges& changes() { return changes_; }
   /// Transfers the leadership of `group` to the member `name`. The group must have been opened.
-  void transfer_leadership(v1::GroupNumber group, const std::string& name, Done<void> done);
+  void transfer_leadership(v1::GroupNumber group, const std::string& name, Done<void> done, Timeout timeout = {});
   [[nodiscard]] v1::GroupStatus status_of(v1::GroupNumber group) const;
   [[nodiscard]] v1::NodeStatus status() const;
   /// The member's name; empty if `member` is none.
@@ -93,12 +95,16 @@ class Member final : private node::NodeEvents {
   void finish_recovery(std::uint64_t, Status flushed);
   void remember_stop(const std::string& reason);
   void on_leader(v1::GroupNumber group, NodeId leader);
+  [[nodiscard]] std::vector<v1::MemberStatus> member_statuses() const;
+  void schedule_member_report();
+  void report_members(std::uint64_t);
   void begin_graceful_stop(std::string reason, Duration timeout);
   void end_when_idle(std::uint64_t);
 
   MemberOwner& owner_;
   const GroupConfig group_config_;
   const bool is_recovery_;
+  const bool reports_members_;
   MemberAddresses addresses_;
   node::Node node_;
   MemberGroups* groups_ = nullptr;  ///< owned by the node
@@ -109,6 +115,8 @@ class Member final : private node::NodeEvents {
   env::Timer timer_{node_.context().loop, Callback<>::to<&Member::end_when_idle>(this)};
   env::Timer address_timer_{node_.context().loop, Callback<>::to<&Member::announce_address>(this)};
   env::Timer recovery_timer_{node_.context().loop, Callback<>::to<&Member::await_recovery>(this)};
+  env::Timer members_timer_{node_.context().loop, Callback<>::to<&Member::report_members>(this)};
+  std::vector<v1::MemberStatus> reported_members_;
   bool is_removed_ = false;
   bool has_recovered_ = false;
 };

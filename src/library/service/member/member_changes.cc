@@ -18,10 +18,16 @@ std::string failure_reason(const service::Response& response) {
     case Outcome::member_is_needed: return std::string(response.body.view());
     case Outcome::catching_up: return "this member has not caught up with the cluster";
     case Outcome::too_many_requests: return "too many pending calls";
+    case Outcome::learner_not_ready: return "the learner has not caught up";
+    case Outcome::not_a_learner:
     case Outcome::peer_url_exists:
     case Outcome::member_not_found: return "the membership changed concurrently";
     default: return "no leader has responded";
   }
+}
+
+v1::Error unknown_member(const std::string& name) {
+  return {v1::ErrorCode::refused, "the cluster has no member '" + name + "'"};
 }
 
 v1::Error conflict_with(const v1::Member& member) {
@@ -47,6 +53,14 @@ void MemberChanges::add(v1::Member member, Done<void> done, NodeId id) {
 
 void MemberChanges::add_learner(v1::Member member, Done<void> done, NodeId id) {
   begin({Kind::add_learner, std::move(member), id}, std::move(done));
+}
+
+void MemberChanges::promote(std::string name, Done<void> done) {
+  begin({Kind::promote, {std::move(name), ""}}, std::move(done));
+}
+
+void MemberChanges::demote(std::string name, Done<void> done) {
+  begin({Kind::demote, {std::move(name), ""}}, std::move(done));
 }
 
 void MemberChanges::update(v1::Member member, Done<void> done) {
@@ -75,7 +89,8 @@ void MemberChanges::check_stop(const std::string& name, Done<void> done) {
 }
 
 void MemberChanges::begin(State state, Done<void> done) {
-  if (const Status checked = check_member(state.member, "member"); state.kind != Kind::remove && !checked) {
+  const bool has_address = state.kind == Kind::add || state.kind == Kind::add_learner || state.kind == Kind::update;
+  if (const Status checked = check_member(state.member, "member"); has_address && !checked) {
     done(public_error(checked.error()));
   } else if (node_.is_stopping()) {
     done(v1::Error{v1::ErrorCode::stopped, "the node has stopped"});
@@ -111,6 +126,8 @@ void MemberChanges::on_confirmed(std::uint64_t ticket, const service::Response& 
     try_to_remove(*change);
   } else if (change->kind == Kind::update) {
     try_to_update(*change);
+  } else if (change->kind == Kind::promote || change->kind == Kind::demote) {
+    try_to_change_role(*change);
   } else {
     try_to_add(*change);
   }
@@ -130,7 +147,7 @@ void MemberChanges::try_to_add(Change& change) {
   const v1::Member& wanted = change.member;
   for (const auto& [node, member] : committed_members()) {
     if (member.name == wanted.name && member.address == wanted.address) {
-      changes_.pass(change.ticket, {});
+      ensure_role(change, node);
       return;
     }
     if (member.name == wanted.name || member.address == wanted.address) {
@@ -139,6 +156,36 @@ void MemberChanges::try_to_add(Change& change) {
     }
   }
   send_to_leader(change, {.kind = change.kind, .node = change.joining, .urls = urls_of(wanted)});
+}
+
+void MemberChanges::try_to_change_role(Change& change) {
+  for (const auto& [node, member] : committed_members()) {
+    if (member.name == change.member.name) {
+      ensure_role(change, node);
+      return;
+    }
+  }
+  changes_.pass(change.ticket, unknown_member(change.member.name));
+}
+
+void MemberChanges::ensure_role(Change& change, NodeId member) {
+  const service::ClusterMembers& members = node_.member_sync().members();
+  const consensus::CoreStatus cluster = members.status();
+  const bool is_voter = cluster.membership.is_voter(member);
+  const bool will_vote =
+      is_voter || consensus::member_urls_from_text(member, members.stored_urls().at(member).view()).will_vote;
+  const bool wants_vote = change.kind == Kind::add || change.kind == Kind::promote;
+  const bool has_role = change.kind == Kind::promote ? is_voter : will_vote == wants_vote;
+  if (cluster.is_changing_members) {
+    try_again(change, "another membership change is in progress");
+  } else if (has_role) {
+    changes_.pass(change.ticket, {});
+  } else if (!wants_vote && cluster.membership.voters == std::vector{member}) {
+    changes_.pass(change.ticket, v1::Error{v1::ErrorCode::refused, "'" + change.member.name + "' is the last voter"});
+  } else {
+    change.changes_role = true;
+    send_to_leader(change, {.kind = wants_vote ? Kind::promote : Kind::demote, .node = member});
+  }
 }
 
 void MemberChanges::try_to_update(Change& change) {
@@ -152,7 +199,7 @@ void MemberChanges::try_to_update(Change& change) {
     moving = member.name == wanted.name ? node : moving;
   }
   if (moving.is_none()) {
-    changes_.pass(change.ticket, v1::Error{v1::ErrorCode::refused, "the cluster has no member '" + wanted.name + "'"});
+    changes_.pass(change.ticket, unknown_member(wanted.name));
   } else {
     send_to_leader(change, {.kind = Kind::update, .node = moving, .urls = urls_of(wanted)});
   }
@@ -204,7 +251,10 @@ void MemberChanges::on_response(std::uint64_t ticket, const service::Response& r
   Change& change = changes_.at(ticket);
   change.is_with_leader = false;
   switch (response.outcome) {
-    case Outcome::ok: changes_.pass(change.ticket, {}); return;
+    case Outcome::ok:
+      change.may_have_happened = true;
+      change.changes_role ? attempt(change) : changes_.pass(change.ticket, {});
+      return;
     case Outcome::too_many_members:
       changes_.pass(change.ticket,
                     v1::Error{v1::ErrorCode::refused,
@@ -215,6 +265,8 @@ void MemberChanges::on_response(std::uint64_t ticket, const service::Response& r
     case Outcome::too_many_requests:
     case Outcome::peer_url_exists:
     case Outcome::member_not_found:
+    case Outcome::learner_not_ready:
+    case Outcome::not_a_learner:
     case Outcome::not_enough_started:
     case Outcome::unhealthy_cluster:
     case Outcome::member_is_needed: break;

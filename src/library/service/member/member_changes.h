@@ -1,6 +1,6 @@
 #pragma once
-// Adds, moves and removes members by name. A script may call it right after a start, repeatedly, and on several
-// members.
+// Adds, moves, promotes, demotes and removes members by name. A script may call it right after a start, repeatedly, and
+// on several members.
 //
 // Each attempt does a ReadIndex, checks the committed membership, and if necessary sends a request to the leader. A
 // temporary refusal is retried until the call's deadline.
@@ -34,6 +34,8 @@ class MemberChanges {
   /// Adds a member. If `id` is none, the cluster chooses the new member's id.
   void add(v1::Member member, Done<void> done, NodeId id = {});
   void add_learner(v1::Member member, Done<void> done, NodeId id = {});
+  void promote(std::string name, Done<void> done);
+  void demote(std::string name, Done<void> done);
   /// Gives the member of this name a new address.
   void update(v1::Member member, Done<void> done);
   void remove(std::string name, Done<void> done);
@@ -46,11 +48,12 @@ class MemberChanges {
   using Kind = service::MemberChange::Kind;
   struct State {
     Kind kind = Kind::add;
-    v1::Member member;  ///< the address is empty if the change is a removal
+    v1::Member member;  ///< the address is empty unless the change sets one
     NodeId joining{};
     NodeId leaving{};
     bool is_paused = false;  ///< the change waits to be retried by the next periodic sweep
     bool is_with_leader = false;
+    bool changes_role = false;       ///< of an existing member; the result is checked again after the leader's response
     bool may_have_happened = false;  ///< an earlier attempt got no response, or has done a part of the change
   };
   using Table = service::PendingCalls<State, v1::Result<void>, Done<void>>;
@@ -61,6 +64,9 @@ class MemberChanges {
   void on_confirmed(std::uint64_t ticket, const service::Response& response);
   void try_to_add(Change& change);
   void try_to_update(Change& change);
+  void try_to_change_role(Change& change);
+  /// Gives an existing member the role that `change` asks for.
+  void ensure_role(Change& change, NodeId member);
   void try_to_remove(Change& change);
   void send_to_leader(Change& change, service::MemberChange wanted);
   void on_response(std::uint64_t ticket, const service::Response& response);

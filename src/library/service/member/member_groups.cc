@@ -41,7 +41,6 @@ MemberGroups::MemberGroups(node::Node& node, GroupConfig config, Hooks hooks)
       hooks_(std::move(hooks)),
       held_({.clock = node.context().clock,
              .loop = node.context().loop,
-             .timeout = config_.timeout,
              .sweep_interval = node.options().core.heartbeat_interval},
             HeldCalls::OnSweep::to<&MemberGroups::release>(this)) {}
 
@@ -193,9 +192,15 @@ Status MemberGroups::start_replica(GroupId id) {
   const TimelineFence fence{.is_confirmed = [this, id] { return is_timeline_confirmed(id); },
                             .is_required_of = [this, id](NodeId peer) { return requires_fence(id, peer); },
                             .on_required = [&replica] { replica.is_fence_required = true; }};
-  replica.service = GroupService::make(context, config_,
-                                       {node_.environment().files, node_.environment().entropy,
-                                        hooks_.workers_of(number), versions_, [this, id] { on_changed(id); }, fence});
+  const auto on_snapshot_failure = [this, id](const std::string& reason) {
+    node_.context().notify({node::Severity::warning,
+                            "cannot send a snapshot, so another member cannot catch up",
+                            {{"group", std::to_string(id.value())}, {"why", reason}}});
+  };
+  replica.service =
+      GroupService::make(context, config_,
+                         {node_.environment().files, node_.environment().entropy, hooks_.workers_of(number), versions_,
+                          [this, id] { on_changed(id); }, fence, on_snapshot_failure});
   replica.is_following = true;
   if (Status started = node_.start_following_group(*this, spec, *replica.service); !started) {
     failed_starts_.push_back(std::move(owned));
@@ -449,6 +454,7 @@ void MemberGroups::on_tick(std::uint64_t) {
   advance_copy_backups();
   held_.sweep();
   mover_.on_changed();
+  hooks_.on_members();
 }
 
 void MemberGroups::on_listing_ended(std::uint64_t number, const service::Response& /*response*/) {
@@ -520,7 +526,8 @@ std::uint64_t MemberGroups::backlog(v1::GroupNumber number) const {
     return 0;
   }
   const group::Replica& replica = node_.host().replica(id);
-  return replica.committed().value() - replica.applied().value();
+  const LogIndex finished = std::min(state_machine_status(number).finished, replica.applied());
+  return replica.committed().value() - finished.value();
 }
 
 /// Warns if a state machine is far behind its log. The log then keeps growing, because it must retain all unapplied
@@ -558,6 +565,7 @@ void MemberGroups::on_changed(GroupId id) {
   if (replica.service != nullptr && !replica.is_following) {
     mover_.on_changed();
   }
+  hooks_.on_members();
   if (table().groups().contains(successor_of(id)) || copy_backups_.contains(id)) {
     schedule_tick(Duration());  // a recovery or a backup may wait for this replica
   }
@@ -621,7 +629,7 @@ std::optional<v1::Error> MemberGroups::refusal_of(v1::GroupNumber number) const 
                                               : v1::Error{v1::ErrorCode::stopped, group.whereabouts()};
 }
 
-void MemberGroups::with_group(v1::GroupNumber number, std::size_t bytes, Done<GroupService*> call) {
+void MemberGroups::with_group(v1::GroupNumber number, std::size_t bytes, Done<GroupService*> call, Timeout timeout) {
   if (is_stopped_ || node_.is_stopping()) {
     call(replica_of(number).failure.value_or(stop_reason_));
   } else if (GroupService* const service = serving(number)) {
@@ -631,7 +639,7 @@ void MemberGroups::with_group(v1::GroupNumber number, std::size_t bytes, Done<Gr
   } else if (held_.bytes() > config_.max_waiting_bytes) {
     call(v1::Error{v1::ErrorCode::not_done, "too many pending calls for a group that is starting"});
   } else {
-    held_.add({number}, Instant::max(), std::move(call), bytes);
+    held_.add({number}, node_.context().clock.now() + timeout.value_or(config_.timeout), std::move(call), bytes);
   }
 }
 
@@ -732,8 +740,7 @@ health::ServiceReport MemberGroups::health() const {
   for (const GroupId id : replicas_.unanswered_groups()) {
     findings.push_back(node::unanswered_finding(node_.options().published.name, group_text(id), group_text(id)));
   }
-  return {.start_hint = "the library",
-          .alarms = std::move(findings),
+  return {.alarms = std::move(findings),
           .recovery_advice = "create a new cluster from backups, with Node::restore",
           .is_server_advice = false};
 }

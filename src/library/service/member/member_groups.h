@@ -48,6 +48,7 @@ class MemberGroups final : public node::Service, private LocalReplicas {
   struct Hooks {
     std::function<Workers&(v1::GroupNumber)> workers_of;
     std::function<void(v1::GroupNumber, NodeId leader)> on_leader;  ///< only for opened groups
+    std::function<void()> on_members;                               ///< the members may have changed
   };
 
   MemberGroups(node::Node& node, GroupConfig config, Hooks hooks);
@@ -57,7 +58,7 @@ class MemberGroups final : public node::Service, private LocalReplicas {
   void open_group(v1::GroupNumber number, v1::detail::StateMachineType type, Done<void> done);
   /// Invokes `call` with the service of an opened group as soon as its state machine is open, possibly immediately.
   /// `bytes` is the memory that `call` holds.
-  void with_group(v1::GroupNumber number, std::size_t bytes, Done<GroupService*> call);
+  void with_group(v1::GroupNumber number, std::size_t bytes, Done<GroupService*> call, Timeout timeout = {});
 
   /// These two implement the functions of v1::Node with the same names.
   void backup_set_aside(v1::GroupNumber number, v1::Path file, Done<std::uint64_t> done);
@@ -73,7 +74,7 @@ class MemberGroups final : public node::Service, private LocalReplicas {
   /// The groups for which open_group() was called, in ascending order.
   [[nodiscard]] std::vector<v1::GroupNumber> opened() const;
   [[nodiscard]] StateMachineStatus state_machine_status(v1::GroupNumber number) const;
-  /// The number of committed log entries that wait for space in the job queue, or for a state machine.
+  /// The number of committed log entries that the state machine has not completed.
   [[nodiscard]] std::uint64_t backlog(v1::GroupNumber number) const;
   /// The status of the group's replica; a default value if this member has no replica of the group yet.
   [[nodiscard]] consensus::CoreStatus core_status(v1::GroupNumber number) const;

@@ -1,5 +1,6 @@
-// A member with groups of Store, by default two, for tests. Its arguments are NAME=VALUE (options_of). Each line of its
-// input is a call (call_group, call_node). It answers with one line: `ok` and the value, or the error's code and text.
+// A member with groups of Store or Blob, by default two, for tests. Its arguments are NAME=VALUE (options_of). Each
+// line of its input is a call (call_group, call_node). It answers with one line: `ok` and the value, or the error's
+// code and text.
 
 #include <algorithm>
 #include <deque>
@@ -10,6 +11,7 @@
 
 #include <quorate/node.h>
 
+#include "blob.h"
 #include "store.h"
 
 namespace {
@@ -103,6 +105,20 @@ std::string call_group(const quorate::Group<M>& group, const std::string& verb, 
     const quorate::Once once{next<std::uint64_t>(words), next<std::uint64_t>(words)};
     return line_of(group.submit(rest(words), once).get());
   }
+  if (verb == "large") {
+    const quorate::Once once{next<std::uint64_t>(words), next<std::uint64_t>(words)};
+    return line_of(group.submit(std::string(next<std::size_t>(words), 'x'), once).get());
+  }
+  if (verb == "burst") {
+    const auto count = next<int>(words);
+    const std::string command = rest(words);
+    for (int i = 0; i < count; ++i) group.submit(command);
+    return "ok";
+  }
+  if (verb == "within") {
+    const auto timed = group.with_timeout(std::chrono::milliseconds(next<int>(words)));
+    return call_group(timed, next(words), words);
+  }
   if (verb == "read") return line_of(group.read(&M::describe).get());
   if (verb == "read_local") return line_of(group.read_local(&M::describe).get());
   if (verb == "read_stale") return line_of(group.read_stale(&M::describe).get());
@@ -181,7 +197,10 @@ void serve(quorate::Node node, bool is_broken, quorate::GroupNumber count) {
 quorate::Options options_of(Arguments& arguments) {
   quorate::Options options;
   options.name = arguments["name"];
-  options.directory = options.name;
+  options.directory = arguments.emplace("directory", options.name).first->second;
+  options.listen = arguments["listen"];
+  options.max_cluster_version = arguments["max_cluster_version"];
+  options.max_command_bytes = std::stoull(arguments.emplace("max_command_bytes", "1048576").first->second);
   std::istringstream members(arguments["members"]);
   for (quorate::Member member; members >> member.name >> member.address;) options.members.push_back(member);
   options.join = arguments["join"] == "True";
@@ -215,7 +234,8 @@ int main(int count, char** words) {
     std::cout << line_of(quorate::Node::recover(options)) << std::endl;
     return 0;
   }
-  const auto run = arguments["version"] == "2" ? serve<Store<2>> : serve<Store<1>>;
+  auto run = arguments["version"] == "2" ? serve<Store<2>> : serve<Store<1>>;
+  if (arguments["on_disk"] == "True") run = serve<Blob>;
   run(quorate::Node::open(options).value(), arguments["broken"] == "True",
       std::stoi(arguments.emplace("groups", "2").first->second));
 }
