@@ -97,7 +97,8 @@ struct FrozenFile {
 /// although later commands are applied and committed. Several views may exist at once.
 struct FrozenView {
   std::vector<FrozenFile> files{};  ///< A state machine that is constructed on these files has the frozen state.
-  /// Called once, like the state machine's functions and before its destructor. May be empty.
+  /// Called once, like the state machine's functions and before its destructor. If it throws, the group stops on
+  /// this member. May be empty.
   std::function<void()> release{};
 };
 

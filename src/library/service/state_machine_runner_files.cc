@@ -207,8 +207,13 @@ Result<std::shared_ptr<FileView>> StateMachineRunner::make_view() {
   if (!type_.has_frozen_views) {
     return copied_view_of(*state_machine_, files_.copy_directory(++copies_), files_.config());
   }
-  Result<std::shared_ptr<FileView>> view =
-      frozen_view_of(*state_machine_, files_.state_machine_directory(reached_.generation), files_.config());
+  const auto stop_later = [this](const Error& reason) {  // stop() would close the view that is being closed
+    if (!is_stopped_) {
+      workers_.post(worker_, [this, reason] { stop(reason); });
+    }
+  };
+  Result<std::shared_ptr<FileView>> view = frozen_view_of(
+      *state_machine_, files_.state_machine_directory(reached_.generation), files_.config(), stop_later);
   if (view) {
     std::erase_if(frozen_views_, [](const std::shared_ptr<FileView>& earlier) { return earlier->is_closed(); });
     frozen_views_.push_back(*view);

@@ -142,8 +142,9 @@ class Replay {
     return result ? std::move(*result) : throw std::runtime_error(result.error().text);
   }
 
-  static std::shared_ptr<FileView> freeze(const Replica& replica) {
-    return value_of(frozen_view_of(*replica.state_machine, replica.directory, {}));
+  std::shared_ptr<FileView> freeze(const Replica& replica) {
+    const auto fail = [this](const Error& error) { history_.fail(kNoFailure, history_.size(), error.text); };
+    return value_of(frozen_view_of(*replica.state_machine, replica.directory, {}, fail));
   }
 
   /// Writes the files of the view into `directory`, and closes it.
