@@ -113,7 +113,8 @@ class UsersGroup : public TestMembers {
     EXPECT_EQ(traces.counts["group.snapshot_installed"], 1);
     EXPECT_FALSE(std::filesystem::exists(root / std::to_string(late) / "group-1/machine-1"));
     EXPECT_FALSE(std::filesystem::exists(root / std::to_string(first) / "group-1/copy-1"));
-    EXPECT_EQ(process(first).files.list("group-1")->size(), type.is_on_disk ? 2U : 1U) << "a state file and its journal";
+    EXPECT_EQ(process(first).files.list("group-1")->size(), type.is_on_disk ? 2U : 1U)
+        << "a state file and its journal";
     start_all(type);
     EXPECT_EQ(submit(late, "c").value(), text + "c");
   }

@@ -82,7 +82,7 @@ void set_times(const v1::Options& options, node::NodeOptions& node) {
   node.core.election_timeout = node.service.election_timeout = node.host.mesh.silence_limit = election;
   node.core.heartbeat_interval = node.host.mesh.heartbeat_interval = heartbeat;
   node.core.commit_notice_delay = std::chrono::milliseconds(2);
-  node.core.notifies_readers = true;
+  node.core.notifies_readers = node.core.defers_appends = true;
   node.service.request_timeout = options.timeout;
   node.service.steady_link_after = election;
   node.comparison.interval = options.compare_interval;

@@ -212,8 +212,8 @@ Result<std::shared_ptr<FileView>> StateMachineRunner::make_view() {
       workers_.post(worker_, [this, reason] { stop(reason); });
     }
   };
-  Result<std::shared_ptr<FileView>> view = frozen_view_of(
-      *state_machine_, files_.state_machine_directory(reached_.generation), files_.config(), stop_later);
+  Result<std::shared_ptr<FileView>> view =
+      frozen_view_of(*state_machine_, files_.state_machine_directory(reached_.generation), files_.config(), stop_later);
   if (view) {
     std::erase_if(frozen_views_, [](const std::shared_ptr<FileView>& earlier) { return earlier->is_closed(); });
     frozen_views_.push_back(*view);

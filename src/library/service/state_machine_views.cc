@@ -32,14 +32,16 @@ Result<std::shared_ptr<FileView>> close_unless(const Status& filled, std::shared
 }  // namespace
 
 Result<std::shared_ptr<FileView>> frozen_view_of(v1::detail::AnyStateMachine& state_machine,
-                                                 const std::filesystem::path& directory, const FileConfig& config, std::function<void(const Error&)> on_failed_release) {
+                                                 const std::filesystem::path& directory, const FileConfig& config,
+                                                 std::function<void(const Error&)> on_failed_release) {
   v1::FrozenView frozen;
   QUORATE_TRY(call_state_machine("freeze", [&] { frozen = state_machine.freeze_files(); }));
-  auto view = std::make_shared<FileView>(directory, config, [release = std::move(frozen.release), on_failure = std::move(on_failed_release)] {
-    if (const Status called = release ? call_state_machine("the release of a view", release) : Status(); !called) {
-      on_failure(called.error());
-    }
-  });
+  auto view = std::make_shared<FileView>(
+      directory, config, [release = std::move(frozen.release), on_failure = std::move(on_failed_release)] {
+        if (const Status called = release ? call_state_machine("the release of a view", release) : Status(); !called) {
+          on_failure(called.error());
+        }
+      });
   std::vector<FileView::Entry> entries;
   entries.reserve(frozen.files.size());
   for (v1::FrozenFile& file : frozen.files) {

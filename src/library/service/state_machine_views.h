@@ -17,7 +17,8 @@ namespace quorate::library {
 /// `on_failed_release` is called if the user's function throws then.
 [[nodiscard]] Result<std::shared_ptr<FileView>> frozen_view_of(v1::detail::AnyStateMachine& state_machine,
                                                                const std::filesystem::path& directory,
-                                                               const FileConfig& config, std::function<void(const Error&)> on_failed_release);
+                                                               const FileConfig& config,
+                                                               std::function<void(const Error&)> on_failed_release);
 
 /// Creates the directory `copy`. Closing the view removes it.
 [[nodiscard]] Result<std::shared_ptr<FileView>> copied_view_of(v1::detail::AnyStateMachine& state_machine,
