@@ -36,6 +36,13 @@ TEST(Crc32c, HardwareAndPortableAgreeAndPartsContinue) {
   }
 }
 
+TEST(Crc32c, PartsOfAnyMagnitudeCombine) {
+  for (std::uint32_t size = 1; size < 1U << 20; size = 2 * size + 1) {
+    const std::string part(size, 'p');
+    EXPECT_EQ(crc32c_combine(crc32c("first"), crc32c(part), size), crc32c("first" + part)) << size;
+  }
+}
+
 TEST(Varint, RoundTripsAndStatesItsSize) {
   for (int shift = 0; shift < 64; ++shift) {
     for (const std::uint64_t value : {(1ULL << shift) - 1, 1ULL << shift, ~0ULL >> shift}) {

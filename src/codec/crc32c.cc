@@ -1,6 +1,7 @@
 #include "codec/crc32c.h"
 
 #include <array>
+#include <bit>
 
 #include "codec/endian.h"
 
@@ -53,6 +54,38 @@ constexpr std::array<std::uint32_t, 32> make_shifts() {
 
 constexpr std::array<std::uint32_t, 32> kShifts = make_shifts();
 
+/// Multiplies a checksum by a fixed polynomial, with one table per byte of the checksum.
+class Multiplier {
+ public:
+  constexpr Multiplier() = default;
+  constexpr explicit Multiplier(std::uint32_t factor) {
+    for (std::uint32_t place = 0; place < 4; ++place) {
+      auto& table = tables_[place];
+      for (std::uint32_t byte = 1; byte < 256; ++byte) {
+        const std::uint32_t higher = byte & (byte - 1);  // without the lowest bit; the product is linear
+        table[byte] = higher == 0 ? multiply(factor, byte << (8 * place)) : table[higher] ^ table[byte ^ higher];
+      }
+    }
+  }
+
+  [[nodiscard]] std::uint32_t operator()(std::uint64_t crc) const {
+    return tables_[0][crc & 0xFFU] ^ tables_[1][(crc >> 8) & 0xFFU] ^ tables_[2][(crc >> 16) & 0xFFU] ^
+           tables_[3][(crc >> 24) & 0xFFU];
+  }
+
+ private:
+  std::array<std::array<std::uint32_t, 256>, 4> tables_{};
+};
+
+/// The first entries of kShifts, as tables. They cover parts below 64 KiB.
+constexpr std::array<Multiplier, 16> kFastShifts = [] {
+  std::array<Multiplier, 16> shifts;
+  for (std::size_t n = 0; n < shifts.size(); ++n) {
+    shifts[n] = Multiplier(kShifts[n]);
+  }
+  return shifts;
+}();
+
 #if defined(__x86_64__)
 #define QUORATE_CRC_TARGET __attribute__((target("sse4.2")))
 
@@ -87,25 +120,8 @@ std::uint32_t add_byte(std::uint32_t crc, unsigned char byte) {
 // checksums of three parts in parallel.
 constexpr std::size_t kPartLog2 = 7;
 constexpr std::size_t kPartBytes = std::size_t{1} << kPartLog2;
-using ShiftTables = std::array<std::array<std::uint32_t, 256>, 4>;
 
-/// Builds the lookup tables that advance a checksum over kPartBytes zero bytes: one table per byte of the checksum.
-constexpr ShiftTables make_part_shift() {
-  ShiftTables tables{};
-  for (std::uint32_t place = 0; place < 4; ++place) {
-    for (std::uint32_t byte = 0; byte < 256; ++byte) {
-      tables[place][byte] = multiply(kShifts[kPartLog2], byte << (8 * place));
-    }
-  }
-  return tables;
-}
-
-constexpr ShiftTables kPartShift = make_part_shift();
-
-std::uint64_t shift_by_part(std::uint64_t crc) {
-  return kPartShift[0][crc & 0xFFU] ^ kPartShift[1][(crc >> 8) & 0xFFU] ^ kPartShift[2][(crc >> 16) & 0xFFU] ^
-         kPartShift[3][(crc >> 24) & 0xFFU];
-}
+std::uint64_t shift_by_part(std::uint64_t crc) { return kFastShifts[kPartLog2](crc); }
 
 // The caller checks has_crc_instructions().
 QUORATE_CRC_TARGET std::uint32_t crc32c_with_instructions(ByteView bytes, std::uint32_t seed) {
@@ -136,8 +152,9 @@ QUORATE_CRC_TARGET std::uint32_t crc32c_with_instructions(ByteView bytes, std::u
 }  // namespace
 
 std::uint32_t crc32c_combine(std::uint32_t first, std::uint32_t second, std::uint32_t second_bytes) {
-  for (std::size_t n = 0; second_bytes != 0; ++n, second_bytes >>= 1) {
-    first = (second_bytes & 1U) != 0 ? multiply(kShifts[n], first) : first;
+  for (; second_bytes != 0; second_bytes &= second_bytes - 1) {
+    const auto n = static_cast<std::size_t>(std::countr_zero(second_bytes));
+    first = n < kFastShifts.size() ? kFastShifts[n](first) : multiply(kShifts[n], first);
   }
   return first ^ second;
 }

@@ -151,14 +151,14 @@ TEST(Store, hashes_many_keys_and_versions_in_slices_without_reading_them) {
   world.begin_hash_kv();
   int steps = 0;
   for (; world.step(SIZE_MAX); ++steps) {
-    ASSERT_LE(steps, 15) << "the service pauses after each step";
+    ASSERT_LE(steps, 7) << "the service pauses after each step";
   }
   EXPECT_EQ(hash_of(world, 0), hash_of_puts(keys));
 }
 
 TEST(Store, hashes_again_if_a_compaction_comes_between_two_slices) {
   World world;
-  for (int i = 0; i < 10'000; ++i) {
+  for (int i = 0; i < 40'000; ++i) {
     world.put("a", "v");
   }
   const auto before = hash_of(world, 0);

@@ -10,7 +10,11 @@ namespace quorate::etcd::store {
 namespace {
 
 constexpr std::size_t kSearchedPerSlice = 32'768;  ///< keys, and also versions
-constexpr std::size_t kCombinedPerSlice = 8192;    ///< checksums; each takes about 0.4 us
+constexpr std::size_t kSortedPerSlice = 32'768;
+constexpr std::size_t kCombinedPerSlice = 32'768;
+
+/// Orders the heap of sorted runs.
+constexpr auto kOldestOfRun = [](const auto& run) -> const auto& { return run.back(); };
 
 }  // namespace
 
@@ -61,7 +65,10 @@ void HashJob::run_slice() {
   if (!job_.has_found_all) {
     search();
   }
-  if (job_.has_found_all) {
+  if (job_.has_found_all && job_.unsorted_runs > 0) {
+    sort_run();
+  }
+  if (job_.has_found_all && job_.unsorted_runs == 0) {
     combine_checksums();
   }
 }
@@ -69,7 +76,7 @@ void HashJob::run_slice() {
 /// A version may be found twice: if the running compaction removes it after it was found in the index, or if a slice
 /// ends between two versions of one transaction.
 void HashJob::search() {
-  const std::size_t limit = job_.found.size() + kSearchedPerSlice;
+  const std::size_t limit = job_.found + kSearchedPerSlice;
   KeyIndex::Cursor at = mvcc_.index().lower_bound(job_.next_key);
   for (std::size_t keys = 0; at.valid(); at.next(), ++keys) {
     const KeyEntry& entry = at.entry();
@@ -89,7 +96,7 @@ void HashJob::search() {
   job_.has_found_all = true;
 }
 
-/// Adds the key's versions from revision `first_main` on, until the heap has `limit` versions. Returns the revision of
+/// Adds the key's versions from revision `first_main` on, until the job has `limit` versions. Returns the revision of
 /// the first version that is left, if any.
 std::optional<std::int64_t> HashJob::add_versions(const KeyEntry& entry, std::int64_t first_main, std::size_t limit) {
   VersionInfo info;
@@ -99,7 +106,7 @@ std::optional<std::int64_t> HashJob::add_versions(const KeyEntry& entry, std::in
   for (auto at = std::ranges::lower_bound(all, first_main, {}, main_at); at != all.end() && main_at(*at) <= job_.upto;
        ++at) {
     const Version version = entry.version_at(*at);
-    if (job_.found.size() >= limit && version.main > first_main) {
+    if (job_.found >= limit && version.main > first_main) {
       return version.main;
     }
     add_found(version, version.tombstone ? job_.is_before_compaction() && version.main == job_.upto
@@ -110,24 +117,45 @@ std::optional<std::int64_t> HashJob::add_versions(const KeyEntry& entry, std::in
 
 void HashJob::add_found(const Version& version, bool is_kept) {
   job_.keeps_any = job_.keeps_any || is_kept;
-  job_.found.push_back({version, is_kept});
-  std::ranges::push_heap(job_.found, std::greater());
+  if (job_.found++ % kSortedPerSlice == 0) {
+    job_.runs.emplace_back();
+    ++job_.unsorted_runs;
+  }
+  job_.runs.back().push_back({version, is_kept});
+}
+
+void HashJob::sort_run() {
+  std::ranges::sort(job_.runs[--job_.unsorted_runs], std::greater());
+  if (job_.unsorted_runs == 0) {
+    std::ranges::make_heap(job_.runs, std::greater(), kOldestOfRun);
+  }
+}
+
+HashJob::Found HashJob::take_oldest() {
+  std::ranges::pop_heap(job_.runs, std::greater(), kOldestOfRun);
+  Run& run = job_.runs.back();
+  const Found oldest = run.back();
+  run.pop_back();
+  if (run.empty()) {
+    job_.runs.pop_back();
+  } else {
+    std::ranges::push_heap(job_.runs, std::greater(), kOldestOfRun);
+  }
+  return oldest;
 }
 
 /// Hashes each record as etcd does: its revision's key, then the encoded KeyValue.
 void HashJob::combine_checksums() {
-  for (std::size_t taken = 0; taken < kCombinedPerSlice && !job_.found.empty(); ++taken) {
-    std::ranges::pop_heap(job_.found, std::greater());
-    const auto [version, is_kept] = job_.found.back();
-    job_.found.pop_back();
+  for (std::size_t taken = 0; taken < kCombinedPerSlice && !job_.runs.empty(); ++taken) {
+    const auto [version, is_kept] = take_oldest();
     const bool is_left_out = version.main <= job_.compacted && (version.tombstone || (job_.keeps_any && !is_kept));
     if (!is_left_out && version.revision() != std::exchange(job_.last_hashed, version.revision())) {
       job_.hash = codec::crc32c(EtcdRevisionKey(version.revision(), version.tombstone).view(), job_.hash);
       job_.hash = codec::crc32c_combine(job_.hash, version.checksum, version.size_bytes - kRevisionKeyBytes - 1);
     }
   }
-  if (job_.found.empty()) {
-    job_ = Progress{.upto = job_.upto, .compacted = job_.compacted, .hash = job_.hash};  // frees the heap
+  if (job_.runs.empty()) {
+    job_ = Progress{.upto = job_.upto, .compacted = job_.compacted, .hash = job_.hash};
   }
 }
 

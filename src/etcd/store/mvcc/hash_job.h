@@ -12,8 +12,8 @@
 // does this store.
 // Owned by the store, on the loop.
 
+#include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <string>
 #include <utility>
@@ -43,9 +43,10 @@ class HashJob {
 
     [[nodiscard]] bool operator>(const Found& other) const { return version.revision() > other.version.revision(); }
   };
+  using Run = std::vector<Found>;  ///< once it is sorted, the oldest version is at the back
 
-  /// The state of the running HashKV, or the cached result of the last one. A job first searches the index for the
-  /// versions, and then combines their checksums.
+  /// The state of the running HashKV, or the cached result of the last one. A job searches the index for the versions,
+  /// sorts them, and combines their checksums.
   struct Progress {
     std::int64_t upto = -1;
     std::int64_t compacted = -2;        ///< the hash omits the versions that a compaction at this revision removes
@@ -54,9 +55,11 @@ class HashJob {
     std::uint32_t hash = 0;
     std::string next_key;        ///< the key at which the search resumes
     std::int64_t next_main = 0;  ///< the search has the versions of `next_key` before this revision
-    /// The versions that the search has found, oldest on top. This is a heap, because sorting millions of versions at
-    /// once would block the loop for as long as an election timeout. A deque grows without a copy.
-    std::deque<Found> found;
+    /// The versions that the search has found. Sorting millions at once would block the loop for as long as an
+    /// election timeout, so each slice sorts one run. Then the runs form a heap, from which they are merged.
+    std::vector<Run> runs;
+    std::size_t found = 0;
+    std::size_t unsorted_runs = 0;  ///< the first ones
     bool keeps_any = false;
     bool has_found_all = false;
     Revision last_hashed;
@@ -70,7 +73,9 @@ class HashJob {
   [[nodiscard]] std::optional<std::int64_t> add_versions(const KeyEntry& entry, std::int64_t first_main,
                                                          std::size_t limit);
   void add_found(const Version& version, bool is_kept);
+  void sort_run();
   void combine_checksums();
+  [[nodiscard]] Found take_oldest();
 
   const Mvcc& mvcc_;
   const LastCompaction& last_compaction_;
