@@ -22,6 +22,14 @@ struct Budget {
 };
 
 void write_children(const Tree& tree, NodeIndex node, Budget& budget, JuteWriter& out, std::vector<Gap>& gaps) {
+  constexpr std::size_t kStatBytes = 68;
+  const std::optional<ByteView> cached = tree.child_list_cache().find(tree.nodes(), node, budget.names);
+  if (cached && cached->size() <= budget.bytes) {
+    budget.bytes -= cached->size();
+    out.reserve(cached->size() + kStatBytes);  // otherwise the Stat would double the block
+    out.encoded(*cached);
+    return;
+  }
   const NodeExtra extra = tree.nodes().extra(node);
   if (extra.child_count <= budget.names) {
     out.count(extra.child_count);

@@ -290,6 +290,7 @@ void Tree::note(Change::Kind kind, NodeIndex node, ByteView path) {
 NodeIndex Tree::link(NodeIndex parent, ByteView path, const NodeImage& image, std::optional<ByteView> data,
                      const std::optional<Quotas::Quota>& quota) {
   before_change(parent);
+  child_list_cache_.invalidate(parent);
   const NodeIndex index = nodes_.add(parent, name_of(path), history_of(image), data);
   nodes_.at(index).acl = image.acl;
   if (image.aversion != 0) {
@@ -313,6 +314,7 @@ void Tree::unlink(NodeIndex node, ByteView path) {
   if (frozen_readers_ != nullptr && !frozen_readers_->empty()) {
     frozen_readers_->before_removal(nodes_, node);
   }
+  child_list_cache_.invalidate(nodes_.at(node).parent);
   account(path, {-1, -size_of(nodes_.data(node))});
   if (const ByteView target = Quotas::target_of_limits(path); !target.empty()) {
     quotas_.remove(target);

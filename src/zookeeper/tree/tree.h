@@ -19,6 +19,7 @@
 #include "base/cost_meter.h"
 #include "base/hash.h"
 #include "zookeeper/tree/acl.h"
+#include "zookeeper/tree/child_list_cache.h"
 #include "zookeeper/tree/node_table.h"
 #include "zookeeper/tree/quotas.h"
 #include "zookeeper/tree/stat.h"
@@ -109,6 +110,7 @@ class Tree {
   void set_budget(Cost budget) { meter_ = CostMeter(budget); }
   /// Readers that need an earlier state of some nodes: see frozen_nodes.h.
   [[nodiscard]] const std::shared_ptr<FrozenReaders>& frozen_readers() const;
+  [[nodiscard]] ChildListCache& child_list_cache() const { return child_list_cache_; }
 
   // ---- changes. The caller must validate them. An AclId argument transfers one reference: see AclTable::use().
   NodeIndex create(NodeIndex parent, ByteView path, std::optional<ByteView> data, AclId acl, std::int64_t owner,
@@ -193,7 +195,8 @@ class Tree {
   std::vector<Change> changes_;
   std::optional<std::vector<Undo>> undo_;
   mutable std::shared_ptr<FrozenReaders> frozen_readers_;  ///< created on first use
-  bool is_restoring_ = false;                              ///< suspends quota accounting until finish_restore()
+  mutable ChildListCache child_list_cache_;
+  bool is_restoring_ = false;  ///< suspends quota accounting until finish_restore()
 };
 
 }  // namespace quorate::zookeeper::tree
