@@ -174,9 +174,9 @@ std::string dump(const ServerReport& server) {
 }
 
 std::string wchs(const ServerReport& server) {
-  const Listing& watches = server.listing;
-  return std::to_string(watches.by_session.size()) + " connections watching " + std::to_string(watches.paths) +
-         " paths\nTotal watches:" + std::to_string(watches.entries) + "\n";
+  const DataWatchCounts& counts = server.tree.data_watches;
+  return std::to_string(counts.connections) + " connections watching " + std::to_string(counts.paths) +
+         " paths\nTotal watches:" + std::to_string(counts.watches) + "\n";
 }
 
 std::string wchc(const ServerReport& server) { return list_by_session(server.listing, "") + "\n"; }

@@ -93,8 +93,13 @@ TEST_F(FourLetterWordsTest, DumpListsExpiriesAndEphemeralNodes) {
       "SessionTracker dump:\nGlobal Sessions(2):\n0x10001b932520000\t10000ms\n0x10001b932520001\t4000ms\n" + owners);
 }
 
+TEST_F(FourLetterWordsTest, WatchesAreCountedWithoutAListing) {
+  server.tree.data_watches = {.connections = 2, .paths = 4, .watches = 5};
+  EXPECT_FALSE(Listing::for_word("wchs").has_value());
+  EXPECT_EQ(word_response("wchs", server), "2 connections watching 4 paths\nTotal watches:5\n");
+}
+
 TEST_F(FourLetterWordsTest, WatchesAreListedByConnectionAndByPath) {
-  EXPECT_EQ(listed("wchs"), "2 connections watching 2 paths\nTotal watches:3\n");
   EXPECT_EQ(listed("wchc"), "0x10001b932520000\n\t/a\n\t/nn\n0x10001b932520001\n\t/a\n\n");
   EXPECT_EQ(listed("wchp"), "/a\n\t0x10001b932520000\n\t0x10001b932520001\n/nn\n\t0x10001b932520000\n\n");
 }

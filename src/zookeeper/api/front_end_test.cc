@@ -275,7 +275,7 @@ TEST_F(FrontEndTest, ListsOfFourLetterWordsAreCollectedInSlicesAndOneAtATime) {
   service.watch_slices = 3;
   FakeClient second(*front_end, clock);
   client->send("wchc");
-  second.send("wchs");
+  second.send("wchp");
   for (int slice = 2; slice <= 3; ++slice) {
     EXPECT_EQ(client->received + second.received, "");
     EXPECT_GT(std::exchange(client->flushes, 0), 0);
@@ -287,7 +287,7 @@ TEST_F(FrontEndTest, ListsOfFourLetterWordsAreCollectedInSlicesAndOneAtATime) {
   while (std::exchange(second.flushes, 0) > 0) {
     second.flush();
   }
-  EXPECT_TRUE(second.received.ends_with("Total watches:3\n"));
+  EXPECT_EQ(second.received, "/a\n\t0x1\n/a\n\t0x1\n/a\n\t0x1\n\n");
 }
 
 TEST_F(FrontEndTest, AFullServiceStopsReadingFromTheClient) {

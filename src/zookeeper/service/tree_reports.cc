@@ -57,7 +57,7 @@ ZnodeListSlice list_watches(const WatchTable& watches, const ConnectionTable& ta
     watches.for_each_in(bucket, [&](WatchTable::Watcher watcher, const std::string& path, WatchKinds kinds) {
       // Null if the connection has closed; see WatchRemoval.
       const ClientConnection* const connection = table.find(watcher);
-      if (connection != nullptr && kinds != std::to_underlying(WatchKind::children)) {
+      if (connection != nullptr && watches_data(kinds)) {
         entries.push_back({connection->session(), path});
       }
     });

@@ -12,7 +12,7 @@ constexpr WatchKinds kRecursive = std::to_underlying(WatchKind::recursive);
 
 /// The memory of a path: its hash node and bucket, and the blocks of its text and of its list.
 std::size_t size_of_path(ByteView path) {
-  constexpr std::size_t kBesideText = 104;
+  constexpr std::size_t kBesideText = 112;
   constexpr std::size_t kBlockBytes = 16;  // a shorter text needs no block
   return kBesideText + (path.size() < kBlockBytes ? 0 : path.size() + kBlockBytes);
 }
@@ -29,7 +29,7 @@ void WatchTable::add(Watcher watcher, ByteView path, WatchKind kind) {
   if (found == paths_.end()) {
     found = paths_.emplace(std::string(path), Watches()).first;
   }
-  Watches& watches = found->second;
+  std::vector<Watch>& watches = found->second.list;
   auto it = std::ranges::lower_bound(watches, watcher, {}, &Watch::watcher);
   if (it == watches.end() || it->watcher != watcher) {
     uncharge(*found);
@@ -38,9 +38,26 @@ void WatchTable::add(Watcher watcher, ByteView path, WatchKind kind) {
     charge(*found);
     ++size_;
   }
-  const WatchKinds before = it->kinds;
-  it->kinds = static_cast<WatchKinds>(before | std::to_underlying(kind));
-  recursive_ += kind == WatchKind::recursive && (before & kRecursive) == 0 ? 1 : 0;
+  set_kinds(found->second, *it, static_cast<WatchKinds>(it->kinds | std::to_underlying(kind)));
+}
+
+void WatchTable::set_kinds(Watches& watches, Watch& watch, WatchKinds kinds) {
+  const WatchKinds before = std::exchange(watch.kinds, kinds);
+  recursive_ += (kinds & kRecursive) != 0 ? 1 : 0;
+  recursive_ -= (before & kRecursive) != 0 ? 1 : 0;
+  if (watches_data(kinds) == watches_data(before)) {
+    return;
+  }
+  Own& own = by_watcher_.at(watch.watcher);
+  if (watches_data(kinds)) {
+    ++data_watches_.watches;
+    data_watches_.paths += watches.data_watches++ == 0 ? 1 : 0;
+    data_watches_.connections += own.data_watches++ == 0 ? 1 : 0;
+  } else {
+    --data_watches_.watches;
+    data_watches_.paths -= --watches.data_watches == 0 ? 1 : 0;
+    data_watches_.connections -= --own.data_watches == 0 ? 1 : 0;
+  }
 }
 
 WatchKinds WatchTable::find(Watcher watcher, ByteView path) const {
@@ -48,8 +65,8 @@ WatchKinds WatchTable::find(Watcher watcher, ByteView path) const {
   if (found == paths_.end()) {
     return 0;
   }
-  const auto it = std::ranges::lower_bound(found->second, watcher, {}, &Watch::watcher);
-  return it == found->second.end() || it->watcher != watcher ? WatchKinds{0} : it->kinds;
+  const auto it = std::ranges::lower_bound(found->second.list, watcher, {}, &Watch::watcher);
+  return it == found->second.list.end() || it->watcher != watcher ? WatchKinds{0} : it->kinds;
 }
 
 std::vector<std::pair<ByteView, std::size_t>> WatchTable::sample(Watcher watcher, std::size_t max) const {
@@ -71,19 +88,19 @@ std::size_t WatchTable::bytes_of(Watcher watcher) const {
     return 0;
   }
   constexpr std::size_t kWatchBytes = 52;  // a node of Own::paths, and a Watch in a list that has spare capacity
-  const auto& [paths, path_bytes] = own->second;
-  return paths.size() * kWatchBytes + paths.bucket_count() * sizeof(void*) + path_bytes;
+  const auto& paths = own->second.paths;
+  return paths.size() * kWatchBytes + paths.bucket_count() * sizeof(void*) + own->second.path_bytes;
 }
 
 void WatchTable::uncharge(const Paths::value_type& path) {
-  if (!path.second.empty()) {
-    by_watcher_.at(path.second.front().watcher).path_bytes -= size_of_path(path.first);
+  if (!path.second.list.empty()) {
+    by_watcher_.at(path.second.list.front().watcher).path_bytes -= size_of_path(path.first);
   }
 }
 
 void WatchTable::charge(const Paths::value_type& path) {
-  if (!path.second.empty()) {
-    by_watcher_.at(path.second.front().watcher).path_bytes += size_of_path(path.first);
+  if (!path.second.list.empty()) {
+    by_watcher_.at(path.second.list.front().watcher).path_bytes += size_of_path(path.first);
   }
 }
 
@@ -93,16 +110,15 @@ WatchKinds WatchTable::remove(Watcher watcher, ByteView path, WatchKinds kinds) 
   if (removed == 0) {
     return 0;
   }
-  const auto it = std::ranges::lower_bound(found->second, watcher, {}, &Watch::watcher);
-  it->kinds = static_cast<WatchKinds>(it->kinds & ~removed);
-  recursive_ -= (removed & kRecursive) != 0 ? 1 : 0;
+  const auto it = std::ranges::lower_bound(found->second.list, watcher, {}, &Watch::watcher);
+  set_kinds(found->second, *it, static_cast<WatchKinds>(it->kinds & ~removed));
   if (it->kinds == 0) {
     uncharge(*found);
-    found->second.erase(it);
+    found->second.list.erase(it);
     forget(watcher, found->first);
     charge(*found);
   }
-  if (found->second.empty()) {
+  if (found->second.list.empty()) {
     paths_.erase(found);
   }
   return removed;
@@ -134,18 +150,18 @@ void WatchTable::take(ByteView path, WatchKinds kinds, std::vector<Watcher>& wat
     return;
   }
   uncharge(*found);
-  for (Watch& watch : found->second) {
+  for (Watch& watch : found->second.list) {
     if ((watch.kinds & kinds) != 0) {
       watchers.push_back(watch.watcher);
-      watch.kinds = static_cast<WatchKinds>(watch.kinds & ~(kinds & kStandard));
+      set_kinds(found->second, watch, static_cast<WatchKinds>(watch.kinds & ~(kinds & kStandard)));
       if (watch.kinds == 0) {
         forget(watch.watcher, found->first);
       }
     }
   }
-  std::erase_if(found->second, [](const Watch& watch) { return watch.kinds == 0; });
+  std::erase_if(found->second.list, [](const Watch& watch) { return watch.kinds == 0; });
   charge(*found);
-  if (found->second.empty()) {
+  if (found->second.list.empty()) {
     paths_.erase(found);
   }
 }

@@ -18,6 +18,7 @@
 
 #include "base/bytes.h"
 #include "base/keyed_hash.h"
+#include "zookeeper/service/znode_report.h"
 #include "zookeeper/tree/acl.h"
 #include "zookeeper/tree/tree.h"
 
@@ -33,6 +34,10 @@ enum class WatchKind : std::uint8_t {
 using WatchKinds = std::uint8_t;
 [[nodiscard]] constexpr WatchKinds operator|(WatchKind a, WatchKind b) {
   return static_cast<WatchKinds>(std::to_underlying(a) | std::to_underlying(b));
+}
+/// True if a change of the data fires one of `kinds`.
+[[nodiscard]] constexpr bool watches_data(WatchKinds kinds) {
+  return kinds != 0 && kinds != std::to_underlying(WatchKind::children);
 }
 
 class WatchTable {
@@ -69,26 +74,32 @@ class WatchTable {
   template <class Visit>
   void for_each_in(std::size_t bucket, const Visit& visit) const {
     for (auto path = paths_.begin(bucket); path != paths_.end(bucket); ++path) {
-      for (const Watch& watch : path->second) {
+      for (const Watch& watch : path->second.list) {
         visit(watch.watcher, path->first, watch.kinds);
       }
     }
   }
   [[nodiscard]] std::size_t size() const { return size_; }  ///< the number of (connection, path) pairs
+  [[nodiscard]] const DataWatchCounts& data_watches() const { return data_watches_; }
 
  private:
   struct Watch {
     Watcher watcher = 0;
     WatchKinds kinds = 0;
   };
-  using Watches = std::vector<Watch>;  ///< sorted by watcher
+  struct Watches {
+    std::vector<Watch> list;  ///< sorted by watcher
+    std::size_t data_watches = 0;
+  };
   struct Own {
     std::unordered_set<const std::string*> paths;  ///< keys of paths_
-                                                   /// The size of the paths that this watcher was the first to watch.
-    std::size_t path_bytes = 0;
+    std::size_t path_bytes = 0;                    ///< the size of the paths that this watcher was the first to watch
+    std::size_t data_watches = 0;
   };
   using Paths = std::unordered_map<std::string, Watches, KeyedHash, std::equal_to<>>;
 
+  /// Changes `watch`, which is one of `watches`, and all counts that depend on its kinds.
+  void set_kinds(Watches& watches, Watch& watch, WatchKinds kinds);
   /// Appends the watchers of `path` that have one of `kinds`, and removes the matching standard watches.
   void take(ByteView path, WatchKinds kinds, std::vector<Watcher>& watchers);
   /// Removes `path` from the watcher's set of watched paths. `path` must be the key in paths_ itself, not a copy.
@@ -100,6 +111,7 @@ class WatchTable {
   Paths paths_;
   std::unordered_map<Watcher, Own> by_watcher_;
   std::size_t size_ = 0;
+  DataWatchCounts data_watches_;
   std::size_t recursive_ = 0;  ///< counts recursive watches; if 0, ancestors need no lookup
 };
 

@@ -1,5 +1,7 @@
 #include "zookeeper/service/watch_table.h"
 
+#include <random>
+#include <set>
 #include <string>
 
 #include <gtest/gtest.h>
@@ -43,6 +45,40 @@ TEST(WatchTable, the_charge_of_a_path_passes_to_a_remaining_watcher) {
   watches.fire({.kind = tree::Change::Kind::data_set, .path = path}, events);
   EXPECT_EQ(watches.bytes_of(2), 0U);
   EXPECT_GT(watches.bytes_of(3), path.size());
+}
+
+DataWatchCounts count_by_walk(const WatchTable& watches) {
+  std::set<WatchTable::Watcher> watchers;
+  std::set<std::string> paths;
+  std::size_t pairs = 0;
+  for (std::size_t bucket = 0; bucket < watches.buckets(); ++bucket) {
+    watches.for_each_in(bucket, [&](WatchTable::Watcher watcher, const std::string& path, WatchKinds kinds) {
+      if (kinds != std::to_underlying(WatchKind::children)) {
+        watchers.insert(watcher);
+        paths.insert(path);
+        ++pairs;
+      }
+    });
+  }
+  return {.connections = watchers.size(), .paths = paths.size(), .watches = pairs};
+}
+
+TEST(WatchTable, the_counts_of_data_watches_follow_every_change) {
+  const std::vector<std::string> paths{"/", "/a", "/a/b", "/a/c"};
+  WatchTable watches({});
+  std::mt19937 random(1);
+  std::vector<WatchTable::Event> events;
+  for (int step = 0; step < 5000; ++step) {
+    const WatchTable::Watcher watcher = 1 + random() % 3;
+    const std::string& path = paths[random() % paths.size()];
+    switch (random() % 5) {
+      case 0: watches.remove(watcher, path, static_cast<WatchKinds>(random() % 16)); break;
+      case 1: static_cast<void>(watches.remove_some(watcher, 1)); break;
+      case 2: watches.fire({.kind = static_cast<tree::Change::Kind>(random() % 3), .path = path}, events); break;
+      default: watches.add(watcher, path, static_cast<WatchKind>(1U << (random() % 4)));
+    }
+    ASSERT_EQ(watches.data_watches(), count_by_walk(watches)) << step;
+  }
 }
 
 }  // namespace

@@ -53,6 +53,14 @@ struct WatcherCounts {
   }
 };
 
+/// What `wchs` shows. As in ZooKeeper, watches that are only for children are left out.
+struct DataWatchCounts {
+  std::size_t connections = 0;
+  std::size_t paths = 0;
+  std::size_t watches = 0;  ///< (connection, path) pairs
+  friend bool operator==(const DataWatchCounts&, const DataWatchCounts&) = default;
+};
+
 struct ZnodeSessionReport {
   std::int64_t id = 0;
   std::int32_t timeout_ms = 0;
@@ -71,7 +79,7 @@ struct ZnodeListCursor {
   std::size_t table_size = 0;
 };
 
-/// One slice of an incremental listing: a few thousand unordered entries. A path appears in only one slice.
+/// One slice of an incremental listing: a few thousand unordered entries. Those of one path are adjacent, in one slice.
 struct ZnodeListSlice {
   std::vector<ZnodePathReport> entries{};
   /// True for the first slice. The listing restarts if the underlying table grows, so this may become true again; the

@@ -218,6 +218,7 @@ ZnodeStats ZnodeServiceImpl::stats() const {
   stats.connections = table_.sessions();
   stats.pending = table_.pending();
   stats.watches = watches_.size();
+  stats.data_watches = watches_.data_watches();
   stats.watchers = watchers_;
   return stats;
 }

@@ -29,6 +29,7 @@ struct ZnodeStats {
   std::uint64_t data_bytes = 0;
   std::uint64_t connections = 0;  ///< connections with an open session
   std::uint64_t watches = 0;
+  DataWatchCounts data_watches;
   std::uint64_t pending = 0;  ///< pending requests
   /// Sizes of the commands that this node proposed as leader; a batch counts as its separate writes.
   SizeRange proposals;

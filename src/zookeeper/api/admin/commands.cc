@@ -226,8 +226,9 @@ void watches_by_path(json::Object& out, const ServerReport& server) {
 }
 
 void watch_summary(json::Object& out, const ServerReport& server) {
-  out.number("num_connections", server.listing.by_session.size()).number("num_paths", server.listing.paths);
-  out.number("num_total_watches", server.listing.entries);
+  const DataWatchCounts& counts = server.tree.data_watches;
+  out.number("num_connections", counts.connections).number("num_paths", counts.paths);
+  out.number("num_total_watches", counts.watches);
 }
 
 /// Encodes `address` as ZooKeeper's address set. A ZooKeeper server may have several addresses; a Quorate member
