@@ -84,8 +84,9 @@ def test_python_client(nodes):
 
 
 def test_a_transactional_client_fails_before_it_writes(nodes):
-    with pytest.raises(Exception):
-        tikv_python.TransactionClient.connect(nodes.tikv_addresses).begin()
+    client = tikv_python.TransactionClient.connect(nodes.tikv_addresses)
+    with pytest.raises(Exception, match="TimestampRequest channel is closed"):  # the client has no class for it
+        client.begin()
 
 
 def test_only_certificates_with_an_allowed_name_get_in(tmp_path):
