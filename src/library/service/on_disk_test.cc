@@ -67,7 +67,7 @@ struct Copying : Appender {
 
 class StateOnDisk : public TestMembers {
  protected:
-  ~StateOnDisk() override { nodes.clear(); }  // the members use `control`
+  void TearDown() override { nodes.clear(); }  // the members use `control`
 
   Awaited<std::uint64_t> begin_backup(std::uint64_t number) {
     Awaited<std::uint64_t> call;
