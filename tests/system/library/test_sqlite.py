@@ -281,4 +281,7 @@ def test_three_gigabytes_on_disks_of_four(tmp_path):
         new = on_disk("d", tmp_path, disks[3])
         under_writes("a member joins", lambda: join(members, new) and wait_for(lambda: "d" in leader.voters(), 900, "d votes"))
         assert new.query(CHECKSUM) == leader.query(CHECKSUM)
-        under_writes("a backup", lambda: pathlib.Path(leader.request("POST", "/backups")).unlink())
+        under_writes("a backup", lambda: leader.request("POST", "/backups"))
+        (backup,) = tmp_path.glob("*.backup")
+        assert backup.stat().st_size > 2.98e9
+        backup.unlink()
