@@ -79,7 +79,8 @@ struct ZnodeListCursor {
   std::size_t table_size = 0;
 };
 
-/// One slice of an incremental listing: a few thousand unordered entries. Those of one path are adjacent, in one slice.
+/// One slice of an incremental listing: a few thousand entries. They are unordered, but grouped by path, and a path
+/// appears in only one slice.
 struct ZnodeListSlice {
   std::vector<ZnodePathReport> entries{};
   /// True for the first slice. The listing restarts if the underlying table grows, so this may become true again; the
