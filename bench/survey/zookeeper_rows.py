@@ -244,8 +244,8 @@ def admin(command: str) -> Callable[[Server], Operation]:
 
 
 #: Both the four-letter words and the AdminServer have these.
-COMMANDS = {**dict.fromkeys(["ruok", "isro", "srvr", "mntr", "conf", "envi", "dirs"], Job.CONSTANT),
-            **dict.fromkeys(["stat", "cons", "dump", "wchs", "wchc", "wchp"], Job.LINEAR)}
+COMMANDS = {**dict.fromkeys(["ruok", "isro", "srvr", "mntr", "conf", "envi", "dirs", "wchs"], Job.CONSTANT),
+            **dict.fromkeys(["stat", "cons", "dump", "wchc", "wchp"], Job.LINEAR)}
 
 MONITORING = Suite(500, "connections", "ZooKeeper", open_busy_server, [
     *(Row(f"word/{name}", job, word(name)) for name, job in COMMANDS.items()),
