@@ -1,4 +1,4 @@
-"""Each linter of ./dev verify finds a planted fault in a new file, and leaves old files alone even if they have moved."""
+"""Each linter of ./dev verify finds a fault in a new file, and leaves old files alone even if they have moved."""
 
 import pathlib
 import shutil
@@ -29,7 +29,7 @@ def test_a_fault_fails_only_in_a_new_file(tmp_path, step, name, faulty, clean, f
     (tmp_path / "tests/verify").mkdir(parents=True)
     for file in "dev", "tests/verify/steps", ".gitignore", ".clang-tidy", "ruff.toml", "compile_flags.txt":
         shutil.copy(ROOT / file, tmp_path / file)
-    (tmp_path / "go.mod").write_text("module planted\n")
+    (tmp_path / "go.mod").write_text("module sample\n")
     commit = "git add -A && git -c user.name=test -c user.email=test@example.com commit -qm state"
     assert run(f"git init -q && {commit}").returncode == 0
 
