@@ -17,15 +17,11 @@ from etcd_client import Client  # noqa: E402
 from fake_aws import FakeAws  # noqa: E402
 from processes import Cluster, Node  # noqa: E402
 from ranges import figures_of  # noqa: E402
+from real_etcd import EtcdNode  # noqa: E402
 from repository import Repository, S3Server  # noqa: E402
 from zookeeper_tree import Tree  # noqa: E402
 
 VALUE_BYTES = 100_000
-
-
-class EtcdNode(Node):
-    def arguments(self):
-        return [os.environ["QUORATE_PEER_ETCD"], *super().arguments()[2:]]
 
 
 def put(cluster, **flags):
@@ -80,7 +76,7 @@ def size(folder, options):
 
     repository = Repository(folder / "repository")
     for name, node_type in (("Quorate", Node), ("etcd", EtcdNode)):
-        with Cluster(folder / "old", 1, ["--quota-backend-bytes=8000000000"], node_type=node_type, consensus="") as old:
+        with Cluster(folder / "old", 1, ["--quota-backend-bytes=8000000000"], node_type=node_type) as old:
             client = Client(old.start().endpoints)
             for number in range(int(options.gigabytes * 1e9 / VALUE_BYTES)):
                 client.put(b"%d" % number, os.urandom(VALUE_BYTES), timeout=60)  # incompressible

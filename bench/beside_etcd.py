@@ -32,31 +32,19 @@ sys.path.insert(0, str(ROOT / "tests" / "harness"))
 
 from certificates import Authority  # noqa: E402
 from processes import BINARY, FIXED_TIMEOUT, Cluster, Node, choose_consensus, consensus  # noqa: E402
+from real_etcd import EtcdNode  # noqa: E402
 
 VALUE = b"v" * 256
 STEADY_RATE = 2000  # puts a second
+ETCD_QUOTA = "--quota-backend-bytes=8589934592"
 
 
-class EtcdNode(Node):
+class QuietEtcdNode(EtcdNode):
     def ready(self):
         return self.alive  # it is told to log errors only; being healthy is enough
 
     def arguments(self):
-        return [
-            *self.prefix,
-            self.cluster.binary,
-            f"--name={self.name}",
-            f"--data-dir={self.data_dir}",
-            f"--listen-client-urls={self.client_urls}",
-            f"--advertise-client-urls={self.client_urls}",
-            f"--listen-peer-urls={self.peer_url}",
-            f"--initial-advertise-peer-urls={self.peer_url}",
-            f"--initial-cluster={self.cluster.initial_cluster()}",
-            f"--initial-cluster-token={self.cluster.token}",
-            "--log-level=error",
-            "--quota-backend-bytes=8589934592",
-            *self.cluster.tls_flags,
-        ]
+        return [*super().arguments(), "--log-level=error"]
 
 
 def make_tls_flags(directory):
@@ -70,7 +58,7 @@ def make_cluster(system, directory, has_tls, program=BINARY, flags=(), size=3):
     tls_flags = make_tls_flags(directory.with_name("certificates")) if has_tls else []
     if system == "quorate":
         return Cluster(directory, size, binary=program, extra_flags=["--quota-backend-bytes=-1", *flags], tls_flags=tls_flags)
-    return Cluster(directory, size, binary=os.environ["QUORATE_PEER_ETCD"], consensus="", node_type=EtcdNode, tls_flags=tls_flags)
+    return Cluster(directory, size, extra_flags=[ETCD_QUOTA], node_type=QuietEtcdNode, tls_flags=tls_flags)
 
 
 def key_bytes(number):

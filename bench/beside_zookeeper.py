@@ -26,6 +26,7 @@ from pairs import MEASURING_SECONDS, ROOT, Row, common_arguments, compare, count
 sys.path.insert(1, str(ROOT / "tests" / "harness"))
 
 from processes import FIXED_TIMEOUT, Cluster, Node, free_ports  # noqa: E402
+from real_zookeeper import member_command  # noqa: E402
 from zookeeper_wire import OPEN_ACL, Link, acl, data, text  # noqa: E402
 
 LOAD = ROOT / "build" / "release" / "bench" / "znode_load"
@@ -67,15 +68,7 @@ class ZookeeperServer(Server):
     more_settings = ""
 
     def arguments(self):
-        self.data_dir.mkdir(exist_ok=True)
-        (self.data_dir / "myid").write_text(f"{self.number}\n")
-        members = "".join(f"server.{node.number}=127.0.0.1:{node.peer_port}:{node.client_port}\n" for node in self.cluster.nodes)
-        settings = self.data_dir / "zoo.cfg"
-        settings.write_text(f"dataDir={self.data_dir}\nclientPort={self.tree_port}\ntickTime=2000\ninitLimit=10\nsyncLimit=5\n"
-                            f"maxClientCnxns=0\nadmin.enableServer=false\n{self.more_settings}{members}")
-        # The size of the heap is that of zkServer.sh.
-        return ["java", "-Xmx1000m", "-cp", f"{os.environ['QUORATE_PEER_ZOOKEEPER']}/*",
-                "org.apache.zookeeper.server.quorum.QuorumPeerMain", str(settings)]
+        return member_command(self, self.more_settings, ["-Xmx1000m"])  # the heap of zkServer.sh
 
     def ready(self):
         return self.mode() is not None

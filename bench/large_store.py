@@ -20,7 +20,7 @@ import sys
 import tempfile
 import time
 
-from beside_etcd import EtcdNode, field
+from beside_etcd import QuietEtcdNode, field
 from pairs import alternate, field_of, print_table, save
 
 from cgroups import memory_limits
@@ -36,11 +36,6 @@ CALM_SECONDS = 20  # four flushes, after which RocksDB compacts
 STEADY_TRANSACTIONS = 40  # a second: 16 MB
 KILLS = 5
 STEADY_SECONDS = 45  # enough for several of RocksDB's compactions
-
-
-class LargeEtcdNode(EtcdNode):
-    def arguments(self):
-        return [*super().arguments(), *self.cluster.extra_flags, *self.extra_flags]
 
 
 def key_of(number):
@@ -235,7 +230,7 @@ ROWS = {"start": start, "starts": starts, "calm": calm, "list": list_all, "backu
 
 def measure(system, binary, keys, rows, memory_gib):
     with tempfile.TemporaryDirectory(dir=os.environ.get("QUORATE_BENCH_DIR", ".")) as directory, Cluster(
-            pathlib.Path(directory) / system, size=1, binary=binary, node_type=LargeEtcdNode if system == "etcd" else Node,
+            pathlib.Path(directory) / system, size=1, binary=binary, node_type=QuietEtcdNode if system == "etcd" else Node,
             extra_flags=[f"--quota-backend-bytes={4 * (keys + KEYS_PER_GIGABYTE) * VALUE_BYTES}"]) as cluster, \
             memory_limits(cluster.nodes if memory_gib else [], memory_gib * 2**30):
         node = cluster.nodes[0]

@@ -20,7 +20,7 @@ from pairs import ROOT, counted, cpu_seconds, field_of, print_heading, save
 sys.path.insert(0, str(ROOT / "tests" / "harness"))
 
 import idle_groups  # noqa: E402
-from beside_etcd import EtcdNode  # noqa: E402
+from beside_etcd import ETCD_QUOTA, QuietEtcdNode  # noqa: E402
 from cgroups import cpu_limit  # noqa: E402
 from juicefs import Volume  # noqa: E402
 from processes import Cluster, wait_for  # noqa: E402
@@ -340,7 +340,8 @@ def row_mdtest(directory, options):
             return creates_of(cluster.start(), "tikv", cluster.tikv_addresses, threads, files)
 
     def theirs(threads):
-        with Cluster(directory / "etcd", binary=go_program("etcd", ROOT / "bench" / "peers"), node_type=EtcdNode) as cluster:
+        with Cluster(directory / "etcd", binary=go_program("etcd", ROOT / "bench" / "peers"), extra_flags=[ETCD_QUOTA],
+                     node_type=QuietEtcdNode) as cluster:
             return creates_of(cluster.start(), "etcd", [node.endpoint for node in cluster.nodes], threads, files)
 
     files = int(3200 * options.scale)

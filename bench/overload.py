@@ -21,7 +21,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests" / "
 
 import grpc
 
-from beside_etcd import EtcdNode, peer_version
+from beside_etcd import ETCD_QUOTA, QuietEtcdNode, peer_version
 from beside_zookeeper import Server, ZookeeperServer
 from cgroups import cpu_limit
 from etcd_client import Client, pb
@@ -36,6 +36,7 @@ WARM_UP_SECONDS = 2
 ANY_VERSION = struct.pack(">i", -1)
 COMPACTION_SECONDS = 15
 INTERVAL_SECONDS = 10
+ETCD = {"extra_flags": [ETCD_QUOTA], "node_type": QuietEtcdNode}
 
 
 def etcd_load(node):
@@ -151,13 +152,13 @@ def main():
     parser.add_argument("--connections", type=int, default=6, help="of the open loop, with --sustained (6)")
     arguments = parser.parse_args()
     if arguments.sustained:
-        systems = {"quorate": {}} | ({} if arguments.alone else {"etcd": {"binary": os.environ["QUORATE_PEER_ETCD"], "node_type": EtcdNode}})
+        systems = {"quorate": {}} | ({} if arguments.alone else {"etcd": ETCD})
         print_table("three times the capacity", alternate(
             systems, 1, lambda options: sustained(options, arguments.sustained, arguments.cores, arguments.connections)))
         return
     print(f"{'API':<12} {'flood':<7} {'p99, ms':>8} {'failed':>11} {'original':>9} {'failed':>11} {'ratio':>6}")
     for name, load, ours, theirs in [
-            (f"etcd {peer_version()}", etcd_load, {}, {"binary": os.environ["QUORATE_PEER_ETCD"], "node_type": EtcdNode}),
+            (f"etcd {peer_version()}", etcd_load, {}, ETCD),
             ("ZooKeeper", zookeeper_load, {"node_type": Server}, {"node_type": ZookeeperServer})]:
         for flood in "lists", "writes", "hung":
             results = [measure(options, load, flood, arguments.seconds) for options in [ours, theirs][:2 - arguments.alone]]

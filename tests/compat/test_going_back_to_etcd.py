@@ -9,6 +9,7 @@ import signal
 import pytest
 
 from processes import BINARY, Cluster, Node, wait_for
+from real_etcd import etcd_command
 from test_restore_runbook import FAST_ETCD, QUICK, TOOL, etcdctl, files, kill_library, put, refusal, run, run_advice, value
 
 FOR_EVERY_PROTOCOL = False
@@ -23,7 +24,7 @@ class Member(Node):
     def arguments(self):
         words = super().arguments()
         if self.is_etcd:
-            return [os.environ["QUORATE_PEER_ETCD"], *words[2:], *FAST_ETCD]
+            return [*etcd_command(self, words), *FAST_ETCD]
         return [*words, *QUICK]
 
     def serves(self):

@@ -1,7 +1,6 @@
 """Starts with lost, stale or moved settings: docs/reference/start.md. No cluster splits, and no empty store hides a real one."""
 
 import contextlib
-import os
 import shutil
 import signal
 import subprocess
@@ -273,7 +272,7 @@ def test_the_last_member_of_a_shrunk_cluster_keeps_its_damaged_store(tmp_path):
 
 @pytest.mark.parametrize("program", ["quorate", "etcd"])
 def test_the_list_may_follow_the_members_to_new_addresses(tmp_path, program):
-    original = {"binary": os.environ["QUORATE_PEER_ETCD"], "node_type": EtcdMember} if program == "etcd" else {}
+    original = {"node_type": EtcdMember} if program == "etcd" else {}
     with Cluster(tmp_path / "c", extra_flags=QUICK, **original) as cluster:
         for node in cluster.nodes:
             node.start()

@@ -12,15 +12,17 @@ import grpc
 from certificates import Authority
 from etcd_client import Client, pb
 from processes import BINARY, Cluster, Node, free_ports, wait_for, whole_lines
+from real_etcd import EtcdNode
 
 
-class EtcdMember(Node):
+class EtcdMember(EtcdNode):
+    @property
+    def client_urls(self):
+        """etcd 3.4 serves only one scheme on a port."""
+        return super().client_urls.rsplit(",", maxsplit=1)[-1]
+
     def arguments(self):
-        url = self.client_urls.rsplit(",", maxsplit=1)[-1]
-        return [str(self.cluster.binary), f"--name={self.name}", f"--data-dir={self.data_dir}", "--logger=zap",
-                f"--listen-client-urls={url}", f"--advertise-client-urls={url}", f"--listen-peer-urls={self.peer_url}",
-                f"--initial-advertise-peer-urls={self.peer_url}", f"--initial-cluster={self.cluster.initial_cluster()}",
-                *self.cluster.tls_flags, *self.cluster.extra_flags, *self.extra_flags]
+        return [*super().arguments(), "--logger=zap"]
 
 
 class StandbyMember(Node):
@@ -86,8 +88,7 @@ class Move:
             self.peer_flags = self.authority.flags("member", "peer-")[:3]
             self.client_flags = [f"--cacert={self.authority.path('ca')}", f"--cert={self.authority.path('root')}",
                                  f"--key={self.authority.path('root-key')}"]
-        self.etcd = etcd or Cluster(directory / "etcd", size, flags, binary=os.environ["QUORATE_PEER_ETCD"],
-                                    tls_flags=tls_flags, node_type=EtcdMember)
+        self.etcd = etcd or Cluster(directory / "etcd", size, flags, is_strict=True, tls_flags=tls_flags, node_type=EtcdMember)
         self.standby = Cluster(directory / "standby", len(self.etcd.nodes), flags, tls_flags=self.etcd.tls_flags,
                                node_type=StandbyMember)
         for node, old in zip(self.standby.nodes, self.etcd.nodes):

@@ -2,33 +2,46 @@
 
 import contextlib
 import os
-import socket
 import subprocess
 
 import pytest
 
 from processes import free_ports, wait_for
+from zookeeper_servers import ask
+
+SHORT_LIVED = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")  # Java's compiler must not take longer than the test
+
+
+def configured_command(config, data, port, settings, number, java_options):
+    """Writes the zoo.cfg `config`, and myid unless `number` is None. Returns the command that starts ZooKeeper with them.
+
+    QUORATE_PEER_ZOOKEEPER is a folder with ZooKeeper's jars and those that it needs.
+    """
+    data.mkdir(parents=True, exist_ok=True)
+    config.write_text(f"tickTime=2000\ndataDir={data}\nclientPort={port}\nadmin.enableServer=false\n{settings}")
+    if number is not None:
+        (data / "myid").write_text(str(number))
+    return ["java", *java_options, "-cp", f"{os.environ['QUORATE_PEER_ZOOKEEPER']}/*", "org.apache.zookeeper.server.quorum.QuorumPeerMain", config]
+
+
+def member_command(node, settings, java_options):
+    """The same for a node of a `Cluster`. It serves at its `tree_port`, and elects at its `client_port`."""
+    nodes = node.cluster.nodes
+    servers = "".join(f"server.{one.number}={one.peer_host}:{one.peer_port}:{one.client_port}\n" for one in nodes if len(nodes) > 1)
+    settings = f"initLimit=10\nsyncLimit=5\nmaxClientCnxns=0\n{settings}{servers}"
+    return [*node.prefix, *configured_command(node.data_dir / "zoo.cfg", node.data_dir, node.tree_port, settings, node.number, java_options)]
 
 
 class ZookeeperServer:
-    """QUORATE_PEER_ZOOKEEPER is a folder with ZooKeeper's jars and those that it needs."""
-
     def __init__(self, folder, settings="", number=None):
-        jars = os.environ.get("QUORATE_PEER_ZOOKEEPER")
-        if jars is None:
+        if "QUORATE_PEER_ZOOKEEPER" not in os.environ:
             pytest.skip("no ZooKeeper to compare with: set QUORATE_PEER_ZOOKEEPER to the folder of its jars")
         self.folder = folder
         self.data = folder / "data"
         self.config = folder / "zoo.cfg"
         [self.port] = free_ports(1)
-        self.data.mkdir(parents=True)
-        self.config.write_text(f"tickTime=2000\ndataDir={self.data}\nclientPort={self.port}\nadmin.enableServer=false\n"
-                               f"extendedTypesEnabled=true\n4lw.commands.whitelist=*\n{settings}")
-        if number is not None:
-            (self.data / "myid").write_text(str(number))
-        # It runs for seconds only, so its compiler must not take longer than the test.
-        self.command = ["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dzookeeper.admin.enableServer=false",
-                        "-cp", f"{jars}/*", "org.apache.zookeeper.server.quorum.QuorumPeerMain", self.config]
+        self.command = configured_command(self.config, self.data, self.port, f"extendedTypesEnabled=true\n4lw.commands.whitelist=*\n{settings}",
+                                          number, ["-Xmx256m", *SHORT_LIVED, "-Dzookeeper.admin.enableServer=false"])
         self.process = None
 
     def start(self):
@@ -37,12 +50,7 @@ class ZookeeperServer:
 
     def ask(self, word):
         """The answer to a four-letter word; nothing if the server does not serve."""
-        try:
-            with socket.create_connection(("127.0.0.1", self.port), timeout=10) as link:
-                link.sendall(word.encode())
-                return b"".join(iter(lambda: link.recv(65536), b"")).decode()
-        except OSError:
-            return ""
+        return ask(self.port, word)
 
     def wait(self):
         wait_for(lambda: "Mode: " in self.ask("srvr"), 60, "ZooKeeper serves")

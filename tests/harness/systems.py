@@ -1,8 +1,8 @@
 """The members of Quorate, etcd and ZooKeeper, behind one interface. All have their defaults, except for ZooKeeper's connections per address."""
 
-import os
-
 from processes import Node, free_ports
+from real_etcd import EtcdNode
+from real_zookeeper import SHORT_LIVED, member_command
 from zookeeper_servers import ask
 
 JVM_OVERHEAD_MIB = 96
@@ -48,11 +48,8 @@ class ZookeeperApiMember(EtcdApiMember):
         return "Mode: leader" in ask(self.tree_port, "srvr")
 
 
-class RealEtcd(EtcdApiMember):
-    def arguments(self):
-        words = super().arguments()
-        flags = [word for word in words[words.index("serve") + 1:] if not word.startswith("--consensus")]
-        return [*self.prefix, os.environ["QUORATE_PEER_ETCD"], *flags]
+class RealEtcd(EtcdNode, EtcdApiMember):
+    pass
 
 
 class RealZookeeper(ZookeeperApiMember):
@@ -68,18 +65,8 @@ class RealZookeeper(ZookeeperApiMember):
 
     def arguments(self):
         heap_mib = min(self.memory_mib - JVM_OVERHEAD_MIB, self.memory_mib * 3 // 4)
-        return [*self.prefix, "java", f"-Xmx{heap_mib}m", "-XX:+ExitOnOutOfMemoryError", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
-                "-cp", f"{os.environ['QUORATE_PEER_ZOOKEEPER']}/*", "org.apache.zookeeper.server.quorum.QuorumPeerMain",
-                self.data_dir / "zoo.cfg"]
-
-    def start(self):
-        servers = [f"server.{node.number}={node.peer_host}:{node.peer_port}:{node.client_port}" for node in self.cluster.nodes]
-        self.data_dir.mkdir(exist_ok=True)
-        (self.data_dir / "myid").write_text(str(self.number))
-        (self.data_dir / "zoo.cfg").write_text("\n".join([
-            "tickTime=2000", "initLimit=10", "syncLimit=5", f"dataDir={self.data_dir}", f"clientPort={self.tree_port}", "maxClientCnxns=0",
-            "admin.enableServer=false", *self.settings, *(servers if len(servers) > 1 else [])]))
-        return super().start()
+        java_options = [f"-Xmx{heap_mib}m", "-XX:+ExitOnOutOfMemoryError", *SHORT_LIVED]
+        return member_command(self, "".join(f"{line}\n" for line in self.settings), java_options)
 
 
 QUORATE = {"etcd": EtcdApiMember, "zookeeper": ZookeeperApiMember}

@@ -7,7 +7,6 @@ import argparse
 import concurrent.futures
 import contextlib
 import itertools
-import os
 import pathlib
 import shutil
 import signal
@@ -27,17 +26,11 @@ from network import PEER_PORT, Network  # noqa: E402
 from power import PowerDomain  # noqa: E402
 from processes import Cluster, Node, choose_consensus, wait_for  # noqa: E402
 from ranges import Load, RangeCluster, figures_of  # noqa: E402
+from real_etcd import EtcdNode  # noqa: E402
 from small_disks import small_disks  # noqa: E402
 
 PATIENCE_S = 15
 SETTLING_S = 10
-
-
-class EtcdNode(Node):
-    def arguments(self):
-        words = super().arguments()
-        own = [word for word in words[words.index("serve") + 1:] if not word.startswith("--consensus")]
-        return [*self.prefix, os.environ["QUORATE_PEER_ETCD"], *own]
 
 
 @contextlib.contextmanager
