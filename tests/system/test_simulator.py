@@ -17,7 +17,7 @@ def test_the_scenarios_are_listed_and_each_can_be_played():
     listed = sim("list")
     assert listed.returncode == 0
     scenarios = [line.split()[:2] for line in listed.stdout.splitlines()]
-    assert {"article_timeline", "replicate_z5", "divergent_log", "split_vote", "minority_halts"} <= {
+    assert {"five_node_election", "replicate_z5", "divergent_log", "split_vote", "minority_halts"} <= {
         name for name, _ in scenarios}
     for name, protocol in scenarios:
         played = sim("play", name, "--protocol", protocol)

@@ -60,7 +60,7 @@ TEST(catalogue, title_is_the_first_sentence) {
 
 /// The election timeline with five nodes: requests for votes, what arrived, what each disk keeps, why roles change.
 TEST(catalogue, scenarios_show_messages_disks_and_reasons_for_roles) {
-  const std::vector<std::string> lines = reported(find_scenarios("article_timeline").at(0));
+  const std::vector<std::string> lines = reported(find_scenarios("five_node_election").at(0));
   EXPECT_TRUE(has(lines, "*     |     |     |     |     n1 stops; its disk keeps term 1 vote n1, log 1@1 no-op"));
   EXPECT_TRUE(has(lines, "      |     o     |     |     n3 -> n1 n2 n4 n5: vote? in term 2, last 1@1"));
   EXPECT_TRUE(has(lines, "      |     o-----+----->     n5 gets from n3: vote? in term 2, last 1@1"));

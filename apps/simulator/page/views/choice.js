@@ -18,9 +18,9 @@ const MENU = {
     ["Multi-Paxos fills a gap", "multipaxos/slot_5_chosen_slot_4_open"],
   ],
   "Raft": [
-    ["Five nodes replace their leader", "raft/article_timeline"],
+    ["Five nodes replace their leader", "raft/five_node_election"],
     ["A split vote", "raft/split_vote"],
-    ["Five nodes replicate z←5", "raft/article_replication@44"],
+    ["Five nodes replicate z←5", "raft/five_node_replication@44"],
     ["A divergent log is repaired", "raft/divergent_log"],
     ["A network partition", "raft/minority_halts"],
     ["Figure 8 of the Raft paper", "raft/figure_8"],
