@@ -103,6 +103,15 @@ def check_units(root):
         assert (root / f"lib/systemd/system/{name}.service").read_text() == (ROOT / f"packaging/debian/{source}.service").read_text()
 
 
+def check_manual(folder):
+    """Every page that the manual links to is there. Source files and their READMEs are not."""
+    pages = [*folder.glob("*.md"), *folder.glob("docs/**/*.md")]
+    linked = {(page.parent / name).resolve() for page in pages for name in re.findall(r"\]\(([\w./-]+\.md)[#)]", page.read_text())}
+    wanted = {page for page in linked if page.parent == folder or page.is_relative_to(folder / "docs")}
+    assert folder / "SECURITY.md" in wanted
+    assert not [page for page in wanted if not page.is_file()]
+
+
 def test_debian_package(tmp_path):
     package = the_package("quorate_*_amd64.deb")
     said = subprocess.run(["lintian", "--fail-on", "error", package], capture_output=True, text=True)
@@ -111,6 +120,7 @@ def test_debian_package(tmp_path):
     assert (tmp_path / "root/usr/bin/etcd").readlink() == pathlib.Path("quorate")
     check_share(tmp_path / "root/usr/share", ".1.gz")
     check_units(tmp_path / "root")
+    check_manual(tmp_path / "root/usr/share/doc/quorate")
     assert f"libstdc++.so.6 => {tmp_path}/root/" in run("ldd", tmp_path / "root/usr/bin/quorate"), "Debian's is too old"
     client, flags = serve_flags(tmp_path / "data")
     write_and_read([tmp_path / "root/usr/bin/quorate", *flags], client, tmp_path / "log")
@@ -166,6 +176,7 @@ def test_the_tarball_searches_no_other_folder_for_libraries(standalone):
 def test_tarball_has_manual_pages_completions_and_units(standalone):
     check_share(standalone / "share", ".1")
     check_units(standalone)
+    check_manual(standalone)
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="chroot needs root")
