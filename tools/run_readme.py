@@ -8,7 +8,7 @@ An ```output block shows all that the ```sh block before it prints, on stdout an
     ...      any text, also none or several lines
 
 Runs of blanks, and empty lines, do not count. If the commands have the comment `# repeat until ...`, they run in a subshell,
-again and again, until their output matches.
+again and again, until their output matches. In a block that shows no output, only the line with that comment does, until it succeeds.
 
     tools/run_readme.py [--list] [--section HEADING] [--without COMMAND]... [FILE]
 """
@@ -58,11 +58,17 @@ def blocks(text):
     return found
 
 
+def repeated(command: str) -> str:
+    """The script that runs one line until it succeeds. As in a terminal, a pipeline has the status of its last command."""
+    return (f"repeat_ends=$((SECONDS + {REPEAT_SECONDS}))\nuntil (set +o pipefail\n{command}); do\n"
+            "((SECONDS < repeat_ends)) || exit 1\nsleep 0.5\ndone\n")
+
+
 def script_of(line, commands, shown):
     """The script for one block. It announces the block before it runs."""
     announce = f"echo '--- block at line {line}'\n"
     if shown is None:
-        assert REPEATS not in commands, f"the block at line {line} repeats, but shows no output"
+        commands = "".join(repeated(one) if REPEATS in one else one for one in commands.splitlines(keepends=True))
         return f"{announce}set -x\n{commands}{{ set +x; }} 2>/dev/null"
     matches, differs = f"has_printed {shlex.quote(pattern_of(shown))}", f"differs {shlex.quote(shown)}"
     if REPEATS in commands:

@@ -68,8 +68,14 @@ class RunReadme(unittest.TestCase):
         with mock.patch.object(run_readme, "REPEAT_SECONDS", 0):
             self.assertIn("the page shows", run(page("echo 1    # repeat until it is 2", "2")).stdout)
 
+    def test_repeats_one_line_of_a_block_without_output(self):
+        block = "echo >>once\necho >>file; (wc -l <file; false) | grep 2    # repeat until it is 2"
+        self.assertEqual(run(page(block) + page("wc -l <once", "1")).returncode, 0)
+        with mock.patch.object(run_readme, "REPEAT_SECONDS", 0):
+            self.assertEqual(run(page("false    # repeat until it succeeds")).returncode, 1)
+
     def test_rejects_a_page_that_cannot_be_checked(self):
-        for text in ("```output\n1\n```\n", page("echo 1", "1") + "```output\n1\n```\n", page("true # repeat until then")):
+        for text in ("```output\n1\n```\n", page("echo 1", "1") + "```output\n1\n```\n"):
             self.assertRaises(AssertionError, run_readme.script, text)
 
 
