@@ -496,3 +496,16 @@ def test_the_map_shows_ranges_over_nodes(tmp_path, page):
         set_screen(page.tab, 360, 740)
         assert page.tab.evaluate("document.documentElement.scrollWidth") <= 360
         assert findings_of_axe(page.tab) == []
+
+
+def test_a_double_click_does_not_confirm_a_deletion(changeable, page):
+    client = Client(changeable.nodes[0].endpoint)
+    client.put(b"precious", b"v")
+    page.open(f"http://{changeable.nodes[0].endpoint}/ui/#keys?key=precious")
+    button = page.tab.locator(".editor button").last
+    button.dblclick(delay=50)
+    page.tab.keyboard.press("Enter")
+    time.sleep(1)
+    assert value_of(client, b"precious") == b"v"
+    page.press("Confirm delete")
+    wait_for(lambda: value_of(client, b"precious") is None, TIMEOUT, "the deletion")

@@ -7,6 +7,7 @@ import { showDifference } from "./difference.js";
 import { linkTo, linked, onLink, pathOf, replaceLinks } from "./links.js";
 
 const SLASH = toHex("/");
+const CONFIRM_DELAY_MS = 600; // longer than a double click
 
 let view = {}; // see links.js: prefix, revision, key, and the compared revisions `from` and `to`
 let mayWrite = false;
@@ -115,6 +116,19 @@ async function apply(place, name, parameters) {
   if (await attempt(place, () => change(name, parameters))) await go(name === "put" ? { key: parameters.key } : { prefix: view.prefix });
 }
 
+/// A button that needs a second, separate press. Neither a double click nor a held key confirms.
+function deleteButton(remove) {
+  const button = make("button", { type: "button", onclick: (event) => {
+    if (button.ariaDisabled || event.detail > 1) return;
+    if (button.textContent !== "Delete") return remove();
+    button.textContent = "Confirm delete";
+    button.ariaDisabled = "true"; // `disabled` would take the focus away
+    setTimeout(() => (button.ariaDisabled = null), CONFIRM_DELAY_MS);
+  } }, "Delete");
+  button.addEventListener("keydown", (event) => event.repeat && event.key === "Enter" && event.preventDefault());
+  return button;
+}
+
 /// Controls for editing a key. `version` is the version that the user sees.
 function editor(key, version) {
   const text = textOf(version.value);
@@ -122,11 +136,7 @@ function editor(key, version) {
   // A textarea would normalize line endings.
   const isWhole = version.value.length === 2 * version.bytes && toHex(text) === version.value && !text.includes("\r");
   const value = make("textarea", { rows: "3", "aria-label": "New value", spellcheck: "false" }, text);
-  let clicks = 0;
-  const remove = make("button", { type: "button", onclick: () => {
-    if (++clicks === 1) remove.textContent = "Confirm delete";
-    else apply(refusal, "delete", { key, revision: version.revision });
-  } }, "Delete");
+  const remove = deleteButton(() => apply(refusal, "delete", { key, revision: version.revision }));
   return make("div", { class: "editor" },
     isWhole ? value : null,
     isWhole ? make("button", { type: "button", onclick: () => apply(refusal, "put", { key, value: toHex(value.value), revision: version.revision }) }, "Save") : null,
