@@ -509,3 +509,17 @@ def test_a_double_click_does_not_confirm_a_deletion(changeable, page):
     assert value_of(client, b"precious") == b"v"
     page.press("Confirm delete")
     wait_for(lambda: value_of(client, b"precious") is None, TIMEOUT, "the deletion")
+
+
+def test_the_messages_forget_a_removed_member(tmp_path, page):
+    with Cluster(tmp_path / "c") as cluster:
+        cluster.start().wait_linked()
+        page.open(f"http://{cluster.nodes[0].endpoint}/ui")
+        page.waits_for("last-messages", "n3")
+        subprocess.run([BINARY, "member", "remove", "n3", "--endpoints", cluster.nodes[0].endpoint], check=True)
+        wait_for(lambda: "n3" not in page.text("member-rows"), TIMEOUT, "the page knows of the removal")
+        for _ in range(30):
+            assert not re.search("undefined|n3", page.text("last-messages"))
+            time.sleep(0.1)
+        page.waits_for("last-messages", "n2")
+        page.tab.locator("#ring .message").first.wait_for(state="attached")

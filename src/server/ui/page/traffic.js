@@ -24,7 +24,12 @@ let isMoving = false;
 
 /// Draws the members from the latest cluster status.
 export function showMembers(cluster) {
+  const before = members;
   members = cluster.members.toSorted((one, other) => one.name.localeCompare(other.name, "en", { numeric: true }));
+  if (before.map((one) => one.id).join() !== members.map((one) => one.id).join()) { // flights name members by their positions
+    flights = [];
+    listMessages();
+  }
   const nodes = Object.fromEntries(members.map((member, i) => [i + 1, {
     name: member.name,
     up: !["never started", "down", "unreachable", "frozen"].includes(member.state),
