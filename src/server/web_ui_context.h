@@ -12,6 +12,7 @@
 #include "net/rpc/server.h"
 #include "server/config/options.h"
 #include "server/ui/api.h"
+#include "server/ui/sessions.h"
 
 namespace quorate::server {
 
@@ -28,6 +29,7 @@ struct WebUiContext {
   std::vector<std::string> hosts;  ///< this node's host names that a browser may use
   rpc::HttpHandler& next;          ///< handles requests for other paths
   MemberView member;
+  std::shared_ptr<ui::Sessions> sessions = std::make_shared<ui::Sessions>();
 };
 
 using WebUiFactory = std::function<std::unique_ptr<rpc::HttpHandler>(WebUiContext ui_context)>;

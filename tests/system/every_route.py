@@ -192,6 +192,7 @@ def client_routes(flag):
         *(empty_route(flag, f"WebSocket {path}", lambda path=path: [websocket(path, [b"{}"])]) for path in gateway),
         *http_routes(flag, [f"/ui/data/{name}" for name in web_api if name != "login"] + sorted(web_files), headers=PAGE_HEADER),
         *http_routes(flag, ["/ui/data/login"], "POST", PAGE_HEADER, b"name=nobody&password=guess"),
+        *http_routes(flag, ["/ui/data/logout"], "POST", PAGE_HEADER, b""),
         *costly_routes(flag, methods, costly, aim_at_etcd),
         *(Route(flag, path, functools.partial(aim_at_gateway, path, method), True) for path, method in gateway.items() if method in costly)]
 

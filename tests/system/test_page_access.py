@@ -9,14 +9,14 @@ import urllib.request
 from certificates import Authority
 from etcd_client import Client, pb
 from processes import Cluster, free_ports, wait_for
-from test_auth import add_user, enable, login
+from test_auth import PASSWORD, add_user, enable, login
 
 FOR_EVERY_PROTOCOL = False
 
 
-def ask(node, question, client=None):
-    token = {"Authorization": f"Bearer {client.metadata[0][1]}"} if client else {}
-    request = urllib.request.Request(f"http://{node.endpoint}/ui/data/{question}", None, {"X-Quorate-Page": "1", **token})
+def ask(node, question, client=None, session=None, body=None):
+    token = {"Authorization": f"Bearer {session or client.metadata[0][1]}"} if client or session else {}
+    request = urllib.request.Request(f"http://{node.endpoint}/ui/data/{question}", body, {"X-Quorate-Page": "1", **token})
     try:
         with urllib.request.urlopen(request, timeout=60) as answer:
             return answer.status, answer.read().decode()
@@ -37,6 +37,10 @@ def test_only_root_sees_the_tree_while_authentication_is_on(tmp_path):
             assert ask(node, question)[0] in (403, 404)
         assert ask(node, "znode?path=/", login(node.endpoint, "u"))[0] == 403
         wait_for(lambda: "zookeeper" in ask(node, "znode?path=/", root)[1], 60, "root sees it")
+        session = json.loads(ask(node, "login", body=f"name=root&password={PASSWORD}".encode())[1])["token"]
+        assert ask(node, "znode?path=/", session=session)[0] == 200
+        assert ask(node, "logout", session=session, body=b"")[0] == 200
+        assert ask(node, "znode?path=/", session=session)[0] == 403
 
 
 def test_pages_of_a_folder_have_each_key_once(tmp_path):

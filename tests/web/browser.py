@@ -27,9 +27,9 @@ def start_chromium():
 
 
 @contextlib.contextmanager
-def open_tab(browser, *allowed, errors_count=True):
+def open_tab(browser, *allowed, errors_count=True, **options):
     """A tab with a profile of its own. In the end it must have asked only for URLs that begin with one of `allowed`."""
-    tab = browser.new_page(viewport={"width": 1280, "height": 900})
+    tab = browser.new_page(viewport={"width": 1280, "height": 900}, **options)
     tab.set_default_timeout(TIMEOUT_MS)
     asked, errors = set(), []
     tab.on("request", lambda request: asked.add(request.url))

@@ -12,14 +12,14 @@ import grpc
 import pytest
 from browser import findings_of_axe, open_tab, set_screen
 from certificates import Authority
-from etcd_client import Client
+from etcd_client import Client, pb
 from kazoo.client import KazooClient
 from kazoo.exceptions import KazooException
 from kazoo.security import make_acl
 from processes import BINARY, Cluster, free_ports, wait_for
 from ranges import RangeCluster, RawAndTxnNode
 from raw_client import RawClient, TxnClient
-from test_auth import PASSWORD, add_user, enable, permit
+from test_auth import PASSWORD, add_user, auth, enable, permit
 
 pytestmark = pytest.mark.fixed_timeout
 
@@ -511,6 +511,16 @@ def test_a_double_click_does_not_confirm_a_deletion(changeable, page):
     wait_for(lambda: value_of(client, b"precious") is None, TIMEOUT, "the deletion")
 
 
+@pytest.mark.parametrize("minutes", [90, -10])
+def test_events_follow_the_clock_of_the_cluster(running, page, minutes):
+    page.tab.add_init_script(f"{{ const now = Date.now; Date.now = () => now() + {minutes} * 60e3; }}")
+    page.open(f"http://{running.nodes[0].endpoint}/ui")
+    page.tab.locator("#lanes svg").wait_for()
+    wait_for(lambda: "leads in term" in page.text("event-list"), 15, "the events")
+    end = page.tab.evaluate("import('./hour.js').then(({ range }) => range().to)")
+    assert abs(end / 1000 - time.time()) < 30, "the time axis ends now"
+
+
 def test_the_messages_forget_a_removed_member(tmp_path, page):
     with Cluster(tmp_path / "c") as cluster:
         cluster.start().wait_linked()
@@ -523,3 +533,143 @@ def test_the_messages_forget_a_removed_member(tmp_path, page):
             time.sleep(0.1)
         page.waits_for("last-messages", "n2")
         page.tab.locator("#ring .message").first.wait_for(state="attached")
+
+
+def unmarked_sections(page):
+    return page.tab.evaluate("[...document.querySelectorAll('main section:not([hidden], [data-stale], #play)')].map((one) => one.id)")
+
+
+def test_all_data_is_marked_stale_when_the_node_freezes(tmp_path, page):
+    with Cluster(tmp_path / "c") as cluster:
+        first = cluster.start().wait_linked().nodes[0]
+        page.open(f"http://{first.endpoint}/ui")
+        page.waits_for("verdict", "all members are reachable")
+        page.tab.locator("#rights").scroll_into_view_if_needed()
+        first.pause()
+        wait_for(lambda: unmarked_sections(page) == [], 5, "every section is marked")
+        assert 0 <= page.tab.locator("#stale").bounding_box()["y"] < 100, "the banner is in sight"
+        assert page.tab.locator("#state.good, .light.good").count() == 0
+        assert findings_of_axe(page.tab) == []
+        assert "not responding" in page.tab.evaluate("import('./ask.js').then(({ ask }) => ask('page')).catch((error) => error.message)")
+        first.resume()
+        page.waits_for("verdict", "all members are reachable")
+        wait_for(lambda: page.tab.locator("[data-stale], #stale:visible").count() == 0, TIMEOUT, "no marks")
+
+        cluster.nodes[2].pause()
+        page.waits_for("verdict", "is the leader, but member n3")
+        for _ in range(40):
+            assert page.tab.locator("#stale").is_hidden(), "another member only delays the responses"
+            time.sleep(0.2)
+        cluster.nodes[2].resume()
+
+
+def test_a_section_is_marked_stale_when_only_its_request_hangs(running, page):
+    page.open(f"http://{running.nodes[0].endpoint}/ui")
+    page.waits_for("traffic", "messages/s")
+    page.tab.route("**/data/messages*", lambda route: None)
+    page.tab.locator("#messages[data-stale]").wait_for(timeout=5000)
+    assert "members" in unmarked_sections(page)
+
+
+def session_of(page):
+    return {"X_Quorate_Page": "1", "Authorization": "Bearer " + page.tab.evaluate("sessionStorage.getItem('quorate-token')")}
+
+
+@pytest.mark.parametrize("tokens", ["simple", "jwt"])
+def test_a_logout_leaves_nothing_and_ends_the_session(tmp_path, page, tokens):
+    (tmp_path / "key").write_text("k" * 32)
+    kind = {"simple": "simple", "jwt": f"jwt,sign-method=HS256,priv-key={tmp_path / 'key'}"}[tokens]
+    with Cluster(tmp_path / "c", extra_flags=["--bcrypt-cost=4", f"--auth-token={kind}"]) as cluster:
+        root = enable(cluster.start())
+        root.put(b"treasure", b"sesame")
+        auth(root, "UserAdd", pb.AuthUserAddRequest(name="ann", password=PASSWORD))
+        page.open(f"http://{cluster.nodes[0].endpoint}/ui/#keys?key=treasure", until="login")
+        page.log_in("root")
+        page.waits_for("key-history", "sesame")
+        session = session_of(page)
+        assert ask(cluster.nodes[0].endpoint, "/ui/data/keys", **session)[0] == 200
+        page.tab.locator("#log-out").click()
+        page.tab.locator("#login").wait_for()
+        assert not re.search("sesame|treasure|n2", page.tab.content() + page.tab.url)
+        assert [ask(node.endpoint, "/ui/data/keys", **session)[0] for node in cluster.nodes] == [401] * 3
+
+        page.log_in("ann")
+        page.waits_for("key-count", "permission denied")
+        ask(cluster.nodes[0].endpoint, "/ui/data/logout", "POST", **session_of(page))
+        page.waits_for("login-why", "Your session has expired")
+        assert "n2" not in page.tab.content()
+
+
+def test_a_logout_empties_the_page_of_a_frozen_node_and_a_login_clears_its_error(tmp_path, page):
+    with Cluster(tmp_path / "c", size=1, extra_flags=["--bcrypt-cost=4"]) as cluster:
+        node = cluster.start().nodes[0]
+        enable(cluster).put(b"treasure", b"sesame")
+        page.open(f"http://{node.endpoint}/ui/#keys?key=treasure", until="login")
+        page.log_in("root", "wrong")
+        page.waits_for("login-why", "authentication failed")
+        page.log_in("root")
+        page.waits_for("key-history", "sesame")
+        assert "authentication failed" not in page.tab.content()
+        node.pause()
+        left = page.tab.evaluate("() => (document.getElementById('log-out').click(), [document.body.textContent, location.hash])")
+        node.resume()
+        assert left == ["Logging out…", ""]
+        page.tab.locator("#login").wait_for()
+
+
+def test_an_operator_logs_in_and_reads_the_diagnosis_without_a_quorum(tmp_path, page):
+    with Cluster(tmp_path / "c", size=5, extra_flags=["--bcrypt-cost=4"]) as cluster:
+        root = enable(cluster.start().wait_linked())
+        root.put(b"treasure", b"sesame")
+        first, second, *lost = cluster.nodes
+        url = f"http://{first.endpoint}/ui"
+        page.open(url, until="login")
+        page.log_in("root")
+        page.waits_for("verdict", "is the leader")
+        for node in lost:
+            node.kill()
+        page.waits_for("verdict", "Writes are unavailable")
+        page.waits_for("top-note", "needs a quorum")
+        page.tab.locator("#log-out").click()
+
+        page.log_in("root", "wrong")
+        page.waits_for("login-why", "authentication failed")
+        page.log_in("root")
+        page.waits_for("verdict", "Writes are unavailable")
+        page.waits_for("findings", "n3, n4 and n5")
+        page.waits_for("key-count", "allows only the diagnosis")
+        session = session_of(page)
+        members = json.loads(ask(first.endpoint, "/ui/data/cluster", **session)[1])["members"]
+        assert sorted(one["name"] for one in members if one["answers"]) == [first.name, second.name]
+
+        lost[0].start()
+        page.waits_for("login-why", "Your session has expired")
+        assert ask(first.endpoint, "/ui/data/cluster", **session)[0] == 401
+        wait_for(first.healthy, TIMEOUT, "the quorum is back")
+        page.log_in("root")
+        page.waits_for("key-list", "treasure")
+
+
+def test_sessions_and_stale_marks_work_over_tls_with_client_certificates(tmp_path, chromium):
+    authority = Authority(tmp_path / "certificates")
+    for name in ("server", "visitor"):
+        authority.issue(name, name)
+    with Cluster(tmp_path / "c", extra_flags=["--bcrypt-cost=4"], tls_flags=[*authority.flags("server"), "--peer-auto-tls"]) as cluster:
+        enable(cluster.start().wait_linked())
+        first, *others = cluster.nodes
+        origin = f"https://{first.endpoint}"
+        certificate = {"origin": origin, "certPath": authority.path("visitor"), "keyPath": authority.path("visitor-key")}
+        with open_tab(chromium, origin, errors_count=False, ignore_https_errors=True, client_certificates=[certificate]) as tab:
+            page = Operate(tab).open(f"{origin}/ui", until="login")
+            page.log_in("root")
+            page.waits_for("verdict", "all members are reachable")
+            session = session_of(page)
+            tab.locator("#log-out").click()
+            tab.locator("#login").wait_for()
+            assert ask(first.endpoint, "/ui/data/cluster", **session)[0] == 401
+            for node in others:
+                node.pause()
+            page.log_in("root")
+            page.waits_for("verdict", "Writes are unavailable")
+            first.pause()
+            wait_for(lambda: unmarked_sections(page) == [], 5, "every section is marked")

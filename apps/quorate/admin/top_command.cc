@@ -162,6 +162,10 @@ Result<TopTables> collect_top(ClusterClient& cluster, std::string_view sort, std
     }
   }
   if (!top.errors.empty() && top.errors.size() == members.size()) {
+    // The members were waiting for a ReadIndex, so their errors would call them unresponsive.
+    if (const MembershipView* const view = best_view(members); view != nullptr && view->leader == 0) {
+      return fail(ErrorCode::busy, "the list of clients needs a quorum, and the cluster has no leader");
+    }
     return std::unexpected(top.errors.front());
   }
   top.hot_keys = fetch_hot_keys(cluster, members);

@@ -142,6 +142,7 @@ std::string history_as_json(const std::vector<NodeResponse>& responses) {
       members.push_back(json::Object()
                             .add("id", id_text(node.id()))
                             .text("name", response.view->label(node.id()))
+                            .number("now", node.sent().now_ms())
                             .number("leases", node.leases())
                             .add("events", json::list(node.events(), event_as_json))
                             .add("samples", json::list(node.samples(), sample_as_json))

@@ -20,14 +20,24 @@
 #include "ui/key_change.h"
 #include "ui/key_history.h"
 #include "ui/local_responses.h"
+#include "ui/visitor_login.h"
 
 namespace quorate {
 namespace {
 
 constexpr int kQueryTimeoutMs = 1500;   // an unresponsive member must not stall the web UI
-constexpr int kOnceTimeoutMs = 10'000;  // timeout for logins and key requests, which go to one member only
+constexpr int kOnceTimeoutMs = 10'000;  // timeout for key and range requests, which go to one member only
 
 const ui::ApiResponse kNotFound{.status = 404, .json = R"({"error":"unknown API request"})"};
+const ui::ApiResponse kDiagnosisOnly{
+    .status = 403,
+    .json = R"({"error":"a login without a quorum allows only the diagnosis: log in again when the quorum is back"})"};
+
+/// True if a token from a login without a quorum is not enough for this request.
+bool needs_cluster_token(const ui::ApiRequest& api_request) {
+  const std::string& name = api_request.name;
+  return api_request.is_change || name == "keys" || name == "key" || name == "znode" || name == "top";
+}
 
 /// The error without command-line advice. A node's refusal also lacks the node's address.
 std::string reason_of(const Error& error) { return error.is_refusal() ? error.cause() : error.without_advice(); }
@@ -49,16 +59,12 @@ ui::ApiResponse from_members(const std::vector<NodeResponse>& responses,
                                          : failure(responses.front().view.error());
 }
 
-ui::ApiResponse log_in(const std::string& endpoint, client::Security security, const ui::ApiRequest& api_request) {
-  client::Login login(std::string(api_request.parameter("name")), std::string(api_request.parameter("password")));
-  security.login = client::Login::forwarded("", {api_request.remote, api_request.common_name});
-  const Result<std::string> response =
-      client::call_node(endpoint, "/etcdserverpb.Auth/Authenticate", login.request(), kOnceTimeoutMs, security);
-  if (!response) {
-    return {.status = 403, .json = json::Object().text("error", reason_of(response.error())).done()};
+ui::ApiResponse respond_to_login(const ApiHandlerConfig& source, const ui::ApiRequest& api_request) {
+  Result<ui::Credentials> credentials = log_in_visitor(source.endpoints, source.security, api_request);
+  if (!credentials) {
+    return {.status = 403, .json = json::Object().text("error", reason_of(credentials.error())).done()};
   }
-  login.handle_response(*response);
-  return {.json = json::Object().text("token", login.token()).done()};
+  return {.json = "{}", .login = std::move(*credentials)};
 }
 
 ui::ApiResponse find_problems(ClusterClient& cluster) {
@@ -124,7 +130,8 @@ ui::ApiResponse map_ranges(const std::string& endpoint, const client::Security& 
 client::Security ApiHandler::security_for(const ui::ApiRequest& api_request) const {
   client::Security security = source_.security;
   if (!api_request.token.empty() || (security.login == nullptr && !source_.certificate_counts)) {
-    security.login = client::Login::forwarded(api_request.token, {api_request.remote, api_request.common_name});
+    security.login = client::Login::forwarded(api_request.token, {api_request.remote, api_request.common_name},
+                                              api_request.member_tokens);
   }
   return security;
 }
@@ -190,6 +197,10 @@ ui::ApiResponse ApiHandler::change(const ui::ApiRequest& api_request) const {
 }
 
 ui::ApiResponse ApiHandler::respond(const ui::ApiRequest& api_request) const {
+  if (!api_request.member_tokens.empty() && needs_cluster_token(api_request)) {
+    // A refusal of "top" is no failure of the page.
+    return api_request.name == "top" ? ui::ApiResponse{.json = kDiagnosisOnly.json} : kDiagnosisOnly;
+  }
   if (api_request.is_change) {
     return change(api_request);
   }
@@ -204,11 +215,16 @@ ui::ApiResponse ApiHandler::respond(const ui::ApiRequest& api_request) const {
   }
   ClusterClient cluster(source_.endpoints, security_for(api_request), kQueryTimeoutMs);
   if (api_request.name == "cluster") {
-    return from_members(cluster.query_all(), cluster_as_json);
+    const std::vector<NodeResponse> responses = cluster.query_all();
+    if (lacks_member_token(api_request, responses)) {
+      return {.status = 401, .json = R"({"error":"a member does not know this login"})"};
+    }
+    return from_members(responses, cluster_as_json);
   }
   if (api_request.name == "history") {
     v1::DescribeRequest request;
     request.set_history_since_ms(std::max<std::int64_t>(number_in(api_request, "since"), 1));
+    request.mutable_seen_messages();  // only the report of the messages has the member's time
     return from_members(cluster.query_all(request), history_as_json);
   }
   if (api_request.name == "load") {
@@ -226,7 +242,7 @@ ui::ApiResponse ApiHandler::respond(const ui::ApiRequest& api_request) const {
     return map_ranges(first_endpoint(), cluster.security(), api_request);
   }
   if (api_request.name == "login") {
-    return log_in(first_endpoint(), source_.security, api_request);
+    return respond_to_login(source_, api_request);
   }
   if (api_request.name == "keys" || api_request.name == "key") {
     KeyReader reader(first_endpoint(), cluster.security(), kOnceTimeoutMs);

@@ -96,6 +96,7 @@ std::unique_ptr<rpc::HttpHandler> make_web_ui(server::WebUiContext ui_context) {
           .hosts = std::move(ui_context.hosts),
           .key = "",
           .may_write = ui_context.member.may_write,
+          .sessions = std::move(ui_context.sessions),
           .immediate_handler = [member = ui_context.member](
                                    const ui::ApiRequest& api_request) { return local_response(member, api_request); },
           .handler = [handler](const ui::ApiRequest& api_request) { return handler->respond(api_request); }},

@@ -14,8 +14,11 @@ std::optional<ui::ApiResponse> local_response(const server::MemberView& member, 
     return std::nullopt;
   }
   if (api_request.name == "page") {
-    return ui::ApiResponse{
-        .json = json::Object().flag("writes", member.may_write).flag("znodes", member.parts.contains("znode")).done()};
+    const bool is_diagnosis_only = !api_request.member_tokens.empty();
+    return ui::ApiResponse{.json = json::Object()
+                                       .flag("writes", member.may_write && !is_diagnosis_only)
+                                       .flag("znodes", member.parts.contains("znode") && !is_diagnosis_only)
+                                       .done()};
   }
   if (const auto part = member.parts.find(api_request.name); part != member.parts.end()) {
     return part->second(api_request);

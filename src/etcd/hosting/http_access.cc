@@ -39,9 +39,7 @@ void MonitoringEndpoints::on_request(rpc::HttpRequest request, std::shared_ptr<r
 void ZnodeUiAccess::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) {
   if (quorate::http::is_for_web_ui(request.target) &&
       quorate::http::parse_target(request.target).path == "/ui/data/znode") {
-    constexpr std::string_view kBearer = "Bearer ";
-    const std::string_view header = request.header("authorization");
-    const std::string_view token = header.substr(header.starts_with(kBearer) ? kBearer.size() : 0);
+    const std::string token = sessions_->credentials_of(request).token;
     const Client visitor = client_of_token(token, service_, token_signer_, clock_.now(), Instant::max());
     const service::Response auth_result = authorizer_.check(Authorizer::Subject::maintenance, visitor);
     if (auth_result.outcome != service::Outcome::ok) {

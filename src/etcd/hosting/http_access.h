@@ -15,6 +15,7 @@
 #include "net/rpc/server.h"
 #include "net/tls/settings.h"
 #include "server/logging/event_log.h"
+#include "server/ui/sessions.h"
 #include "server/web_ui_context.h"
 
 namespace quorate::etcd {
@@ -37,9 +38,10 @@ class ZnodeUiAccess final : public rpc::HttpHandler {
   using CheckOperator = std::function<Status(const service::OperatorCaller&)>;
 
   /// `token_signer`: null for simple tokens. `check_operator`: as in ApiConfig.
-  ZnodeUiAccess(rpc::HttpHandler& page, KvService& service, TokenSigner* token_signer, const env::Clock& clock,
-                CheckOperator check_operator)
+  ZnodeUiAccess(rpc::HttpHandler& page, std::shared_ptr<ui::Sessions> sessions, KvService& service,
+                TokenSigner* token_signer, const env::Clock& clock, CheckOperator check_operator)
       : page_(page),
+        sessions_(std::move(sessions)),
         service_(service),
         authorizer_(service),
         token_signer_(token_signer),
@@ -49,6 +51,7 @@ class ZnodeUiAccess final : public rpc::HttpHandler {
 
  private:
   rpc::HttpHandler& page_;
+  const std::shared_ptr<ui::Sessions> sessions_;
   KvService& service_;
   Authorizer authorizer_;
   TokenSigner* token_signer_;

@@ -59,7 +59,8 @@ TEST_F(HttpAccessTest, only_root_views_znodes) {
   fake.known_tokens.add("root", "root.1", {}, clock.now());
   fake.known_tokens.add("u", "u.1", {}, clock.now());
   Status as_operator;
-  ZnodeUiAccess guarded(page, fake, nullptr, clock, [&](const service::OperatorCaller&) { return as_operator; });
+  ZnodeUiAccess guarded(page, std::make_shared<ui::Sessions>(), fake, nullptr, clock,
+                        [&](const service::OperatorCaller&) { return as_operator; });
   for (const auto& [token, status] :
        {std::pair{"", 403}, {"u.1", 403}, {"root.2", 403}, {"root.1", 200}, {"Bearer root.1", 200}}) {
     EXPECT_EQ(get(guarded, "/ui/data/znode?path=/", token), status) << token;

@@ -242,10 +242,11 @@ Status EtcdService::listen() {
         server::make_web_ui_context(reachable, loop, *http, {context_.ui_handlers(), options_.page_writes});
     page_socket = avoid_server_certificate(context_.clients.tls.settings, context_.peers.tls.settings,
                                            context_.member.data_dir, context_.log, ui_context);
+    const auto sessions = ui_context.sessions;
     front_end_->operator_page = make_page_(std::move(ui_context));
     front_end_->tree_page =
-        std::make_unique<ZnodeUiAccess>(*front_end_->operator_page, *service_, front_end_->token_signer.get(), loop,
-                                        std::bind_front(&EtcdService::check_operator, this));
+        std::make_unique<ZnodeUiAccess>(*front_end_->operator_page, sessions, *service_, front_end_->token_signer.get(),
+                                        loop, std::bind_front(&EtcdService::check_operator, this));
     http = front_end_->tree_page.get();
   }
   front_end_->monitoring_endpoints = std::make_unique<MonitoringEndpoints>(*front_end_->pages);

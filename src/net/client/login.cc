@@ -14,6 +14,14 @@ std::string Login::request() const {
   return std::string(out.view());
 }
 
+std::string Login::forwarded_token(const std::string& authority) const {
+  if (member_tokens_.empty()) {
+    return token();
+  }
+  const auto found = member_tokens_.find(authority);
+  return found == member_tokens_.end() ? "" : found->second;
+}
+
 std::string Login::token_in(std::string_view response) {
   codec::FieldReader fields(response);
   std::string token;

@@ -3,6 +3,7 @@
 //
 // All connections of a command share it, so that the command logs in once. May be used by several threads.
 
+#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -21,14 +22,23 @@ class Login {
   Login(std::string user, std::string password) : user_(std::move(user)), password_(std::move(password)) {}
 
   /// Creates a Login for requests on behalf of another user. `token` is that user's token, or empty if the user has not
-  /// logged in. Such requests never authenticate with the program's own certificate.
-  [[nodiscard]] static std::shared_ptr<Login> forwarded(std::string token, ForwardedClient client = {}) {
+  /// logged in. Such requests never authenticate with the program's own certificate. After a login without a quorum,
+  /// `member_tokens` replaces `token`: each member gets only its own, by Endpoint::authority().
+  [[nodiscard]] static std::shared_ptr<Login> forwarded(std::string token, ForwardedClient client = {},
+                                                        std::map<std::string, std::string> member_tokens = {}) {
     auto login = std::make_shared<Login>("", "");
     login->token_ = std::move(token);
-    login->is_forwarded_ = true;
-    login->forwarded_client_ = std::move(client);
+    login->member_tokens_ = std::move(member_tokens);
+    login->forward_for(std::move(client));
     return login;
   }
+  /// Makes all requests count as those of `client`. Call it before the first request.
+  void forward_for(ForwardedClient client) {
+    is_forwarded_ = true;
+    forwarded_client_ = std::move(client);
+  }
+  /// The token that a forwarded request to this member carries.
+  [[nodiscard]] std::string forwarded_token(const std::string& authority) const;
   [[nodiscard]] bool is_forwarded() const { return is_forwarded_; }
   [[nodiscard]] const ForwardedClient& forwarded_client() const { return forwarded_client_; }
 
@@ -53,6 +63,7 @@ class Login {
   const std::string password_;
   bool is_forwarded_ = false;
   ForwardedClient forwarded_client_;
+  std::map<std::string, std::string> member_tokens_;
   mutable std::mutex mutex_;
   std::string token_;
 };

@@ -39,9 +39,11 @@ constexpr std::string_view kEtcdUnknownOutcomes[] = {"etcdserver: request timed 
 /// These do not say which permission is missing. Quorate's own denials do.
 constexpr std::string_view kEtcdDenials[] = {"etcdserver: permission denied", "auth: permission denied"};
 
+constexpr std::string_view kDescribePath = "/quorate.v1.Membership/Describe";
+
 /// True for the methods that a member serves from its own state, even without a quorum.
 bool takes_local_token(std::string_view path) {
-  return path == "/quorate.v1.Membership/Describe" || path == "/quorate.v1.Operator/Inspect" ||
+  return path == kDescribePath || path == "/quorate.v1.Operator/Inspect" ||
          path == "/etcdserverpb.Maintenance/Snapshot";
 }
 
@@ -112,7 +114,7 @@ Status RpcClient::call(std::string_view path, std::string_view message, const On
     return call_with({}, path, message, on_message);
   }
   if (login_->is_forwarded()) {
-    return call_with(login_->token(), path, message, on_message);
+    return call_with(login_->forwarded_token(authority_), path, message, on_message);
   }
   const std::string known = token_for(path);
   if (known.empty()) {
@@ -125,6 +127,11 @@ Status RpcClient::call(std::string_view path, std::string_view message, const On
     done = call_with(token_for(path), path, message, on_message);
   }
   return done;
+}
+
+Result<std::string> RpcClient::log_in() {
+  QUORATE_TRY(log_in_for(kDescribePath));
+  return token_for(kDescribePath);
 }
 
 std::string RpcClient::token_for(std::string_view path) const {

@@ -33,6 +33,9 @@ class RpcClient {
   /// first. `path` is for example "/etcdserverpb.KV/Put". An error comes from the node, from on_message, or from the
   /// connection.
   [[nodiscard]] Status call(std::string_view path, std::string_view message, const OnMessage& on_message);
+  /// Logs the endpoint's user in as for a diagnosis, and returns the token. It is empty if authentication is disabled.
+  /// Without a quorum the token is valid only on this member, and the Login does not get it.
+  [[nodiscard]] Result<std::string> log_in();
   void set_timeout(int timeout_ms) const { socket_.set_timeout(timeout_ms); }
   /// Lifts kMaxMessageBytes, for a caller that reads stored values. The node's flags decide how large they are.
   void allow_large_messages() { max_message_bytes_ = INT32_MAX; }

@@ -39,7 +39,8 @@ class ApiDispatcher {
   [[nodiscard]] std::size_t size() const { return pending_.size(); }
 
  private:
-  static constexpr std::size_t kThreads = 3;  // so that one unresponsive member does not delay all requests
+  /// A frozen member delays each of the page's polls. With fewer threads than polls, these delays would add up.
+  static constexpr std::size_t kThreads = 8;
 
   struct PendingRequest {
     std::vector<Done> waiting;

@@ -4,6 +4,7 @@
 #include <span>
 
 #include "base/embedded_text.h"
+#include "codec/json.h"
 #include "env/address.h"
 #include "net/rpc/http_target.h"
 #include "server/ui/api_dispatcher.h"
@@ -17,6 +18,7 @@ namespace {
 
 constexpr std::string_view kData = "/ui/data/";
 constexpr std::string_view kChange = "/ui/change/";
+constexpr std::string_view kLogout = "/ui/data/logout";
 constexpr std::string_view kPolicy =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; "
     "form-action 'none'; frame-ancestors 'none'";
@@ -51,10 +53,8 @@ rpc::HttpResponse root_response(const rpc::HttpRequest& request) {
   return text_response(404, "404 page not found\nThe web UI is at /ui/");
 }
 
-std::string_view token_of(const rpc::HttpRequest& request) {
-  constexpr std::string_view kBearer = "Bearer ";
-  const std::string_view header = request.header("authorization");
-  return header.starts_with(kBearer) ? header.substr(kBearer.size()) : std::string_view();
+rpc::HttpResponse json_response(int status, std::string json) {
+  return {.status = status, .content_type = "application/json; charset=utf-8", .body = std::move(json)};
 }
 
 }  // namespace
@@ -102,7 +102,7 @@ void WebUi::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpRespon
   }
   http::Target target = http::parse_target(request.target);
   const bool is_change = config_.may_write && target.path.starts_with(kChange);
-  const bool is_post = is_change || target.path == "/ui/data/login";
+  const bool is_post = is_change || target.path == "/ui/data/login" || target.path == kLogout;
   if (request.method != (is_post ? "POST" : "GET")) {
     respond(*responder, text_response(405, "Method Not Allowed"));
     return;
@@ -115,15 +115,23 @@ void WebUi::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpRespon
     respond(*responder, text_response(403, refusal));
     return;
   }
+  if (target.path == kLogout) {
+    config_.sessions->end(request);
+    respond(*responder, json_response(200, "{}"));
+    return;
+  }
+  Credentials credentials = config_.sessions->credentials_of(request);
   ApiRequest api_request{.name = target.path.substr((is_change ? kChange : kData).size()),
                          .parameters = is_post ? http::parse_target("?" + request.body).query : std::move(target.query),
-                         .token = std::string(token_of(request)),
+                         .token = std::move(credentials.token),
                          .is_change = is_change,
                          .remote = request.remote,
-                         .common_name = request.certificate_name};
-  ApiDispatcher::Done done = [responder = std::move(responder)](const ApiResponse& response) {
-    respond(*responder,
-            {.status = response.status, .content_type = "application/json; charset=utf-8", .body = response.json});
+                         .common_name = request.certificate_name,
+                         .member_tokens = std::move(credentials.member_tokens)};
+  ApiDispatcher::Done done = [this, responder = std::move(responder)](const ApiResponse& response) {
+    std::string body =
+        response.login ? json::Object().text("token", config_.sessions->begin(*response.login)).done() : response.json;
+    respond(*responder, json_response(response.status, std::move(body)));
   };
   if (const std::optional<ApiResponse> known =
           config_.immediate_handler ? config_.immediate_handler(api_request) : std::nullopt) {

@@ -2,7 +2,8 @@
 // The web UI under /ui: its embedded static files, and the API that they call.
 //
 // Invariants:
-//   1. It has no privileges: a request runs with the permissions of the user whose token it carries. It is read-only
+//   1. It has no privileges: a request runs with the permissions of the user whose session or token it carries. It is
+//   read-only
 //      unless WebUiConfig::may_write is set.
 //   2. Cross-site requests get no data. API requests need the header X-Quorate-Page, which a browser does not send
 //      cross-site without a CORS preflight. There are no cookies.
@@ -21,6 +22,7 @@
 #include "env/posix/loop.h"
 #include "net/rpc/server.h"
 #include "server/ui/api.h"
+#include "server/ui/sessions.h"
 
 namespace quorate::ui {
 
@@ -30,6 +32,7 @@ struct WebUiConfig {
   std::vector<std::string> hosts;  ///< names allowed in the Host header, without a port
   std::string key;         ///< a secret that requests must carry, for a UI with its own credentials; empty: none
   bool may_write = false;  ///< if false, writes are rejected and never reach `handler`
+  std::shared_ptr<Sessions> sessions = std::make_shared<Sessions>();
   /// Optional. Called first, on the loop. If it returns nullopt, `handler` is called.
   std::function<std::optional<ApiResponse>(const ApiRequest&)> immediate_handler{};
   /// Serves an API request. It may block, and is called on several threads. A "login" request has the parameters `name`

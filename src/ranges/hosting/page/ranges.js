@@ -113,8 +113,9 @@ export async function followRanges() {
   const asked = part;
   const answer = await askForMap(asked).catch((error) => {
     $("range-count").textContent = `Could not refresh the map: ${error.message}`;
+    throw error;
   });
-  if (answer === undefined || asked !== part) return; // the request failed, or the user has zoomed since
+  if (asked !== part) return; // the user has zoomed since
   $("ranges").hidden = $("to-ranges").hidden = answer === null;
   map = answer;
   if (map) show();
@@ -122,7 +123,7 @@ export async function followRanges() {
 
 function zoom(wanted) {
   part = wanted;
-  followRanges();
+  followRanges().catch(() => {}); // it has shown the error
 }
 
 $("range-column").addEventListener("input", show);

@@ -1,7 +1,9 @@
-// Requests to the node. The auth token is kept in this tab's session storage, not in a cookie, so no other page can use it.
+// Requests to the node. The session id is kept in this tab's session storage, not in a cookie, so no other page can use it.
 
 const TOKEN = "quorate-token";
 const KEY = "quorate-key";
+const TIMEOUT_MS = 15e3; // longer than the node waits for a member
+const LOGOUT_TIMEOUT_MS = 3000;
 
 const fromAddress = location.hash.match(/^#key=(\w+)$/);
 if (fromAddress) {  // set by `quorate ui serve`; remove it from the URL
@@ -22,19 +24,22 @@ const headers = () => ({
 });
 
 export const isLoggedIn = () => sessionStorage.getItem(TOKEN) !== null;
-export const logOut = () => sessionStorage.removeItem(TOKEN);
 
-async function read(answer) {
-  const text = await answer.text();
+async function send(path, options = {}) {
+  let answer, text;
+  try {
+    answer = await fetch(path, { headers: headers(), signal: AbortSignal.timeout(TIMEOUT_MS), ...options });
+    text = await answer.text();
+  } catch {
+    throw new Error(`this node is not responding${path.startsWith("change/") ? ", so the outcome is unknown" : ""}`);
+  }
   if (answer.ok) return JSON.parse(text);
   throw new Refused(answer.status, text.startsWith("{") ? JSON.parse(text).error : text.trim());
 }
 
-export async function ask(name, parameters = {}) {
-  return read(await fetch(`data/${name}?${new URLSearchParams(parameters)}`, { headers: headers() }));
-}
+export const ask = (name, parameters = {}) => send(`data/${name}?${new URLSearchParams(parameters)}`);
 
-const post = async (path, parameters) => read(await fetch(path, { method: "POST", headers: headers(), body: new URLSearchParams(parameters).toString() }));
+const post = (path, parameters) => send(path, { method: "POST", body: new URLSearchParams(parameters).toString() });
 
 /// Requires a member that runs with --ui-write.
 export const change = (name, parameters) => post(`change/${name}`, parameters);
@@ -42,4 +47,11 @@ export const change = (name, parameters) => post(`change/${name}`, parameters);
 export async function logIn(name, password) {
   const { token } = await post("data/login", { name, password });
   sessionStorage.setItem(TOKEN, token);
+}
+
+/// Forgets the session immediately. Returns true if the node has ended it too.
+export function logOut() {
+  const ended = send("data/logout", { method: "POST", signal: AbortSignal.timeout(LOGOUT_TIMEOUT_MS) });
+  sessionStorage.removeItem(TOKEN);
+  return ended.then(() => true, () => false);
 }

@@ -8,6 +8,11 @@ const members = new Map(); // id: { name, events, samples }
 
 export let leases = null;
 
+let clockOffset = 0; // of the member's clock from the browser's
+
+/// The current time by the members' clocks, which stamp all events and samples. The browser's clock may be wrong.
+export const clusterTime = () => Date.now() + clockOffset;
+
 /// The start time for the next history request.
 export function since() {
   const newest = [...members.values()].map((member) => member.samples.at(-1)?.at || 1);
@@ -15,6 +20,8 @@ export function since() {
 }
 
 export function take(answer) {
+  const now = answer.members.find((member) => member.now)?.now;
+  if (now) clockOffset = now - Date.now();
   for (const report of answer.members) {
     const known = members.get(report.id) || { id: report.id, events: [], samples: [] };
     known.name = report.name;
@@ -35,12 +42,12 @@ function merge(known, more) {
     else known.push(one);
   }
   known.sort((one, other) => one.at - other.at);
-  while (known.length && known[0].at < Date.now() - HOUR) known.shift();
+  while (known.length && known[0].at < clusterTime() - HOUR) known.shift();
 }
 
 /// The time range of the charts and lanes. It covers all recorded data.
 export function range() {
-  const to = Date.now();
+  const to = clusterTime();
   const first = Math.min(to, ...[...members.values()].flatMap((member) => [member.events[0]?.at || to, member.samples[0]?.at || to]));
   return { from: to - Math.min(HOUR, Math.max(SHORTEST, to - first)), to };
 }

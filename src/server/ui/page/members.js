@@ -2,6 +2,7 @@
 
 import { $, bytes, cell, clock, list, make, orDash, rate, setRows, span, whole } from "./make.js";
 import { change } from "./ask.js";
+import { clusterTime } from "./hour.js";
 import { load } from "./load.js";
 
 let before = null; // the previous cluster status
@@ -11,7 +12,7 @@ const nameOf = (cluster, id) => cluster.members.find((member) => member.id === i
 
 function reason(cluster) {
   if (!cluster.leader_since) return "";
-  const since = `since ${clock(cluster.leader_since)} (${span(Date.now() - cluster.leader_since)})`;
+  const since = `since ${clock(cluster.leader_since)} (${span(clusterTime() - cluster.leader_since)})`;
   if (!cluster.leader) return `No leader ${since}.`;
   return `Leader ${since}, term ${cluster.term}.${cluster.leader_cause ? ` Election reason: ${cluster.leader_cause}.` : ""}`;
 }
@@ -106,7 +107,7 @@ export function showStale(text) {
   for (const light of document.querySelectorAll(".light")) light.className = "light";
   for (const state of document.querySelectorAll("td .state, .light")) state.textContent = "unknown";
   $("state").className = "bad";
-  $("verdict").textContent = text;
+  if ($("verdict").textContent !== text) $("verdict").textContent = text;
   $("tolerance").textContent = "";
   $("reason").textContent = before ? `Last updated at ${clock(before.at)}.` : "";
 }

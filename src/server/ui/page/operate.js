@@ -1,12 +1,13 @@
 // Entry point of the web UI. Polls the node that serves it, but only while the tab is visible.
 
-import { $ } from "./make.js";
+import { $, make } from "./make.js";
 import { ask, isLoggedIn, logIn, logOut } from "./ask.js";
 import { allowMoves, showCluster, showStale } from "./members.js";
 import { scrollToLinked } from "./links.js";
 import { showDiagnosis, showVerdict } from "./findings.js";
 import { since, take } from "./hour.js";
 import { load } from "./load.js";
+import { Poll, TICK_MS, markStale } from "./polls.js";
 import { showServices } from "./services.js";
 import { showPlots } from "./plots.js";
 import { noteLeader, showEvents } from "./events.js";
@@ -16,19 +17,25 @@ import { allowChanges, showKeys } from "./keys.js";
 import { followRanges, lookForRanges } from "./ranges.js";
 import { followZnode, showZnode } from "./znodes.js";
 
+const LOGIN_NOTE = "quorate-login-note"; // survives the reload after a logout
+const NOT_RESPONDING = "This node is not responding. Retrying. The other members serve the same web UI at the addresses below.";
+const LOGIN_PROMPT = $("login-why").textContent;
+
+const clusterPoll = new Poll(1000, [], askCluster); // if it is stale, the whole page is
+const findingsPoll = new Poll(20000, ["state", "problems"], async () => showDiagnosis(await ask("findings")));
 const POLLS = [
-  { every: 1000, ask: askCluster },
-  { every: 1000, ask: followMessages },
-  { every: 2000, ask: async () => load.take((await ask("load")).members, Date.now()) },
-  { every: 2000, ask: followZnode },
-  { every: 2000, ask: followRanges },
-  { every: 3000, ask: followTop },
-  { every: 5000, ask: async () => showHour(await ask("history", { since: since() })) },
-  { every: 20000, ask: askFindings },
+  clusterPoll,
+  findingsPoll,
+  new Poll(1000, ["messages"], followMessages),
+  new Poll(2000, ["services", "members"], async () => load.take((await ask("load")).members, Date.now())),
+  new Poll(2000, ["znodes"], followZnode),
+  new Poll(2000, ["ranges"], followRanges),
+  new Poll(3000, ["clients"], followTop),
+  new Poll(5000, ["plots", "events"], async () => showHour(await ask("history", { since: since() }))),
 ];
 
 let condition = ""; // the leader, the members' states and the current problems
-let diagnoses = 0; // the requests so far
+let wasStale = false;
 
 async function askCluster() {
   const cluster = { ...(await ask("cluster")), at: Date.now() };
@@ -38,16 +45,8 @@ async function askCluster() {
   showMembers(cluster);
   noteLeader(cluster.leader);
   const now = JSON.stringify([cluster.leader, cluster.problems.map((one) => one.kind), cluster.members.map((member) => member.state)]);
-  if (now !== condition) {
-    await askFindings();
-    condition = now;
-  }
-}
-
-async function askFindings() {
-  const number = ++diagnoses;
-  const diagnosis = await ask("findings");
-  if (number === diagnoses) showDiagnosis(diagnosis); // else a later request has a newer one
+  if (now !== condition) findingsPoll.expire();
+  condition = now;
 }
 
 function showHour(answer) {
@@ -56,16 +55,35 @@ function showHour(answer) {
   showEvents();
 }
 
+/// Other errors are shown by showStaleness().
 function onFailure(error) {
-  if (error.status === 401) {
-    const wasLoggedIn = isLoggedIn();
-    logOut();
-    if (wasLoggedIn) $("login-why").textContent = "Your session has expired.";
-    showLogin(true);
-  } else {
-    forgetMembers();
-    showStale(error.status ? error.message : "This node is not responding. Retrying every second. The other members serve the same web UI at the addresses below.");
+  if (error.status !== 401 || !$("login")) return;
+  if (isLoggedIn()) leave("Your session has expired.");
+  else showLogin(true);
+}
+
+function showStaleness() {
+  const { isStale, isUnanswered, error } = clusterPoll;
+  if (isStale) {
+    if (!wasStale) forgetMembers();
+    showStale(error?.status ? error.message : isUnanswered ? NOT_RESPONDING : "Loading cluster status…");
+  } else if (wasStale) {
+    findingsPoll.expire(0);
   }
+  wasStale = isStale;
+  markStale(POLLS, isStale);
+}
+
+/// Ends the session and reloads the page, so that neither the DOM, a script nor the URL keeps the user's data.
+/// The page is emptied first, because the node may not respond.
+async function leave(note) {
+  clearInterval(ticker);
+  resizes.disconnect();
+  document.body.replaceChildren(make("main", {}, make("p", {}, "Logging out…")));
+  history.replaceState(null, "", location.pathname);
+  sessionStorage.setItem(LOGIN_NOTE, note);
+  if (!(await logOut())) sessionStorage.setItem(LOGIN_NOTE, "This browser has forgotten your session, but the node did not confirm the logout.");
+  location.reload();
 }
 
 function showLogin(isNeeded) {
@@ -75,15 +93,14 @@ function showLogin(isNeeded) {
   }
   if (isNeeded) $("problems").hidden = $("ranges").hidden = $("znodes").hidden = true;
   $("log-out").hidden = !isLoggedIn();
+  if (isNeeded) $("stale").hidden = true;
   if (isNeeded && !wasNeeded) $("user").focus();
 }
 
-/// Waits for each response before polling again, so requests do not pile up on a slow node.
-async function repeat(poll) {
-  for (;;) {
-    if (!document.hidden && $("login").hidden) await poll.ask().catch(onFailure);
-    await new Promise((resolve) => setTimeout(resolve, poll.every));
-  }
+function tick() {
+  if (!$("login").hidden) return;
+  showStaleness();
+  if (!document.hidden) POLLS.filter((poll) => poll.isDue).forEach((poll) => poll.run().catch(onFailure));
 }
 
 /// Asks which optional features this member's web UI has.
@@ -101,7 +118,8 @@ async function detectFeatures() {
 async function enter() {
   showLogin(false);
   lookForRanges();
-  const answers = POLLS.map((poll) => poll.ask().catch(onFailure));
+  POLLS.forEach((poll) => poll.reset());
+  const answers = POLLS.map((poll) => poll.run().catch(onFailure));
   await detectFeatures().catch(onFailure);
   await showKeys();
   await Promise.all(answers); // they change the height of the page
@@ -113,20 +131,32 @@ $("login").querySelector("form").addEventListener("submit", async (event) => {
   try {
     await logIn($("user").value, $("password").value);
     $("password").value = "";
+    $("login-why").textContent = LOGIN_PROMPT;
     await enter();
   } catch (error) {
     $("login-why").textContent = error.message.replace(/^etcdserver: /, "Login failed: ");
   }
 });
 $("top-form").addEventListener("change", () => followTop().catch(onFailure));
-$("log-out").addEventListener("click", () => {
-  logOut();
-  showLogin(true);
+$("log-out").addEventListener("click", () => (isLoggedIn() ? leave(LOGIN_PROMPT) : showLogin(true)));
+// The browser may restore a page that was left before a logout.
+addEventListener("pageshow", (event) => {
+  if (!event.persisted) return;
+  document.body.replaceChildren();
+  location.reload();
 });
-new ResizeObserver(() => {
+const resizes = new ResizeObserver(() => {
   showPlots();
   showEvents();
-}).observe($("figures-of-hour"));
+});
+resizes.observe($("figures-of-hour"));
+const ticker = setInterval(tick, TICK_MS);
 
-enter();
-POLLS.forEach(repeat);
+const note = sessionStorage.getItem(LOGIN_NOTE);
+sessionStorage.removeItem(LOGIN_NOTE);
+if (note) {
+  $("login-why").textContent = note;
+  showLogin(true);
+} else {
+  enter();
+}
