@@ -2,9 +2,8 @@
 // The web UI under /ui: its embedded static files, and the API that they call.
 //
 // Invariants:
-//   1. It has no privileges: a request runs with the permissions of the user whose session or token it carries. It is
-//   read-only
-//      unless WebUiConfig::may_write is set.
+//   1. It has no privileges: a request runs with the permissions of the user whose session (sessions.h) or token it
+//      carries. It is read-only unless WebUiConfig::may_write is set.
 //   2. Cross-site requests get no data. API requests need the header X-Quorate-Page, which a browser does not send
 //      cross-site without a CORS preflight. There are no cookies.
 //   3. Without TLS, the Host header must be an IP address, localhost or a name in WebUiConfig, to prevent DNS
