@@ -33,7 +33,7 @@ def test_each_problem_is_logged_once_and_when_it_ends(tmp_path):
         for node in cluster.nodes:  # it rises when all members have published themselves
             wait_for(lambda node=node: node.metric("quorate_cluster_version") == 7, 10, f"version 7 on {node.name}")
         assert "cluster version 7 (release 0.8)\n" in output_when_well("status", "--endpoints", second.endpoint)
-        assert json.loads(first.get("/version")[1])["quorate"] == "6"
+        assert json.loads(first.get("/version")[1])["quorate"] == "7"
 
         third.kill()
         for node in (first, second):
