@@ -249,7 +249,8 @@ def test_all_survivors_continue_after_the_membership_group_has_lost_its_quorum(t
 
         plan = cluster.run_range("recover", "--lost", "n1,n2,n3", at=at)
         assert plan.returncode == 1 and "continues with n4,n5,n6,n7,n8,n9" in plan.stdout and "--accept-data-loss" in plan.stderr, plan
-        assert plan.stdout.count("more if this node was down") == 20 and "ALL" not in plan.stdout
+        listed = plan.stdout.partition("THIS LIST MAY BE OUTDATED")[0]  # a write to the range table may have been under way
+        assert listed.count("more if this node was down") == 20 and "ALL" not in listed
         assert "permanently removes n1,n2,n3" in plan.stdout and "according to the survivors: 20" in plan.stdout
         assert "as a whole" in cluster.run_range("recover", 1, "--lost", "n1,n2,n3", "--accept-data-loss", at=at).stderr
 
