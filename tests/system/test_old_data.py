@@ -23,6 +23,7 @@ BY_NAME = {scenario.name: scenario for scenario in SCENARIOS}
 NEWEST = max(COMMITS)
 OLDEST_PEER = 5
 WAITS = "the migration waits for other members"
+CLUSTER_VERSION = 7  # of this build; NEWEST is that of the newest stored data
 
 
 def stored_cluster(tmp_path, version, name):
@@ -60,7 +61,7 @@ def test_a_stopped_cluster_opens(tmp_path, version, name):
         cluster.start()
         assert stored.read() == stored.expected()
         if name != "register":
-            wait_for(lambda: all(node.cluster_version() == NEWEST for node in cluster.nodes), 60, "the newest cluster version")
+            wait_for(lambda: all(node.cluster_version() == CLUSTER_VERSION for node in cluster.nodes), 60, "the newest cluster version")
             check_members_agree(cluster)
         if name == "one" and stored.has_users:
             check_passwords(stored.etcd(), "root", "alice")
@@ -90,7 +91,7 @@ def test_a_new_cluster_has_users_and_budgets_although_a_founder_never_starts(tmp
         with pytest.raises(grpc.RpcError, match="--max-command-work"):
             call(etcd, "KV", "Txn", compare=100 * [{"key": b"0", "range_end": b"a", "result": "GREATER"}], success=[{"request_put": {"key": b"key"}}])
         late.start()
-        wait_for(lambda: all(node.cluster_version() == NEWEST for node in cluster.nodes), 60, "the newest cluster version")
+        wait_for(lambda: all(node.cluster_version() == CLUSTER_VERSION for node in cluster.nodes), 60, "the newest cluster version")
 
 
 @pytest.mark.parametrize("version", COMMITS)
