@@ -51,18 +51,18 @@ def find_tests(root):
 def render(sections, where):
     lines, tested, open_now = [], 0, 0
     for section, scenarios in sections:
-        lines += [f"## {section.removesuffix('; later')}", "", "| ID | scenario | status | where |", "|---|---|---|---|"]
-        for scenario, title in scenarios:
+        lines += [f"## {section}", "", "| ID | scenario | status | where |", "|---|---|---|---|"]
+        for scenario, line in scenarios:
             paths = where.get(scenario, [])
-            later = section.endswith("; later") or "(later" in title
-            status = "tested" if paths else "later" if later else "not yet"
+            title, _, reason = line.partition(" (does not apply: ")
+            status = "tested" if paths else "does not apply" if reason else "no test"
             tested += status == "tested"
-            open_now += status == "not yet"
-            title = re.sub(r" \(later.*\)$", "", title)
-            lines.append(f"| {scenario} | {title} | {status} | {', '.join(f'`{path}`' for path in paths)} |")
+            open_now += status == "no test"
+            place = ", ".join(f"`{path}`" for path in paths) or reason.removesuffix(")")
+            lines.append(f"| {scenario} | {title} | {status} | {place} |")
         lines.append("")
     total = sum(len(scenarios) for _, scenarios in sections)
-    summary = f"{total} scenarios: {tested} tested, {open_now} not yet, {total - tested - open_now} for later parts.\n\n"
+    summary = f"{total} scenarios: {tested} tested, {open_now} without a test, {total - tested - open_now} that do not apply.\n\n"
     return HEADER + summary + "\n".join(lines).rstrip() + "\n"
 
 
