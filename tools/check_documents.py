@@ -99,6 +99,9 @@ class Documents:
                 self.violations.append(f"{name}: {page.name} is not listed")
 
     def check_path(self, where, code, strict):
+        if "#" in code and CITATION.fullmatch(code):
+            path, _, anchor = code.partition("#")
+            self.check_target(f"{where}: `{code}`", self.root / path, anchor)
         if not PATH.fullmatch(code) or "/" not in code or code.startswith("build/"):
             return
         for path in expand(code):

@@ -54,6 +54,10 @@ class CheckDocuments(unittest.TestCase):
         found = violations({"a.cc": '// docs/gone.md\n"see docs/a.md#gone"\n'}, ["docs/a.md"])
         self.assertEqual(found, ["a.cc:1: docs/gone.md leads nowhere", "a.cc:2: docs/a.md#gone leads to no heading"])
 
+    def test_names_a_broken_anchor_in_backquotes(self):
+        found = violations({"README.md": "`docs/a.md#here` `docs/a.md#gone`\n", "docs/a.md": "# Here\n"})
+        self.assertEqual(found, ["README.md:1: `docs/a.md#gone` leads to no heading"])
+
     def test_limits_the_length_of_the_architecture(self):
         self.assertIn("300 lines", violations({"ARCHITECTURE.md": "x\n" * 300})[0])
 
