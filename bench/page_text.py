@@ -51,7 +51,6 @@ def introduction(report, setup):
 
 def etcd(report, size):
     yield "## Quorate vs. etcd"
-    yield "[Large Kubernetes clusters](../etcd/large-clusters.md) has the results under the load of Kubernetes."
     yield "Both systems use their default settings, with two exceptions: etcd logs only errors, and the storage quotas are raised."
     yield "### Large values and slow disks"
     yield report.versus(

@@ -1,4 +1,4 @@
-"""Measures how costs grow with nodes and ranges, prints the tables of docs/ranges/scale.md, and draws its picture.
+"""Measures how costs grow with nodes and ranges, prints tables, and draws build/bench/scale.svg.
 
 The figures are CPU times, bytes and virtual seconds, so a busy machine changes them little.
 
@@ -26,7 +26,7 @@ from processes import wait_for  # noqa: E402
 from ranges import NodeInZone, RangeCluster  # noqa: E402
 
 RESULTS = ROOT / "build" / "bench" / "scale.json"
-PICTURE = ROOT / "docs" / "pictures" / "scale.svg"
+PICTURE = RESULTS.with_suffix(".svg")
 FLAGS = ["--range-merge-after=1h"]
 IDLE_SECONDS = 10
 

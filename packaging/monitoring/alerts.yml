@@ -167,7 +167,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} rejects ZooKeeper clients because a connection limit is reached."
-          runbook: docs/zookeeper/compatibility.md#client-port-limits
+          runbook: docs/reference/limits.md#zookeeper-client-port
 
   - name: quorate-ranges
     rules:
