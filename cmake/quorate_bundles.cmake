@@ -20,7 +20,7 @@ if(QUORATE_UNITY)
   # The first edit of a source compiles the rest of its bundle again. So group and service, which change often, are in no bundle.
   quorate_bundle(env/memory net/peer wal)
   quorate_bundle(node/history node/health node/context node)
-  quorate_bundle(testing/world testing/sim)
+  quorate_bundle(simulator/world simulator/sim)
   quorate_bundle(env/posix net/tls)
   quorate_bundle(library/state library/service)
   # No bundle has both a folder that the library needs and one that it does not need (quorate_public.cmake).

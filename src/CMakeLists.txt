@@ -7,7 +7,7 @@ endif()
 quorate_libraries()
 
 file(GLOB scenarios CONFIGURE_DEPENDS consensus/*/testdata/*.txt ${PROJECT_SOURCE_DIR}/tests/model/*/testdata/*.txt)
-quorate_embed_texts(quorate_testing_scenarios FUNCTION scenarios::scenario_texts FILES ${scenarios})
+quorate_embed_texts(quorate_simulator_scenarios FUNCTION scenarios::scenario_texts FILES ${scenarios})
 
 if(NOT QUORATE_PURE_ONLY AND NOT QUORATE_LIBRARY_ONLY)
   # In a bundle the server is a part of the library of its page.

@@ -120,12 +120,12 @@ class Layers:
         """Why the table must not allow this edge, or None."""
         if self.folders[folder].get("pure") and not self.folders.get(target, {"pure": True}).get("pure"):
             return "a pure folder includes only pure ones"
-        if folder.startswith(("apps/", "tests/", "testing/")):
+        if folder.startswith(("apps/", "tests/", "simulator/")):
             return None
         (product, layer), (other_product, other_layer) = self.product_of(folder), self.product_of(target)
         if other_product not in (None, product):
-            return f"only programs and src/testing know {other_product} from outside"
-        if "sim" not in folder.split("/") and (other_layer == "sim" or target.startswith(("tests/", "testing/"))):
+            return f"only programs and src/simulator know {other_product} from outside"
+        if "sim" not in folder.split("/") and (other_layer == "sim" or target.startswith(("tests/", "simulator/"))):
             return "a node includes nothing of the simulator"
         heights = {name: height for height, names in enumerate(self.products["layers"]) for name in names.split()}
         if layer in heights and heights.get(other_layer, 0) > heights[layer]:

@@ -127,7 +127,7 @@ class CheckLayers(unittest.TestCase):
 def with_products(folders={}, **more):
     """RULES with the products kv and zk."""
     own = {"kv/store": {"pure": True, "may": ["base"]}, "kv/api": {"may": ["kv/store"]}, "zk/api": {"may": []},
-           "testing/sim": {"pure": True, "may": ["kv/store"]}, "apps/node": {"may": ["server", "kv/api", "zk/api"]}}
+           "simulator/sim": {"pure": True, "may": ["kv/store"]}, "apps/node": {"may": ["server", "kv/api", "zk/api"]}}
     products = {"names": ["kv", "zk"], "layers": ["store", "api", "hosting"], "pure": ["store"]}
     return RULES | {"folder": RULES["folder"] | own | folders, "products": products} | more
 
@@ -143,7 +143,7 @@ class RulesOfTheTree(unittest.TestCase):
         self.one({}, "zk/api may not include kv/store", rules=with_products({"zk/api": {"may": ["kv/store"]}}))
 
     def test_the_table_cannot_allow_the_simulator_in_a_node(self):
-        self.one({}, "nothing of the simulator", rules=with_products({"zk/api": {"may": ["testing/sim"]}}))
+        self.one({}, "nothing of the simulator", rules=with_products({"zk/api": {"may": ["simulator/sim"]}}))
 
     def test_the_layers_of_a_product_hold(self):
         self.one({}, "higher layer", rules=with_products({"zk/hosting": {"may": []}, "zk/api": {"may": ["zk/hosting"]}}))

@@ -19,7 +19,7 @@ WORDS = [
     (r"\bPosition\b", CODE_AND_DOCUMENTS, "LogIndex"),
     (r"\bTag(s|Runs)?\b", CODE_AND_DOCUMENTS, "Term"),
     (r"\bIo\b", CODE_AND_DOCUMENTS, "WriteSeq"),
-    (r"\b(tag|position|everywhere|life|lives|io)_\b|\b\w+\.(tag|position|everywhere|life)\b", r"^src/(consensus|group|wal|testing/(sim|runs|world)|(\w+/)?service|\w+/sim)/.*\.(h|cc)$",
+    (r"\b(tag|position|everywhere|life|lives|io)_\b|\b\w+\.(tag|position|everywhere|life)\b", r"^src/(consensus|group|wal|simulator/(sim|runs|world)|(\w+/)?service|\w+/sim)/.*\.(h|cc)$",
      "term, index, min_match, incarnation, write_seq"),
     (r"(?i)courier", ALL, "forwarder"),
     (r"\b[Cc]ontacts?\b", CODE_AND_DOCUMENTS, "member URLs"),

@@ -13,11 +13,11 @@ class CheckWords(unittest.TestCase):
             ("docs/x.md", "the Mender brings payloads back"),
             ("src/net/peer/x.cc", 'log("met lives");'),
             ("README.md", "a message of an earlier life"),
-            ("src/testing/sim/x.h", "in the same turn"),
+            ("src/simulator/sim/x.h", "in the same turn"),
             ("src/group/x.h", "void end_turn();"),
             ("docs/x.md", "the Position of an entry"),
             ("tests/system/x.py", "QUORATE_PLANT"),
-            ("src/testing/sim/x.h", "enum class Betrayal {"),
+            ("src/simulator/sim/x.h", "enum class Betrayal {"),
         ]:
             with self.subTest(line):
                 self.assertEqual(len(check_text(name, line)), 1, check_text(name, line))
@@ -36,7 +36,7 @@ class CheckWords(unittest.TestCase):
 
     def test_plain_english_is_left_alone(self):
         for name, line in [
-            ("src/testing/sim/x.h", "bool has_returned_ = false;"),
+            ("src/simulator/sim/x.h", "bool has_returned_ = false;"),
             ("docs/x.md", "it returns; history; a place in the file"),
             ("src/env/posix/x.cc", "std::size_t position = 0;"),
             ("docs/x.md", "## What clients notice"),

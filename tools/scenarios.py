@@ -16,7 +16,7 @@ import sys
 CATALOGUE = "tests/model/scenarios/catalogue.txt"
 DOCUMENT = "docs/internals/scenarios.md"
 ID = re.compile(r"\b[A-Z]-\d\d\b")
-TESTS = re.compile(r"^src/.*(_test\.cc|_for_test\.h|/testdata/.*)$|^src/(\w+/sim|testing/(runs|world))/|^tests/(?!model/scenarios/catalogue)")
+TESTS = re.compile(r"^src/.*(_test\.cc|_for_test\.h|/testdata/.*)$|^src/(\w+/sim|simulator/(runs|world))/|^tests/(?!model/scenarios/catalogue)")
 HEADER = """# Scenarios: failures that real systems had, and where they are tested
 
 Written by `tools/scenarios.py` from `tests/model/scenarios/catalogue.txt` and the tests. Each scenario has an ID, such as R-01.

@@ -13,7 +13,7 @@
 #include "search_progress.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/usage.h"
-#include "testing/explore/search.h"
+#include "simulator/explore/search.h"
 
 namespace quorate {
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "testing/runs/run.h"
+#include "simulator/runs/run.h"
 
 namespace quorate {
 

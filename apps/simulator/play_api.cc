@@ -9,8 +9,8 @@
 #include "play_link.h"
 #include "ranges/sim/range_play.h"
 #include "simulated_protocols.h"
+#include "simulator/play/playground.h"
 #include "step_writer.h"
-#include "testing/play/playground.h"
 #include "zookeeper/sim/lock_play.h"
 
 namespace quorate {

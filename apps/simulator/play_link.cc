@@ -5,8 +5,8 @@
 
 #include "base/text.h"
 #include "simulated_protocols.h"
-#include "testing/play/playground.h"
-#include "testing/scenarios/catalogue.h"
+#include "simulator/play/playground.h"
+#include "simulator/scenarios/catalogue.h"
 
 namespace quorate {
 namespace {

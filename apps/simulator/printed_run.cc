@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "simulated_protocols.h"
-#include "testing/world/invariants/core_invariants.h"
+#include "simulator/world/invariants/core_invariants.h"
 
 namespace quorate {
 namespace {

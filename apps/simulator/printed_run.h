@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "consensus/protocols/protocols.h"
-#include "testing/runs/run.h"
+#include "simulator/runs/run.h"
 
 namespace quorate {
 

@@ -6,7 +6,7 @@
 
 #include "server/command_line/output.h"
 #include "simulated_protocols.h"
-#include "testing/scenarios/catalogue.h"
+#include "simulator/scenarios/catalogue.h"
 
 namespace quorate {
 namespace {

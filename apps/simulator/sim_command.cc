@@ -20,7 +20,7 @@
 #include "server/command_line/output.h"
 #include "sim_options.h"
 #include "sim_shrink.h"
-#include "testing/runs/search_stats.h"
+#include "simulator/runs/search_stats.h"
 
 namespace quorate {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "consensus/protocols/protocols.h"
 #include "server/command_line/command_line.h"
-#include "testing/runs/run.h"
+#include "simulator/runs/run.h"
 
 namespace quorate {
 

@@ -9,7 +9,7 @@
 #include "server/command_line/output.h"
 #include "sim_options.h"
 #include "simulated_protocols.h"
-#include "testing/runs/shrink.h"
+#include "simulator/runs/shrink.h"
 
 namespace quorate {
 namespace {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "consensus/contract/membership_codec.h"
-#include "testing/scenarios/describe.h"
+#include "simulator/scenarios/describe.h"
 
 namespace quorate {
 namespace {

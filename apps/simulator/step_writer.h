@@ -9,7 +9,7 @@
 #include <string>
 
 #include "codec/json.h"
-#include "testing/play/playground.h"
+#include "simulator/play/playground.h"
 
 namespace quorate {
 

@@ -10,7 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "env/memory/record_store.h"
-#include "testing/fakes/loop.h"
+#include "simulator/fakes/loop.h"
 
 namespace quorate::env {
 namespace {

@@ -1,6 +1,6 @@
 #pragma once
-// The test cluster (testing/fakes/cluster_for_test.h) for this folder. Each node is a complete host: log, links, engine
-// and replicas. Its state machine records what it applied.
+// The test cluster (simulator/fakes/cluster_for_test.h) for this folder. Each node is a complete host: log, links,
+// engine and replicas. Its state machine records what it applied.
 
 #include <functional>
 #include <map>
@@ -15,7 +15,7 @@
 #include "env/memory/run_length_compressor.h"
 #include "group/fakes_for_test.h"
 #include "group/host/host.h"
-#include "testing/fakes/cluster_for_test.h"
+#include "simulator/fakes/cluster_for_test.h"
 
 namespace quorate::group {
 

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "group/fakes_for_test.h"
-#include "testing/fakes/traces.h"
+#include "simulator/fakes/traces.h"
 
 namespace quorate::group {
 namespace {

@@ -19,8 +19,8 @@
 #include "group/state_machine/state_machine.h"
 #include "group/transfer_pacer.h"
 #include "net/peer/mesh.h"
-#include "testing/fakes/loop.h"
-#include "testing/fakes/traces.h"
+#include "simulator/fakes/loop.h"
+#include "simulator/fakes/traces.h"
 #include "wal/log.h"
 
 namespace quorate::group {

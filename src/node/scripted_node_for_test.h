@@ -14,7 +14,7 @@
 #include "group/fakes_for_test.h"
 #include "node/node.h"
 #include "service/cluster_members_for_test.h"
-#include "testing/fakes/cluster_for_test.h"
+#include "simulator/fakes/cluster_for_test.h"
 
 namespace quorate::node {
 

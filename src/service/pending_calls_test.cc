@@ -7,7 +7,7 @@
 
 #include <gtest/gtest.h>
 
-#include "testing/fakes/loop.h"
+#include "simulator/fakes/loop.h"
 
 namespace quorate::service {
 namespace {

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "base/hash.h"
-#include "testing/fakes/files.h"
+#include "simulator/fakes/files.h"
 
 namespace quorate::wal {
 

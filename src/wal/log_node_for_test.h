@@ -12,8 +12,8 @@
 
 #include <gtest/gtest.h>
 
-#include "testing/fakes/files.h"
-#include "testing/fakes/loop.h"
+#include "simulator/fakes/files.h"
+#include "simulator/fakes/loop.h"
 #include "wal/log.h"
 
 namespace quorate::wal {

@@ -10,8 +10,8 @@
 #include "etcd/api/auth_interfaces.h"
 #include "etcd/api/server/api.h"
 #include "etcd/service/fake_service_for_test.h"
+#include "simulator/fakes/loop.h"
 #include "target.h"
-#include "testing/fakes/loop.h"
 
 namespace quorate::fuzz::etcd_api {
 

@@ -5,9 +5,9 @@
 #include "library/service/log_entry.h"
 #include "library/state/metadata.h"
 #include "library/state/record_file.h"
+#include "simulator/fakes/files.h"
+#include "simulator/fakes/loop.h"
 #include "target.h"
-#include "testing/fakes/files.h"
-#include "testing/fakes/loop.h"
 
 namespace quorate::fuzz::library_files {
 

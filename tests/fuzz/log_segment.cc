@@ -5,9 +5,9 @@
 #include <cstdint>
 #include <cstdlib>
 
+#include "simulator/fakes/files.h"
+#include "simulator/fakes/loop.h"
 #include "target.h"
-#include "testing/fakes/files.h"
-#include "testing/fakes/loop.h"
 #include "wal/log.h"
 #include "wal/log_format.h"
 

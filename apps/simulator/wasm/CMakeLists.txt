@@ -3,7 +3,7 @@ set(answers play_link.cc play_api.cc printed_run.cc simulated_protocols.cc simul
 list(TRANSFORM answers PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/../)
 add_executable(simulator simulator.cc ${answers})
 target_include_directories(simulator PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/..)
-target_link_libraries(simulator PRIVATE quorate_testing_play quorate_testing_runs quorate_ranges_sim quorate_testing_scenarios quorate_consensus_protocols quorate_tests_model_async_copy)
+target_link_libraries(simulator PRIVATE quorate_simulator_play quorate_simulator_runs quorate_ranges_sim quorate_simulator_scenarios quorate_consensus_protocols quorate_tests_model_async_copy)
 target_compile_options(simulator PRIVATE ${QUORATE_WARNINGS} -fno-exceptions)
 # With the stack placed first, a stack overflow traps instead of overwriting other data.
 target_link_options(simulator PRIVATE -mexec-model=reactor -Wl,--strip-all -Wl,--stack-first -Wl,-z,stack-size=1048576)

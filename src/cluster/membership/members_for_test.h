@@ -11,7 +11,7 @@
 #include "cluster/membership/member_sync.h"
 #include "net/peer/fake_network_for_test.h"
 #include "service/cluster_members_for_test.h"
-#include "testing/fakes/scripted_cluster_for_test.h"
+#include "simulator/fakes/scripted_cluster_for_test.h"
 
 namespace quorate::cluster {
 

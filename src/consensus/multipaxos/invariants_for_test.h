@@ -14,7 +14,7 @@
 
 #include "consensus/multipaxos/ballot.h"
 #include "consensus/multipaxos/wire.h"
-#include "testing/scenarios/cluster.h"
+#include "simulator/scenarios/cluster.h"
 
 namespace quorate::multipaxos {
 

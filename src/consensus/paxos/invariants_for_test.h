@@ -16,7 +16,7 @@
 
 #include "consensus/paxos/cell.h"
 #include "consensus/paxos/wire.h"
-#include "testing/scenarios/cluster.h"
+#include "simulator/scenarios/cluster.h"
 
 namespace quorate::paxos {
 

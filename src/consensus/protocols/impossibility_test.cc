@@ -8,7 +8,7 @@
 #include <random>
 
 #include "consensus/protocols/each_protocol_for_test.h"
-#include "testing/scenarios/cluster.h"
+#include "simulator/scenarios/cluster.h"
 
 namespace quorate::protocols {
 namespace {

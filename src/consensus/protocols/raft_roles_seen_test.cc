@@ -8,7 +8,7 @@
 #include "consensus/raft/raft.h"
 #include "consensus/replicated_log/role_transitions.h"
 #include "etcd/sim/workload.h"
-#include "testing/scenarios/node_event.h"
+#include "simulator/scenarios/node_event.h"
 
 namespace quorate::raft {
 namespace {

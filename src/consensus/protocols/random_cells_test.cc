@@ -1,11 +1,11 @@
-// Random schedules with a few replicas, for each protocol without a log (testing/scenarios/cell_schedule.h).
+// Random schedules with a few replicas, for each protocol without a log (simulator/scenarios/cell_schedule.h).
 
 #include <memory>
 
 #include "consensus/paxos/invariants_for_test.h"
 #include "consensus/protocols/each_protocol_for_test.h"
 #include "consensus/protocols/random_runs_for_test.h"
-#include "testing/scenarios/cell_schedule.h"
+#include "simulator/scenarios/cell_schedule.h"
 
 namespace quorate::protocols {
 namespace {

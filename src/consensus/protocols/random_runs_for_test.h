@@ -6,7 +6,7 @@
 #include <cstdlib>
 #include <string>
 
-#include "testing/scenarios/cluster.h"
+#include "simulator/scenarios/cluster.h"
 
 namespace quorate::protocols {
 

@@ -1,11 +1,11 @@
-// Random schedules with a few replicas, for each protocol with a log (testing/scenarios/random_schedule.h).
+// Random schedules with a few replicas, for each protocol with a log (simulator/scenarios/random_schedule.h).
 
 #include <memory>
 
 #include "consensus/multipaxos/invariants_for_test.h"
 #include "consensus/protocols/each_protocol_for_test.h"
 #include "consensus/protocols/random_runs_for_test.h"
-#include "testing/scenarios/random_schedule.h"
+#include "simulator/scenarios/random_schedule.h"
 
 namespace quorate::protocols {
 namespace {

@@ -1,5 +1,5 @@
-// Runs the scenarios of every protocol, src/consensus/*/testdata/*.txt (the language: testing/scenarios/transcript.h).
-// QUORATE_REWRITE=1 (or --rewrite) writes the actual output to the files.
+// Runs the scenarios of every protocol, src/consensus/*/testdata/*.txt (the language:
+// simulator/scenarios/transcript.h). QUORATE_REWRITE=1 (or --rewrite) writes the actual output to the files.
 
 #include <algorithm>
 #include <cstdlib>
@@ -9,7 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "consensus/protocols/each_protocol_for_test.h"
-#include "testing/scenarios/transcript.h"
+#include "simulator/scenarios/transcript.h"
 
 namespace quorate::protocols {
 namespace {

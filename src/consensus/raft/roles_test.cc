@@ -9,7 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "consensus/replicated_log/role_transitions.h"
-#include "testing/scenarios/node_event.h"
+#include "simulator/scenarios/node_event.h"
 
 namespace quorate::raft {
 namespace {

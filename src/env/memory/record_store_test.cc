@@ -4,8 +4,8 @@
 
 #include <gtest/gtest.h>
 
-#include "testing/fakes/loop.h"
-#include "testing/fakes/record_store_conformance_for_test.h"
+#include "simulator/fakes/loop.h"
+#include "simulator/fakes/record_store_conformance_for_test.h"
 
 namespace quorate::env {
 namespace {

@@ -16,7 +16,7 @@
 
 #include <gtest/gtest.h>
 
-#include "testing/fakes/record_store_conformance_for_test.h"
+#include "simulator/fakes/record_store_conformance_for_test.h"
 
 namespace quorate::env {
 namespace {

@@ -15,7 +15,7 @@
 #include "base/text.h"
 #include "codec/field_writer.h"
 #include "etcd/follow/membership.h"
-#include "testing/fakes/files.h"
+#include "simulator/fakes/files.h"
 
 namespace quorate::etcd::follow::test {
 

@@ -10,7 +10,7 @@
 #include "etcd/service/fake_service_for_test.h"
 #include "net/rpc/service_for_test.h"
 #include "net/rpc/websocket/websocket.h"
-#include "testing/fakes/heap_in_use_for_test.h"
+#include "simulator/fakes/heap_in_use_for_test.h"
 
 namespace quorate::etcd::gateway {
 namespace {

@@ -12,7 +12,7 @@
 #include "etcd/service/watch_interface.h"
 #include "etcd/store/state_machine/store_impl.h"
 #include "etcd/wire/request.h"
-#include "testing/fakes/scripted_cluster_for_test.h"
+#include "simulator/fakes/scripted_cluster_for_test.h"
 
 namespace quorate::etcd::test {
 

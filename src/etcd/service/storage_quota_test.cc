@@ -4,7 +4,7 @@
 
 #include "etcd/service/cluster_for_test.h"
 #include "etcd/store/store_world_for_test.h"
-#include "testing/fakes/heap_peak_for_test.h"
+#include "simulator/fakes/heap_peak_for_test.h"
 
 namespace quorate::etcd {
 namespace {

@@ -16,8 +16,8 @@
 #include "etcd/service/client.h"
 #include "etcd/sim/history.h"
 #include "etcd/sim/stream_reader.h"
-#include "testing/sim/cluster.h"
-#include "testing/world/random.h"
+#include "simulator/sim/cluster.h"
+#include "simulator/world/random.h"
 
 namespace quorate::sim {
 

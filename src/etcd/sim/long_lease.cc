@@ -2,7 +2,7 @@
 
 #include "etcd/sim/requests.h"
 #include "etcd/sim/store_service.h"
-#include "testing/runs/time_skips.h"
+#include "simulator/runs/time_skips.h"
 
 namespace quorate::sim {
 namespace {

@@ -1,12 +1,12 @@
 #pragma once
-// The lease of a run that skips time (testing/runs/time_skips.h). No client renews it.
+// The lease of a run that skips time (simulator/runs/time_skips.h). No client renews it.
 //
 // All functions are blocking. Must outlive the servers' processes.
 
 #include <chrono>
 #include <optional>
 
-#include "testing/runs/blocking_call.h"
+#include "simulator/runs/blocking_call.h"
 
 namespace quorate::sim {
 

@@ -11,7 +11,7 @@
 #include "etcd/service/watch_interface.h"
 #include "etcd/sim/requests.h"
 #include "etcd/sim/store_service.h"
-#include "testing/sim/cluster.h"
+#include "simulator/sim/cluster.h"
 
 namespace quorate::sim {
 namespace {

@@ -2,7 +2,7 @@
 // Checks leases while no term lasts as long as their TTL (E-03). A lease without a client must end. A lease with rare
 // renewals must not end before the last acknowledged one runs out.
 
-#include "testing/runs/blocking_call.h"
+#include "simulator/runs/blocking_call.h"
 
 namespace quorate::sim {
 

@@ -4,8 +4,8 @@
 
 #include "base/trace.h"
 #include "etcd/store/store.h"
-#include "testing/world/disk.h"
-#include "testing/world/random.h"
+#include "simulator/world/disk.h"
+#include "simulator/world/random.h"
 
 namespace quorate::sim {
 

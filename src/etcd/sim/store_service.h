@@ -17,7 +17,7 @@
 #include "etcd/service/store_members.h"
 #include "etcd/sim/backup/backup_reader.h"
 #include "etcd/sim/greedy_client.h"
-#include "testing/sim/daemon.h"
+#include "simulator/sim/daemon.h"
 
 namespace quorate::sim {
 

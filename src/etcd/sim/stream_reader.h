@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "etcd/service/kv_service.h"
-#include "testing/sim/cluster.h"
+#include "simulator/sim/cluster.h"
 
 namespace quorate::sim {
 

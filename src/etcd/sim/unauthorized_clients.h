@@ -20,7 +20,7 @@
 #include <vector>
 
 #include "etcd/service/kv_service.h"
-#include "testing/sim/cluster.h"
+#include "simulator/sim/cluster.h"
 
 namespace quorate::sim {
 

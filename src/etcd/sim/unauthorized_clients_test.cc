@@ -4,7 +4,7 @@
 
 #include "consensus/protocols/each_protocol_for_test.h"
 #include "etcd/sim/workload.h"
-#include "testing/runs/search_stats.h"
+#include "simulator/runs/search_stats.h"
 
 namespace quorate::sim {
 namespace {

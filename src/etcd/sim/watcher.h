@@ -11,7 +11,7 @@
 #include "etcd/service/watch_interface.h"
 #include "etcd/sim/client.h"
 #include "etcd/sim/history.h"
-#include "testing/world/random.h"
+#include "simulator/world/random.h"
 
 namespace quorate::sim {
 

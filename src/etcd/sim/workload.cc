@@ -19,7 +19,7 @@
 #include "etcd/sim/unauthorized_clients.h"
 #include "etcd/sim/watcher.h"
 #include "etcd/wire/request.h"
-#include "testing/runs/blocking_call.h"
+#include "simulator/runs/blocking_call.h"
 
 namespace quorate::sim {
 namespace {

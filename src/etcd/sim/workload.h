@@ -8,7 +8,7 @@
 
 #include "etcd/sim/backup/backup_reader.h"
 #include "etcd/sim/history.h"
-#include "testing/runs/run.h"
+#include "simulator/runs/run.h"
 
 namespace quorate::sim {
 

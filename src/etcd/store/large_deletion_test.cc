@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "etcd/store/store_world_for_test.h"
-#include "testing/fakes/heap_in_use_for_test.h"
+#include "simulator/fakes/heap_in_use_for_test.h"
 
 namespace quorate::etcd::store::test {
 namespace {

@@ -18,7 +18,7 @@
 #include "etcd/store/range_scan.h"
 #include "etcd/store/state_machine/store_impl.h"
 #include "etcd/wire/request.h"
-#include "testing/fakes/files.h"
+#include "simulator/fakes/files.h"
 
 namespace quorate::etcd::store::test {
 

@@ -1,7 +1,7 @@
 #include "group/host/history_guard.h"
 
 #include "group/lineage/node_for_test.h"
-#include "testing/fakes/files.h"
+#include "simulator/fakes/files.h"
 
 namespace quorate::group {
 namespace {

@@ -5,8 +5,8 @@
 #include <gtest/gtest.h>
 
 #include "env/memory/record_store.h"
-#include "testing/fakes/files.h"
-#include "testing/fakes/loop.h"
+#include "simulator/fakes/files.h"
+#include "simulator/fakes/loop.h"
 
 namespace quorate::group {
 namespace {

@@ -7,7 +7,7 @@
 #include "env/memory/run_length_compressor.h"
 #include "group/snapshot/receive_window.h"
 #include "group/snapshot/send_window.h"
-#include "testing/fakes/loop.h"
+#include "simulator/fakes/loop.h"
 
 namespace quorate::group {
 namespace {

@@ -1,5 +1,5 @@
 #pragma once
-// The test cluster (testing/fakes/cluster_for_test.h) with members of the library, and group 1. A test can also
+// The test cluster (simulator/fakes/cluster_for_test.h) with members of the library, and group 1. A test can also
 // block each worker of a member.
 
 #include <chrono>
@@ -19,7 +19,7 @@
 
 #include "library/service/member/member.h"
 #include "library/state/record_file.h"
-#include "testing/fakes/cluster_for_test.h"
+#include "simulator/fakes/cluster_for_test.h"
 
 namespace quorate::library {
 

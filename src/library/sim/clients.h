@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "library/sim/supervisor.h"
-#include "testing/sim/faults/slow_network.h"
+#include "simulator/sim/faults/slow_network.h"
 
 namespace quorate::library::simulated {
 

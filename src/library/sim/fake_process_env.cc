@@ -17,7 +17,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
-#include "testing/world/node_env.h"
+#include "simulator/world/node_env.h"
 
 namespace quorate::library::simulated {
 namespace {

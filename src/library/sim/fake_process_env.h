@@ -9,7 +9,7 @@
 
 #include <cstdint>
 
-#include "testing/world/random.h"
+#include "simulator/world/random.h"
 
 namespace quorate::library::simulated {
 

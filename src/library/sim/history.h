@@ -20,7 +20,7 @@
 
 #include "library/sim/rules.h"
 #include "quorate/state_machine.h"
-#include "testing/world/run_result.h"
+#include "simulator/world/run_result.h"
 
 namespace quorate::library::simulated {
 

@@ -7,7 +7,7 @@
 
 #include "library/service/member_options.h"
 #include "quorate/options.h"
-#include "testing/world/random.h"
+#include "simulator/world/random.h"
 
 namespace quorate::library::simulated {
 

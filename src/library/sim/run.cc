@@ -9,7 +9,7 @@
 #include "library/sim/operator.h"
 #include "library/sim/scratch.h"
 #include "library/state/group_number.h"
-#include "testing/sim/faults/rolled_back_disks.h"
+#include "simulator/sim/faults/rolled_back_disks.h"
 
 namespace quorate::library::simulated {
 namespace {

@@ -8,7 +8,7 @@
 #include "library/sim/history.h"
 #include "library/sim/plan.h"
 #include "quorate/simulate.h"
-#include "testing/world/run_result.h"
+#include "simulator/world/run_result.h"
 
 namespace quorate::library::simulated {
 
@@ -18,7 +18,7 @@ namespace quorate::library::simulated {
 sim::RunResult run(std::uint64_t seed, const Plan& plan, const std::vector<v1::detail::Subject>& kinds,
                    const v1::Workload& workload, const v1::Simulation& options, Outcome* outcome = nullptr);
 
-/// Continues `result` with a new cluster on slow links (testing/sim/faults/slow_network.h). The state machines must
+/// Continues `result` with a new cluster on slow links (simulator/sim/faults/slow_network.h). The state machines must
 /// accept any command.
 void run_on_slow_network(std::uint64_t seed, v1::Protocol protocol, const std::vector<v1::detail::Subject>& kinds,
                          const v1::Simulation& options, sim::RunResult& result);

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "testing/world/run_result.h"
+#include "simulator/world/run_result.h"
 
 namespace quorate::library::simulated {
 

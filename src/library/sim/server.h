@@ -23,7 +23,7 @@
 #include "library/sim/plan.h"
 #include "library/sim/simulated_workers.h"
 #include "library/state/record_file.h"
-#include "testing/sim/server.h"
+#include "simulator/sim/server.h"
 
 namespace quorate::library::simulated {
 

@@ -9,8 +9,8 @@
 #include <functional>
 
 #include "library/service/workers.h"
-#include "testing/world/event_queue.h"
-#include "testing/world/random.h"
+#include "simulator/world/event_queue.h"
+#include "simulator/world/random.h"
 
 namespace quorate::library::simulated {
 

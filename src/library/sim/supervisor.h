@@ -16,8 +16,8 @@
 #include "library/sim/plan.h"
 #include "library/sim/server.h"
 #include "library/sim/state_machine_checker.h"
-#include "testing/sim/cluster.h"
-#include "testing/sim/faults/fault_injector.h"
+#include "simulator/sim/cluster.h"
+#include "simulator/sim/faults/fault_injector.h"
 
 namespace quorate::library::simulated {
 

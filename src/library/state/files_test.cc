@@ -1,4 +1,4 @@
-#include "testing/fakes/files.h"
+#include "simulator/fakes/files.h"
 
 #include <istream>
 #include <string>

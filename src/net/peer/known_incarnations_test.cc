@@ -13,7 +13,7 @@
 #include "codec/crc32c.h"
 #include "env/posix/files.h"
 #include "env/posix/loop.h"
-#include "testing/fakes/files.h"
+#include "simulator/fakes/files.h"
 
 namespace quorate::peer {
 namespace {

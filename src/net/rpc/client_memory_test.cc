@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "net/rpc/memory/progress_meter.h"
-#include "testing/fakes/loop.h"
+#include "simulator/fakes/loop.h"
 
 namespace quorate::rpc {
 namespace {

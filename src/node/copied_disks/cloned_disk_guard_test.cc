@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "testing/fakes/files.h"
-#include "testing/fakes/loop.h"
+#include "simulator/fakes/files.h"
+#include "simulator/fakes/loop.h"
 
 namespace quorate::node::cloned_disk_guard_test {
 namespace {

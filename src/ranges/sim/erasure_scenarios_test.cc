@@ -9,7 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "ranges/sim/scenario_for_test.h"
-#include "testing/sim/faults/logged_payloads.h"
+#include "simulator/sim/faults/logged_payloads.h"
 
 namespace quorate::ranges::simulated::erasure_scenarios {
 namespace {

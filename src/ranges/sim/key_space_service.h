@@ -9,7 +9,7 @@
 
 #include "ranges/service/key_space.h"
 #include "ranges/transactions/transactions.h"
-#include "testing/sim/cluster.h"
+#include "simulator/sim/cluster.h"
 
 namespace quorate::ranges::simulated {
 

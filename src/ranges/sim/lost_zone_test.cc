@@ -13,7 +13,7 @@
 #include "node/node_survey.h"
 #include "ranges/sim/clients.h"
 #include "ranges/sim/scenario_for_test.h"
-#include "testing/sim/core_checks.h"
+#include "simulator/sim/core_checks.h"
 
 namespace quorate::ranges::simulated {
 namespace {

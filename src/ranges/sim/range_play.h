@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "testing/play/service_play.h"
+#include "simulator/play/service_play.h"
 
 namespace quorate::play {
 

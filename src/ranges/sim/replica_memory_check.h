@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "ranges/sim/recovery_check.h"
-#include "testing/runs/diagram_narrator.h"
-#include "testing/sim/core_checks.h"
+#include "simulator/runs/diagram_narrator.h"
+#include "simulator/sim/core_checks.h"
 
 namespace quorate::ranges::simulated {
 

@@ -26,7 +26,7 @@
 #include "ranges/mvcc/key_encoding.h"
 #include "ranges/sim/event_text.h"
 #include "ranges/sim/range_observer.h"
-#include "testing/runs/diagram_narrator.h"
+#include "simulator/runs/diagram_narrator.h"
 
 namespace quorate::ranges::simulated {
 

@@ -10,7 +10,7 @@
 #include "group/state_machine/record_space.h"
 #include "node/consistency/consistency_check.h"
 #include "ranges/sim/scenario_for_test.h"
-#include "testing/sim/faults/logged_payloads.h"
+#include "simulator/sim/faults/logged_payloads.h"
 
 namespace quorate::ranges::simulated {
 namespace {

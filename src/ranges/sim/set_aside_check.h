@@ -9,7 +9,7 @@
 
 #include "ranges/sim/checker.h"
 #include "ranges/sim/key_space_service.h"
-#include "testing/world/log_tracker.h"
+#include "simulator/world/log_tracker.h"
 
 namespace quorate::ranges::simulated {
 

@@ -6,7 +6,7 @@
 
 #include "base/cost_meter.h"
 #include "ranges/store/world_for_test.h"
-#include "testing/fakes/heap_peak_for_test.h"
+#include "simulator/fakes/heap_peak_for_test.h"
 
 namespace quorate::ranges {
 namespace {

@@ -20,7 +20,7 @@
 #include "env/memory/record_store.h"
 #include "env/remapping_store.h"
 #include "ranges/store/range_reader.h"
-#include "testing/fakes/loop.h"
+#include "simulator/fakes/loop.h"
 
 namespace quorate::ranges {
 

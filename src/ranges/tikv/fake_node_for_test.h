@@ -15,7 +15,7 @@
 #include "base/assert.h"
 #include "ranges/mvcc/key_encoding.h"
 #include "ranges/tikv/api.h"
-#include "testing/fakes/loop.h"
+#include "simulator/fakes/loop.h"
 
 namespace quorate::ranges::tikv::testing {
 

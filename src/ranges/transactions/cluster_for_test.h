@@ -1,5 +1,5 @@
 #pragma once
-// The test cluster (testing/fakes/cluster_for_test.h) with a transactional key space on each node.
+// The test cluster (simulator/fakes/cluster_for_test.h) with a transactional key space on each node.
 //
 // A test sets the options, and calls start(). Node 1 then leads the range table and the only range. The test sees the
 // messages and routed requests that a node receives, and can drop, refuse or inject them.
@@ -21,7 +21,7 @@
 #include "env/memory/record_store.h"
 #include "ranges/mvcc/key_encoding.h"
 #include "ranges/transactions/transaction_context.h"
-#include "testing/fakes/cluster_for_test.h"
+#include "simulator/fakes/cluster_for_test.h"
 
 namespace quorate::ranges::test {
 

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "testing/fakes/loop.h"
+#include "simulator/fakes/loop.h"
 
 namespace quorate::write_once {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "register/service/register_service.h"
 #include "register/store/register.h"
-#include "testing/sim/daemon.h"
+#include "simulator/sim/daemon.h"
 
 namespace quorate::sim {
 

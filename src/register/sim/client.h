@@ -15,8 +15,8 @@
 
 #include "register/service/register_service.h"
 #include "register/sim/history.h"
-#include "testing/sim/cluster.h"
-#include "testing/world/random.h"
+#include "simulator/sim/cluster.h"
+#include "simulator/world/random.h"
 
 namespace quorate::sim {
 

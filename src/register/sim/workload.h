@@ -1,7 +1,7 @@
 #pragma once
 // The register's part in a run of a protocol without a log: proposers compete for keys that are written once.
 
-#include "testing/runs/run.h"
+#include "simulator/runs/run.h"
 
 namespace quorate::sim {
 

@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "server/listen/client_threads_for_test.h"
-#include "testing/fakes/heap_in_use_for_test.h"
+#include "simulator/fakes/heap_in_use_for_test.h"
 
 namespace quorate::server {
 namespace {

@@ -8,7 +8,7 @@
 
 #include <gtest/gtest.h>
 
-#include "testing/fakes/loop.h"
+#include "simulator/fakes/loop.h"
 
 namespace quorate::server {
 namespace {

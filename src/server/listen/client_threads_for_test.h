@@ -14,7 +14,7 @@
 #include "net/threads/thread_connection.h"
 #include "server/listen/client_listener.h"
 #include "server/listen/port_admission.h"
-#include "testing/fakes/loop.h"
+#include "simulator/fakes/loop.h"
 
 namespace quorate::server {
 

@@ -8,7 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "service/clients/client_usage.h"
-#include "testing/fakes/loop.h"
+#include "simulator/fakes/loop.h"
 
 namespace quorate::service {
 namespace {

@@ -13,7 +13,7 @@
 
 #include "group/state_machine/lease_checkpoint.h"
 #include "service/engine/request_engine.h"
-#include "testing/fakes/scripted_cluster_for_test.h"
+#include "simulator/fakes/scripted_cluster_for_test.h"
 
 namespace quorate::service::lease_test {
 

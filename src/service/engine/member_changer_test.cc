@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "service/engine/request_engine.h"
-#include "testing/fakes/scripted_cluster_for_test.h"
+#include "simulator/fakes/scripted_cluster_for_test.h"
 
 namespace quorate::service::member_changer_test {
 namespace {

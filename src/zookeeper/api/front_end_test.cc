@@ -8,7 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "net/rpc/client_memory.h"
-#include "testing/fakes/loop.h"
+#include "simulator/fakes/loop.h"
 #include "zookeeper/api/auth/digest_md5_client_for_test.h"
 #include "zookeeper/api/fake_service_for_test.h"
 #include "zookeeper/tree/long_response.h"

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "testing/fakes/loop.h"
+#include "simulator/fakes/loop.h"
 #include "zookeeper/api/fake_service_for_test.h"
 
 namespace quorate::zookeeper {

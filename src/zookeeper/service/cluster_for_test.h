@@ -12,7 +12,7 @@
 
 #include "env/memory/record_store.h"
 #include "group/state_machine/record_space.h"
-#include "testing/fakes/scripted_cluster_for_test.h"
+#include "simulator/fakes/scripted_cluster_for_test.h"
 #include "zookeeper/service/znode_service.h"
 #include "zookeeper/tree/requests_for_test.h"
 

@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include "testing/fakes/heap_in_use_for_test.h"
+#include "simulator/fakes/heap_in_use_for_test.h"
 
 namespace quorate::zookeeper {
 namespace {

@@ -12,8 +12,8 @@
 #include <string>
 #include <string_view>
 
-#include "testing/sim/cluster.h"
-#include "testing/world/random.h"
+#include "simulator/sim/cluster.h"
+#include "simulator/world/random.h"
 #include "zookeeper/service/znode_service.h"
 #include "zookeeper/sim/watcher.h"
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "testing/sim/cluster.h"
+#include "simulator/sim/cluster.h"
 #include "zookeeper/service/connection_interface.h"
 
 namespace quorate::play {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "testing/play/service_play.h"
+#include "simulator/play/service_play.h"
 #include "zookeeper/sim/lock_client.h"
 
 namespace quorate::play {

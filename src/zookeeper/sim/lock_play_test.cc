@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "consensus/protocols/protocols.h"
-#include "testing/play/service_play_for_test.h"
+#include "simulator/play/service_play_for_test.h"
 
 namespace quorate::play {
 namespace {

@@ -10,8 +10,8 @@
 #include <string>
 #include <utility>
 
-#include "testing/sim/cluster.h"
-#include "testing/world/random.h"
+#include "simulator/sim/cluster.h"
+#include "simulator/world/random.h"
 #include "zookeeper/service/connection_interface.h"
 #include "zookeeper/sim/tree_model.h"
 

@@ -6,8 +6,8 @@
 
 #include "consensus/protocols/each_protocol_for_test.h"
 #include "etcd/sim/workload.h"
-#include "testing/runs/server_list_operator.h"
-#include "testing/runs/stateful_set_operator.h"
+#include "simulator/runs/server_list_operator.h"
+#include "simulator/runs/stateful_set_operator.h"
 #include "zookeeper/sim/tree_service.h"
 #include "zookeeper/sim/workload.h"
 

@@ -2,7 +2,7 @@
 // A client that the server has stopped reading from, and that then freezes (ZK-12). Its socket is a model. The rule
 // that judges it is the server's own (zookeeper/service/liveness/client_liveness.h).
 
-#include "testing/sim/cluster.h"
+#include "simulator/sim/cluster.h"
 
 namespace quorate::sim {
 

@@ -10,7 +10,7 @@
 #include <memory>
 #include <string>
 
-#include "testing/sim/cluster.h"
+#include "simulator/sim/cluster.h"
 #include "zookeeper/files/format/snapshot_cursor.h"
 #include "zookeeper/service/znode_service.h"
 #include "zookeeper/tree/store.h"

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "testing/sim/daemon.h"
+#include "simulator/sim/daemon.h"
 #include "zookeeper/service/znode_service.h"
 #include "zookeeper/sim/tree_backup.h"
 

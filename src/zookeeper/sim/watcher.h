@@ -22,7 +22,7 @@
 #include <string_view>
 #include <utility>
 
-#include "testing/world/random.h"
+#include "simulator/world/random.h"
 #include "zookeeper/service/connection_interface.h"
 #include "zookeeper/tree/stat.h"
 

@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-#include "testing/runs/time_skips.h"
+#include "simulator/runs/time_skips.h"
 #include "zookeeper/sim/client.h"
 #include "zookeeper/sim/model_client.h"
 #include "zookeeper/sim/requests.h"

@@ -19,7 +19,7 @@
 //   ZK-12 While the server does not read from it, its session lasts as long as it shows that it is alive, and no
 //   longer.
 
-#include "testing/runs/run.h"
+#include "simulator/runs/run.h"
 
 namespace quorate::sim {
 

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "consensus/protocols/each_protocol_for_test.h"
-#include "testing/runs/search_stats.h"
+#include "simulator/runs/search_stats.h"
 
 namespace quorate::sim {
 namespace {

@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "group/state_machine/state_view.h"
-#include "testing/fakes/heap_peak_for_test.h"
+#include "simulator/fakes/heap_peak_for_test.h"
 #include "zookeeper/tree/store_world_for_test.h"
 
 namespace quorate::zookeeper::tree::test {

@@ -11,7 +11,7 @@
 
 #include "env/memory/record_store.h"
 #include "group/state_machine/record_space.h"
-#include "testing/fakes/loop.h"
+#include "simulator/fakes/loop.h"
 #include "zookeeper/tree/read.h"
 #include "zookeeper/tree/requests_for_test.h"
 #include "zookeeper/tree/store.h"

@@ -9,7 +9,7 @@
 
 #include "consensus/protocols/each_protocol_for_test.h"
 #include "etcd/sim/workload.h"
-#include "testing/scenarios/transcript.h"
+#include "simulator/scenarios/transcript.h"
 
 namespace quorate::async_copy {
 namespace {

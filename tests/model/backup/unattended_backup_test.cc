@@ -20,7 +20,7 @@
 #include "node/archive/run/model_world_for_test.h"
 #include "node/archive/run/runner.h"
 #include "node/archive/run/single_backup.h"
-#include "testing/world/random.h"
+#include "simulator/world/random.h"
 
 namespace quorate::archive::model {
 namespace {

@@ -52,7 +52,7 @@
 #include "ranges/transactions/messages.h"
 #include "service/change_request.h"
 #include "service/service_message.h"
-#include "testing/fakes/loop.h"
+#include "simulator/fakes/loop.h"
 #include "wal/log_format.h"
 #include "zookeeper/tree/command.h"
 #include "zookeeper/tree/record.h"

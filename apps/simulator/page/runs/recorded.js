@@ -1,6 +1,6 @@
 // Parses a simulator transcript into read-only steps with the same format as the playground's.
 //
-// The transcript has one line per event (src/testing/runs/diagram_narrator.h). A step is one cause, such as a message delivery, together
+// The transcript has one line per event (src/simulator/runs/diagram_narrator.h). A step is one cause, such as a message delivery, together
 // with its effects on that node. Only one group is shown. Logs are reconstructed from the nodes' writes.
 
 import { isChange, isRoutine } from "./run.js";

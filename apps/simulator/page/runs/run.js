@@ -146,7 +146,7 @@ export class Run {
   }
 }
 
-/// A run of complete servers (src/testing/play/service_play.h). Each step has the full scene and no messages.
+/// A run of complete servers (src/simulator/play/service_play.h). Each step has the full scene and no messages.
 export class ServiceRun extends Run {
   add({ step, us, cause, problem, scene }) {
     const nodes = Object.fromEntries(scene.servers.map((server, i) => [i + 1, { role: "server", ...server }]));

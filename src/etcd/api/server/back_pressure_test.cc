@@ -8,7 +8,7 @@
 #include "etcd/service/cluster_for_test.h"
 #include "etcd/service/cost/memory_estimate.h"
 #include "etcd/store/range_scan.h"
-#include "testing/fakes/heap_in_use_for_test.h"
+#include "simulator/fakes/heap_in_use_for_test.h"
 
 namespace quorate::etcd {
 namespace {

@@ -14,8 +14,8 @@
 
 #include "env/memory/record_store.h"
 #include "etcd/follow/interfaces.h"
-#include "testing/sim/cluster.h"
-#include "testing/world/node_env.h"
+#include "simulator/sim/cluster.h"
+#include "simulator/world/node_env.h"
 
 namespace quorate::sim {
 

@@ -17,7 +17,7 @@
 #include "etcd/sim/backup/restored_node.h"
 #include "etcd/sim/requests.h"
 #include "etcd/sim/store_service.h"
-#include "testing/runs/blocking_call.h"
+#include "simulator/runs/blocking_call.h"
 
 namespace quorate::sim {
 namespace {

@@ -10,7 +10,7 @@
 //   - A comparison reports a difference if and only if the run has corrupted etcd's data.
 //   - If the standby has not ended, etcd ends up without the fence and the learner.
 
-#include "testing/runs/run.h"
+#include "simulator/runs/run.h"
 
 namespace quorate::sim {
 

@@ -7,7 +7,7 @@
 #include "codec/sha256.h"
 #include "etcd/files/bbolt/reader.h"
 #include "group/restored_log.h"
-#include "testing/world/node_env.h"
+#include "simulator/world/node_env.h"
 
 namespace quorate::sim {
 namespace {

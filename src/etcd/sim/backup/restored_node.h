@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "etcd/files/backup/importer.h"
-#include "testing/sim/cluster.h"
+#include "simulator/sim/cluster.h"
 
 namespace quorate::sim {
 

@@ -16,7 +16,7 @@
 #include "net/rpc/h2_client_for_test.h"
 #include "net/rpc/http2/session.h"
 #include "net/rpc/service_for_test.h"
-#include "testing/fakes/loop.h"
+#include "simulator/fakes/loop.h"
 
 namespace quorate::rpc::testing {
 

@@ -21,7 +21,7 @@
 #include "group/restored_log.h"
 #include "ranges/service/local/local_ranges.h"
 #include "ranges/service/local/replica_for_test.h"
-#include "testing/fakes/cluster_for_test.h"
+#include "simulator/fakes/cluster_for_test.h"
 
 namespace quorate::ranges::service_test {
 

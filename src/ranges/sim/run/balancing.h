@@ -4,7 +4,7 @@
 //
 // The checks do not ask placement what it wants, so they also find a planner that has given up.
 
-#include "testing/runs/run.h"
+#include "simulator/runs/run.h"
 
 namespace quorate::ranges::simulated {
 

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "testing/runs/run.h"
-#include "testing/runs/search_stats.h"
+#include "simulator/runs/run.h"
+#include "simulator/runs/search_stats.h"
 
 namespace quorate::ranges::simulated {
 

@@ -5,7 +5,7 @@
 //
 // The protocol must support quiescing.
 
-#include "testing/runs/run.h"
+#include "simulator/runs/run.h"
 
 namespace quorate::ranges::simulated {
 

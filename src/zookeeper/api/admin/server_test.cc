@@ -8,7 +8,7 @@
 
 #include <gtest/gtest.h>
 
-#include "testing/fakes/loop.h"
+#include "simulator/fakes/loop.h"
 #include "zookeeper/api/auth/credentials.h"
 #include "zookeeper/api/fake_service_for_test.h"
 #include "zookeeper/files/format/server_state.h"
