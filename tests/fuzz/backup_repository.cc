@@ -5,10 +5,15 @@
 
 #include <map>
 
+#include "backup/audit.h"
 #include "backup/aws.h"
 #include "backup/key_spaces.h"
+#include "backup/memory_store_for_test.h"
+#include "backup/pruning.h"
+#include "backup/replay.h"
 #include "backup/repository.h"
 #include "backup/services.h"
+#include "backup/target.h"
 #include "codec/crc32c.h"
 #include "env/memory/record_store.h"
 #include "etcd/files/backup/importer.h"
@@ -16,17 +21,12 @@
 #include "etcd/store/records/version_record.h"
 #include "etcd/store/standby.h"
 #include "etcd/wire/request.h"
-#include "node/archive/audit.h"
-#include "node/archive/memory_store_for_test.h"
-#include "node/archive/pruning.h"
-#include "node/archive/replay.h"
-#include "node/archive/target.h"
 #include "target.h"
 #include "zookeeper/tree/store_world_for_test.h"
 
 namespace quorate::fuzz::backup_repository {
 
-using namespace archive;  // NOLINT(google-build-using-namespace)
+using namespace backup;  // NOLINT(google-build-using-namespace)
 
 enum PartKind : unsigned { manifest, key, value, command, object, sealed_object, listing, tags };
 

@@ -27,11 +27,11 @@ struct ListingPage {
   std::string next_token{};               ///< asks for the next page
   std::string next_marker{};              ///< does so on a server that has only the first version of ListObjects
 };
-/// The plain names (node/archive/object_store.h) after `prefix` in a response to ListObjectsV2 or ListObjects. None if
+/// The plain names (backup/object_store.h) after `prefix` in a response to ListObjectsV2 or ListObjects. None if
 /// it is no such response.
 [[nodiscard]] std::optional<ListingPage> parse_listing(std::string_view xml, std::string_view prefix);
 
-/// Makes one attempt, and returns the body. The error codes are those of archive::bucket_error_of().
+/// Makes one attempt, and returns the body. The error codes are those of backup::bucket_error_of().
 [[nodiscard]] Result<std::string> aws_call(const HttpCall& call);
 
 }  // namespace quorate::backup_cli

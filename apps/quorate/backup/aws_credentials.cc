@@ -8,10 +8,10 @@
 #include <google/protobuf/util/time_util.h>
 
 #include "backup/aws.h"
+#include "backup/bucket_policy.h"
+#include "backup/object_store.h"
 #include "base/text.h"
 #include "env/posix/input/text_file.h"
-#include "node/archive/bucket_policy.h"
-#include "node/archive/object_store.h"
 
 namespace quorate::backup_cli {
 namespace {
@@ -164,10 +164,10 @@ Result<AwsKeys> AwsCredentials::keys() {
       keys_ = std::move(*fresh);
     } else if (!keys_) {
       Error error = fresh.error().with_context("no credentials for S3");
-      error.code = archive::is_damage(error) ? ErrorCode::io : error.code;  // it says nothing about an object
+      error.code = backup::is_damage(error) ? ErrorCode::io : error.code;  // it says nothing about an object
       return std::unexpected(error);
     }
-    renew_at_ = std::chrono::steady_clock::now() + archive::renewal_delay(lifetime_of(*keys_));
+    renew_at_ = std::chrono::steady_clock::now() + backup::renewal_delay(lifetime_of(*keys_));
   }
   return *keys_;
 }

@@ -25,7 +25,7 @@ namespace {
 constexpr int kBucketTimeoutMs = 15'000;
 constexpr int kMinBucketAttempts = 2;
 /// A page has 1000 names, but may have fewer in a bucket with many deleted versions.
-constexpr std::size_t kMaxListedPages = archive::kMaxListedNames / 100;
+constexpr std::size_t kMaxListedPages = backup::kMaxListedNames / 100;
 constexpr std::size_t kMaxPageBytes = 16U << 20;
 
 /// In base64. Empty if OpenSSL does not offer the algorithm.
@@ -58,7 +58,7 @@ std::string listing_query(const std::string& prefix, const ListingPage& previous
   return "?delimiter=%2F&list-type=2&" + last;
 }
 
-class BucketStore final : public archive::ObjectStore {
+class BucketStore final : public backup::ObjectStore {
  public:
   /// `bucket` has what all requests share. `prefix` is empty, or ends with a slash.
   BucketStore(HttpCall bucket, std::string prefix, AwsCredentials::Source source, std::chrono::seconds retry_timeout)
@@ -89,7 +89,7 @@ class BucketStore final : public archive::ObjectStore {
     const std::string prefix = prefix_ + folder + "/";
     std::vector<std::string> names;
     std::string query = listing_query(prefix, {});
-    for (std::size_t pages = 0; pages < kMaxListedPages && names.size() <= archive::kMaxListedNames; ++pages) {
+    for (std::size_t pages = 0; pages < kMaxListedPages && names.size() <= backup::kMaxListedNames; ++pages) {
       const Result<std::string> page = send("GET", query);
       QUORATE_TRY(page);
       const std::optional<ListingPage> listed = parse_listing(*page, prefix);
@@ -111,7 +111,7 @@ class BucketStore final : public archive::ObjectStore {
       }
     }
     return fail(ErrorCode::io, "the listing of " + bucket_.url + prefix + " does not end within " +
-                                   std::to_string(archive::kMaxListedNames) + " names");
+                                   std::to_string(backup::kMaxListedNames) + " names");
   }
 
  private:
@@ -161,7 +161,7 @@ class BucketStore final : public archive::ObjectStore {
         return result;
       }
       progress.report("retrying: " + result.error().text);
-      std::this_thread::sleep_for(archive::retry_pause(attempts, posix::SystemEntropy().next()));
+      std::this_thread::sleep_for(backup::retry_pause(attempts, posix::SystemEntropy().next()));
     }
   }
 

@@ -22,7 +22,7 @@
 namespace quorate::backup_cli {
 namespace {
 
-using Run = Status (*)(archive::ObjectStore&, const Options&);
+using Run = Status (*)(backup::ObjectStore&, const Options&);
 
 constexpr auto kMaxAgeOfArchive = std::chrono::minutes(5);
 constexpr const char* kPointHelp =
@@ -43,7 +43,7 @@ std::int64_t parse_time(const std::string& flag, const std::string& text) {
 
 CLI::Option* add_point(CLI::App& command, const std::string& flag, auto& target, const std::string& description) {
   const auto set = [flag, &target](const std::string& text) {
-    target = archive::is_backup_id(text) ? Target{.backup = text} : Target{.time_ms = parse_time(flag, text)};
+    target = backup::is_backup_id(text) ? Target{.backup = text} : Target{.time_ms = parse_time(flag, text)};
   };
   return command.add_option_function<std::string>(flag, set, description + kPointHelp)->type_name("TIME");
 }
@@ -271,7 +271,7 @@ int restore_main(std::span<const std::string> arguments) {
   app.add_option("--bump", options.bumps,
                  "advance the revision by this many billions, and the zxid likewise (default: beyond all clusters in "
                  "the repository)")
-      ->check(CLI::Range(1, archive::kMaxBumps))
+      ->check(CLI::Range(1, backup::kMaxBumps))
       ->excludes("--keep-revisions");
   add_zookeeper_flags(app, options.server, options.zookeeper);
   add_member_flags(app, options.server.member);

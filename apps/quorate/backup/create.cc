@@ -1,4 +1,4 @@
-// `quorate backup create` and `quorate backup run`: the process around src/node/archive/run.
+// `quorate backup create` and `quorate backup run`: the process around src/backup/run.
 
 #include <filesystem>
 #include <mutex>
@@ -7,13 +7,13 @@
 #include "backup/key_spaces.h"
 #include "backup/log_thread.h"
 #include "backup/repository.h"
+#include "backup/run/reserving_store.h"
+#include "backup/run/runner.h"
+#include "backup/run/single_backup.h"
 #include "backup/services.h"
 #include "base/utc_text.h"
 #include "cluster/status.h"
 #include "env/posix/entropy.h"
-#include "node/archive/run/reserving_store.h"
-#include "node/archive/run/runner.h"
-#include "node/archive/run/single_backup.h"
 #include "server/command_line/output.h"
 
 namespace quorate::backup_cli {
@@ -32,14 +32,14 @@ env::DiskSpace disk_space_at(const std::string& directory) {
   return error ? env::DiskSpace() : env::DiskSpace{.free_bytes = space.available, .total_bytes = space.capacity};
 }
 
-class ProcessEnvironment final : public archive::Environment {
+class ProcessEnvironment final : public backup::Environment {
  public:
-  ProcessEnvironment(archive::ObjectStore& repository, const Options& options)
+  ProcessEnvironment(backup::ObjectStore& repository, const Options& options)
       : options_(options),
         directory_(repository, std::bind_front(disk_space_at, options.repository), options.disk_reserve_bytes),
         store_(names_directory(options.repository) ? directory_ : repository) {}
 
-  [[nodiscard]] archive::ObjectStore& store() { return store_; }
+  [[nodiscard]] backup::ObjectStore& store() { return store_; }
 
   Instant now() const override { return Instant(std::chrono::steady_clock::now().time_since_epoch()); }
   std::int64_t wall_ms() const override { return now_ms(); }
@@ -47,7 +47,7 @@ class ProcessEnvironment final : public archive::Environment {
   bool is_interrupted() const override { return range_cli::is_interrupted(); }
   std::uint32_t random() override { return static_cast<std::uint32_t>(posix::SystemEntropy().next()); }
 
-  Result<archive::Discovery> discover(const std::vector<std::string>& endpoints) override {
+  Result<backup::Discovery> discover(const std::vector<std::string>& endpoints) override {
     const Result<MemberClient> found = MemberClient::discover(options_, join(endpoints, ","));
     QUORATE_TRY(found);
     for (const health::DiskReport& disk : found->disks()) {
@@ -55,11 +55,11 @@ class ProcessEnvironment final : public archive::Environment {
     }
     const std::scoped_lock lock(mutex_);
     members_.emplace(*found);
-    return archive::Discovery{found->advertised(), found->services()};
+    return backup::Discovery{found->advertised(), found->services()};
   }
-  archive::Members& members() override { return *members_; }
+  backup::Members& members() override { return *members_; }
 
-  Result<archive::Part> save_key_space(const archive::Part& part, const archive::Part* parent) override {
+  Result<backup::Part> save_key_space(const backup::Part& part, const backup::Part* parent) override {
     const range_cli::ClusterTime time(part.time_ms);
     range_cli::RangeClient client(join(members_->endpoints(), ","), members_->security(),
                                   std::chrono::seconds(options_.wait_s));
@@ -67,7 +67,7 @@ class ProcessEnvironment final : public archive::Environment {
     return backup_cli::save_key_space(client, time, store_, part, parent);
   }
 
-  std::unique_ptr<archive::RunningLog> start_log(const archive::Part& part, archive::LogPoint after) override {
+  std::unique_ptr<backup::RunningLog> start_log(const backup::Part& part, backup::LogPoint after) override {
     const auto latest = [this] {
       const std::scoped_lock lock(mutex_);
       return *members_;
@@ -76,7 +76,7 @@ class ProcessEnvironment final : public archive::Environment {
   }
 
   void print(const std::string& line) override { print_line(line); }
-  void print_saved(const archive::Part& part) override {
+  void print_saved(const backup::Part& part) override {
     print_line(part.service + ": " + size_text(part.bytes) + (part.parent.empty() ? ", " : " of changes, ") +
                version_text(part.service, part.version));
   }
@@ -86,24 +86,24 @@ class ProcessEnvironment final : public archive::Environment {
 
  private:
   const Options& options_;
-  archive::ReservingStore directory_;
-  archive::ObjectStore& store_;
-  archive::UploadPace idle_uploads_{options_.interval, options_.max_age};
+  backup::ReservingStore directory_;
+  backup::ObjectStore& store_;
+  backup::UploadPace idle_uploads_{options_.interval, options_.max_age};
   std::mutex mutex_;  ///< held to replace `members_`, and to copy it on another thread
   std::optional<MemberClient> members_;
 };
 
-archive::BackupSettings backup_settings_of(const Options& options) {
-  archive::BackupSettings settings{.services = options.services,
-                                   .endpoints = copies_of(split_items(options.endpoints)),
-                                   .repository = repository_identity(options.repository),
-                                   .retention = options.retention(),
-                                   .interval = options.interval,
-                                   .snapshot_interval = options.snapshot_interval,
-                                   .max_age = options.max_age,
-                                   .wait = std::chrono::seconds(options.wait_s),
-                                   .is_full = options.is_full,
-                                   .lacks_quorum = options.lacks_quorum};
+backup::BackupSettings backup_settings_of(const Options& options) {
+  backup::BackupSettings settings{.services = options.services,
+                                  .endpoints = copies_of(split_items(options.endpoints)),
+                                  .repository = repository_identity(options.repository),
+                                  .retention = options.retention(),
+                                  .interval = options.interval,
+                                  .snapshot_interval = options.snapshot_interval,
+                                  .max_age = options.max_age,
+                                  .wait = std::chrono::seconds(options.wait_s),
+                                  .is_full = options.is_full,
+                                  .lacks_quorum = options.lacks_quorum};
   for (const Service& service : kServices) {
     const std::string name(service.name);
     settings.known_services.push_back({name, service.key_space ? kEtcd : name, service.version_in});
@@ -112,7 +112,7 @@ archive::BackupSettings backup_settings_of(const Options& options) {
 }
 
 /// True if no member reaches a quorum for one of the wanted services.
-bool has_lost_quorum(archive::ObjectStore& store, const Options& options) {
+bool has_lost_quorum(backup::ObjectStore& store, const Options& options) {
   Result<MemberClient> members = MemberClient::discover(options);
   if (!members) {
     return true;  // a restarted survivor describes nothing
@@ -123,28 +123,28 @@ bool has_lost_quorum(archive::ObjectStore& store, const Options& options) {
     if (service.key_space || !is_wanted || !members->services().contains(name)) {
       return false;
     }
-    const Result<archive::Response> head = archive::Archiver(*members, store, {.service = name}).head();
+    const Result<backup::Response> head = backup::Archiver(*members, store, {.service = name}).head();
     return !head && head.error().code == ErrorCode::busy;
   });
 }
 
 }  // namespace
 
-Status create_backup(archive::ObjectStore& store, const Options& given) {
+Status create_backup(backup::ObjectStore& store, const Options& given) {
   Options options = given;
   options.lacks_quorum = given.lacks_quorum || (given.accepts_lost_writes && has_lost_quorum(store, given));
   if (options.lacks_quorum) {
     print_line("saving from the best survivor, which may lack acknowledged writes");
   }
   ProcessEnvironment process(store, options);
-  return archive::take_single_backup(process, process.store(), backup_settings_of(options));
+  return backup::take_single_backup(process, process.store(), backup_settings_of(options));
 }
 
-Status run_archiver(archive::ObjectStore& store, const Options& options) {
+Status run_archiver(backup::ObjectStore& store, const Options& options) {
   ProcessEnvironment process(store, options);
-  archive::BackupSettings settings = backup_settings_of(options);
+  backup::BackupSettings settings = backup_settings_of(options);
   settings.is_continuous = true;
-  archive::Runner runner(process, process.store(), settings);
+  backup::Runner runner(process, process.store(), settings);
   while (!process.is_interrupted()) {
     QUORATE_TRY(runner.step());
     process.sleep(kStepInterval);

@@ -102,7 +102,7 @@ Result<std::vector<std::string>> names_in_folder(const posix::Descriptor& folder
   const std::unique_ptr<DIR, int (*)(DIR*)> stream(::fdopendir(::fcntl(folder.get(), F_DUPFD_CLOEXEC, 0)), ::closedir);
   QUORATE_TRY(check_file_call(stream != nullptr, "list", path));
   std::vector<std::string> names;
-  while (names.size() <= archive::kMaxListedNames) {
+  while (names.size() <= backup::kMaxListedNames) {
     errno = 0;
     const dirent* const entry = ::readdir(stream.get());
     if (entry == nullptr) {
@@ -111,7 +111,7 @@ Result<std::vector<std::string>> names_in_folder(const posix::Descriptor& folder
     }
     names.emplace_back(entry->d_name);
   }
-  return fail(ErrorCode::io, "'" + path + "' has more than " + std::to_string(archive::kMaxListedNames) + " files");
+  return fail(ErrorCode::io, "'" + path + "' has more than " + std::to_string(backup::kMaxListedNames) + " files");
 }
 
 Status replace_file(const posix::Descriptor& folder, const std::filesystem::path& path, ByteView bytes) {
@@ -132,7 +132,7 @@ Status replace_file(const posix::Descriptor& folder, const std::filesystem::path
   return check_file_call(::fsync(folder.get()) == 0, "sync the folder of", path);
 }
 
-class DirectoryStore final : public archive::ObjectStore {
+class DirectoryStore final : public backup::ObjectStore {
  public:
   explicit DirectoryStore(const std::string& path) : root_(std::filesystem::absolute(path)) {}
 

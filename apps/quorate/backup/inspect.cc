@@ -5,15 +5,15 @@
 #include <map>
 #include <ranges>
 
+#include "backup/audit.h"
 #include "backup/key_spaces.h"
 #include "backup/past_state.h"
+#include "backup/pruning.h"
 #include "backup/repository.h"
 #include "backup/scratch_engine.h"
 #include "base/utc_text.h"
 #include "cluster/status.h"
 #include "codec/json.h"
-#include "node/archive/audit.h"
-#include "node/archive/pruning.h"
 #include "server/command_line/output.h"
 
 namespace quorate::backup_cli {
@@ -22,10 +22,10 @@ namespace {
 /// Restores windows, the newest first. Where a log passes a later snapshot, both must give the same state.
 class Verifier {
  public:
-  Verifier(archive::ObjectStore& store, const archive::Catalog& catalog) : store_(store), catalog_(catalog) {}
+  Verifier(backup::ObjectStore& store, const backup::Catalog& catalog) : store_(store), catalog_(catalog) {}
 
-  Result<std::string> verify(const archive::Window& window) {
-    const archive::Part& part = window.part;
+  Result<std::string> verify(const backup::Window& window) {
+    const backup::Part& part = window.part;
     const Result<Service> service = find_service(part.service);
     QUORATE_TRY(service);
     ScratchEngine engine;
@@ -33,12 +33,12 @@ class Verifier {
     if (service->key_space) {
       const auto groups = restore_key_space(store_, part, {}, {NodeId(1)}, NodeId(1), engine);
       if (!groups) {
-        return with_advice(groups.error(), catalog_, archive::RestorePoint::end_of(window));
+        return with_advice(groups.error(), catalog_, backup::RestorePoint::end_of(window));
       }
       return version_text(part.service, part.version);
     }
     PastState past(store_, *service, GroupId(1), engine);
-    QUORATE_TRY(past.go_to(catalog_, archive::RestorePoint::start_of(window)));
+    QUORATE_TRY(past.go_to(catalog_, backup::RestorePoint::start_of(window)));
     auto& snapshots = snapshots_[{part.timeline, part.service}];
     snapshots.insert({part.position.index, {&part, past.replay.state_hash()}});
     std::string equals;
@@ -49,7 +49,7 @@ class Verifier {
           continue;  // the disks were rolled back between the two backups
         }
         if (past.replay.state_hash() != other.hash) {
-          static_cast<void>(archive::record_verdict(store_, *other.part, false));
+          static_cast<void>(backup::record_verdict(store_, *other.part, false));
           return fail(ErrorCode::corrupt,
                       "it differs from backup " + other.part->backup + " at log index " + std::to_string(index.value()),
                       "run `quorate replica compare`");
@@ -57,7 +57,7 @@ class Verifier {
         equals = "; agrees with backup " + other.part->backup;
       }
     }
-    QUORATE_TRY(past.go_to(catalog_, archive::RestorePoint::end_of(window)));
+    QUORATE_TRY(past.go_to(catalog_, backup::RestorePoint::end_of(window)));
     if (window.is_broken()) {
       return fail(ErrorCode::not_found, "its log is missing after " + precise_utc_text(window.end_ms));
     }
@@ -66,17 +66,17 @@ class Verifier {
 
  private:
   struct Snapshot {
-    const archive::Part* part;
+    const backup::Part* part;
     std::uint64_t hash;
   };
 
-  archive::ObjectStore& store_;
-  const archive::Catalog& catalog_;
+  backup::ObjectStore& store_;
+  const backup::Catalog& catalog_;
   std::map<std::pair<std::string, std::string>, std::map<LogIndex, Snapshot>> snapshots_;  ///< by timeline and service
 };
 
 /// False if all backups were deleted meanwhile.
-Result<bool> verify_catalog(archive::ObjectStore& store, const archive::Catalog& catalog) {
+Result<bool> verify_catalog(backup::ObjectStore& store, const backup::Catalog& catalog) {
   std::set<std::string> damaged;
   for (const auto& [backup, error] : catalog.damaged) {
     print_line(backup + ": FAILED: " + error.text);
@@ -84,14 +84,14 @@ Result<bool> verify_catalog(archive::ObjectStore& store, const archive::Catalog&
   }
   Verifier verifier(store, catalog);
   bool has_verified = false;
-  for (const archive::Window& window : std::views::reverse(catalog.windows)) {
-    const archive::Part& part = window.part;
+  for (const backup::Window& window : std::views::reverse(catalog.windows)) {
+    const backup::Part& part = window.part;
     const Result<std::string> state = verifier.verify(window);
-    if (!state && archive::is_deleted(store, part.backup)) {
+    if (!state && backup::is_deleted(store, part.backup)) {
       print_line(part.backup + " " + part.service + ": skipped, because the backup was deleted meanwhile");
       continue;
     }
-    if (!state && !archive::is_damage(state.error())) {
+    if (!state && !backup::is_damage(state.error())) {
       return std::unexpected(state.error());
     }
     print_line(part.backup + " " + part.service +
@@ -100,7 +100,7 @@ Result<bool> verify_catalog(archive::ObjectStore& store, const archive::Catalog&
       damaged.insert(part.backup);
     }
     has_verified = true;
-    static_cast<void>(archive::record_verdict(store, part, state.has_value()));  // it may be read-only
+    static_cast<void>(backup::record_verdict(store, part, state.has_value()));  // it may be read-only
   }
   if (!damaged.empty()) {
     return fail(ErrorCode::corrupt, "damaged backups: " + join(damaged, ", "));
@@ -120,7 +120,7 @@ void print_deleted(const Options& options, const std::string& backup) {
 
 }  // namespace
 
-Status check_repository(archive::ObjectStore& store, const Options& options) {
+Status check_repository(backup::ObjectStore& store, const Options& options) {
   // The probe would create the directory, and so approve a mistyped path.
   if (is_missing_directory(options.repository)) {
     return fail(ErrorCode::not_found, "the directory '" + options.repository + "' does not exist",
@@ -143,15 +143,15 @@ Status check_repository(archive::ObjectStore& store, const Options& options) {
   return {};
 }
 
-Status list_backups(archive::ObjectStore& store, const Options& options) {
-  Result<archive::Catalog> catalog = select_backups(store, options, options.timeline);
+Status list_backups(backup::ObjectStore& store, const Options& options) {
+  Result<backup::Catalog> catalog = select_backups(store, options, options.timeline);
   QUORATE_TRY(catalog);
   QUORATE_TRY(catalog->list_logs(store));
-  archive::check_snapshots(store, *catalog);
+  backup::check_snapshots(store, *catalog);
   std::vector<std::vector<std::string>> rows{{"TIMELINE", "BACKUP", "SERVICE", "SIZE", "SNAPSHOT", "FROM", "TO"}};
   std::vector<std::string> objects;
-  for (const archive::Window& window : catalog->windows) {
-    const archive::Part& part = window.part;
+  for (const backup::Window& window : catalog->windows) {
+    const backup::Part& part = window.part;
     if (!window.is_restorable()) {
       continue;
     }
@@ -169,7 +169,7 @@ Status list_backups(archive::ObjectStore& store, const Options& options) {
                           .number("to_ms", window.end_ms)
                           .done());
   }
-  std::vector<std::string> gaps = archive::find_gaps(*catalog);
+  std::vector<std::string> gaps = backup::find_gaps(*catalog);
   for (const auto& [backup, error] : catalog->damaged) {
     gaps.push_back(error.text);
   }
@@ -181,10 +181,10 @@ Status list_backups(archive::ObjectStore& store, const Options& options) {
   return {};
 }
 
-Status verify_backups(archive::ObjectStore& store, const Options& options) {
+Status verify_backups(backup::ObjectStore& store, const Options& options) {
   constexpr int kAttempts = 3;
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
-    Result<archive::Catalog> catalog = select_backups(store, options, options.timeline, options.target.backup);
+    Result<backup::Catalog> catalog = select_backups(store, options, options.timeline, options.target.backup);
     QUORATE_TRY(catalog);
     QUORATE_TRY(catalog->list_logs(store));
     const Result<bool> has_verified = verify_catalog(store, *catalog);
@@ -196,22 +196,22 @@ Status verify_backups(archive::ObjectStore& store, const Options& options) {
   return fail(ErrorCode::busy, "the backups are deleted faster than they can be restored", "raise --keep");
 }
 
-Status prune_backups(archive::ObjectStore& store, const Options& options) {
-  Result<archive::Catalog> catalog = archive::Catalog::read(store);
+Status prune_backups(backup::ObjectStore& store, const Options& options) {
+  Result<backup::Catalog> catalog = backup::Catalog::read(store);
   QUORATE_TRY(catalog);
   if (const std::string& backup = options.target.backup; !backup.empty()) {
-    QUORATE_TRY(archive::check_removable(*catalog, backup));
+    QUORATE_TRY(backup::check_removable(*catalog, backup));
     if (!options.is_dry_run) {
-      QUORATE_TRY(archive::remove_backup(store, backup));
+      QUORATE_TRY(backup::remove_backup(store, backup));
     }
     print_deleted(options, backup);
     return {};
   }
-  const archive::Retention keep = *options.retention();
-  const archive::Present now{std::min(now_ms(), archive::confirmed_time_ms(*catalog, keep)), now_ms()};
-  const archive::Pruned pruned = archive::prune(store, *catalog, keep, now, options.is_dry_run);
+  const backup::Retention keep = *options.retention();
+  const backup::Present now{std::min(now_ms(), backup::confirmed_time_ms(*catalog, keep)), now_ms()};
+  const backup::Pruned pruned = backup::prune(store, *catalog, keep, now, options.is_dry_run);
   for (const auto& [backup, reason] : pruned.kept) {
-    print_line("keeping backup " + backup + ": " + std::string(archive::reason_text(reason)));
+    print_line("keeping backup " + backup + ": " + std::string(backup::reason_text(reason)));
   }
   for (const std::string& backup : pruned.deleted) {
     print_deleted(options, backup);

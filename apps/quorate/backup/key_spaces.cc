@@ -14,7 +14,7 @@ namespace {
 class KeySpaceWriter final : public range_cli::BackupSink {
  public:
   /// `parent` is at its first record.
-  KeySpaceWriter(archive::PartWriter out, archive::PartReader& parent) : out_(std::move(out)), parent_(parent) {}
+  KeySpaceWriter(backup::PartWriter out, backup::PartReader& parent) : out_(std::move(out)), parent_(parent) {}
 
   Status set_timestamp(ranges::mvcc::Timestamp timestamp) override {
     out_.part.version = static_cast<std::int64_t>(timestamp);
@@ -56,7 +56,7 @@ class KeySpaceWriter final : public range_cli::BackupSink {
     return {};
   }
 
-  Result<archive::Part> finish() {
+  Result<backup::Part> finish() {
     QUORATE_TRY(add_deletions(std::nullopt));
     QUORATE_TRY(out_.flush());
     out_.part.splits = std::move(splits_);
@@ -73,19 +73,19 @@ class KeySpaceWriter final : public range_cli::BackupSink {
     return {};
   }
 
-  archive::PartWriter out_;
-  archive::PartReader& parent_;
-  std::optional<archive::PartWriter> before_range_;
-  std::vector<archive::Part::Split> splits_;
+  backup::PartWriter out_;
+  backup::PartReader& parent_;
+  std::optional<backup::PartWriter> before_range_;
+  std::vector<backup::Part::Split> splits_;
 };
 
-Status merge_with_parent(archive::ObjectStore& store, const archive::Part& part, ByteView prefix,
+Status merge_with_parent(backup::ObjectStore& store, const backup::Part& part, ByteView prefix,
                          ranges::RestoredKeySpace& out) {
-  const Result<archive::Part> parent =
-      part.parent.empty() ? archive::Part() : archive::read_part(store, part.parent, part.service);
+  const Result<backup::Part> parent =
+      part.parent.empty() ? backup::Part() : backup::read_part(store, part.parent, part.service);
   QUORATE_TRY(parent);
-  archive::PartReader older(store, *parent);
-  archive::PartReader newer(store, part);
+  backup::PartReader older(store, *parent);
+  backup::PartReader newer(store, part);
   QUORATE_TRY(older.next());
   QUORATE_TRY(newer.next());
   while (older.has_record || newer.has_record) {
@@ -94,7 +94,7 @@ Status merge_with_parent(archive::ObjectStore& store, const archive::Part& part,
       QUORATE_TRY(older.next());
     }
     const bool is_older_first = !newer.has_record || (older.has_record && older.key < newer.key);
-    archive::PartReader& first = is_older_first ? older : newer;
+    backup::PartReader& first = is_older_first ? older : newer;
     // The record of a deleted key has no value.
     const std::optional<ranges::records::Value> value = ranges::records::decode_value(first.value);
     if (value && first.key.starts_with(prefix)) {
@@ -107,20 +107,19 @@ Status merge_with_parent(archive::ObjectStore& store, const archive::Part& part,
 
 }  // namespace
 
-Result<archive::Part> save_key_space(range_cli::RangeClient& client, range_cli::ClusterTime time,
-                                     archive::ObjectStore& store, const archive::Part& part,
-                                     const archive::Part* parent) {
-  const archive::Part base = parent == nullptr ? archive::Part() : *parent;
-  archive::PartReader older(store, base);
+Result<backup::Part> save_key_space(range_cli::RangeClient& client, range_cli::ClusterTime time,
+                                    backup::ObjectStore& store, const backup::Part& part, const backup::Part* parent) {
+  const backup::Part base = parent == nullptr ? backup::Part() : *parent;
+  backup::PartReader older(store, base);
   QUORATE_TRY(older.next());
-  archive::PartWriter out(store, part);
+  backup::PartWriter out(store, part);
   out.part.parent = base.backup;
   KeySpaceWriter writer(std::move(out), older);
   QUORATE_TRY(range_cli::read_key_space(client, time, writer));
   return writer.finish();
 }
 
-Result<std::vector<server::NewGroup>> restore_key_space(archive::ObjectStore& store, const archive::Part& part,
+Result<std::vector<server::NewGroup>> restore_key_space(backup::ObjectStore& store, const backup::Part& part,
                                                         ByteView prefix, const std::vector<NodeId>& voters, NodeId self,
                                                         env::RecordStore& records) {
   const bool is_raw = part.service == ranges::service_name(ranges::KeySpaceKind::raw);
@@ -129,10 +128,10 @@ Result<std::vector<server::NewGroup>> restore_key_space(archive::ObjectStore& st
     return fail(ErrorCode::corrupt, "manifests/" + part.backup + " is malformed: " + part.service +
                                         " cannot have the timestamp " + std::to_string(part.version));
   }
-  const Result<archive::Part> with_splits = archive::read_part(store, part.backup, part.service);
+  const Result<backup::Part> with_splits = backup::read_part(store, part.backup, part.service);
   QUORATE_TRY(with_splits);
   std::vector<ranges::Descriptor> bounds(1);
-  for (const archive::Part::Split& split : with_splits->splits) {
+  for (const backup::Part::Split& split : with_splits->splits) {
     if (std::string start = ranges::bound_of(kind, split.key);
         start > bounds.back().start && split.key.starts_with(prefix)) {
       bounds.push_back({.start = std::move(start), .is_manual_split = split.is_manual});

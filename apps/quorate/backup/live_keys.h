@@ -4,12 +4,12 @@
 #include <memory>
 
 #include "backup/member_client.h"
-#include "node/archive/undo.h"
+#include "backup/undo.h"
 
 namespace quorate::backup_cli {
 
-using archive::LiveKeys;
-using archive::MaybeItem;
+using backup::LiveKeys;
+using backup::MaybeItem;
 
 [[nodiscard]] std::unique_ptr<LiveKeys> live_etcd_keys(MemberClient& members, std::size_t member);
 [[nodiscard]] std::unique_ptr<LiveKeys> live_znodes(const Options& options);

@@ -17,7 +17,7 @@ void LogThread::run(const std::stop_token& stop) {
       return;
     }
     const auto began = std::chrono::steady_clock::now();
-    const std::optional<archive::Request> report = is_paused_ ? std::nullopt : job_.round(is_restorable_);
+    const std::optional<backup::Request> report = is_paused_ ? std::nullopt : job_.round(is_restorable_);
     const bool is_reporting = reported.valid() && reported.wait_for(Duration()) != std::future_status::ready;
     if (report && !is_reporting) {
       listeners_.add_members_of(members_);

@@ -79,31 +79,31 @@ Result<std::string> MemberClient::send(std::size_t member, std::string_view path
   return client_.call(endpoints()[member], path, message);
 }
 
-Result<archive::Response> MemberClient::call(std::size_t member, const std::string& service, archive::Request request) {
+Result<backup::Response> MemberClient::call(std::size_t member, const std::string& service, backup::Request request) {
   request.login = service == kTree ? cluster_.zookeeper_login : "";
   request.repository = cluster_.repository;
   const Result<std::string> sent =
       send(member, service::kInspectMethod,
-           service::encode_operator_request(archive::call_of(service),
-                                            codec::encode_message(request, archive::kRequestFields)));
+           service::encode_operator_request(backup::call_of(service),
+                                            codec::encode_message(request, backup::kRequestFields)));
   if (!sent) {
     return busy_unless_denied(sent.error());
   }
   const Result<std::string> bytes = service::decode_operator_response(*sent);
-  if (!bytes && bytes.error().code == ErrorCode::foreign && request.kind != archive::Request::Kind::log) {
+  if (!bytes && bytes.error().code == ErrorCode::foreign && request.kind != backup::Request::Kind::log) {
     return fail(ErrorCode::busy, endpoints()[member] + " does not run " + service);
   }
   if (!bytes) {
     return std::unexpected(bytes.error().with_context(endpoints()[member]));
   }
-  auto response = codec::decode_message<archive::Response>(*bytes, archive::kResponseFields);
+  auto response = codec::decode_message<backup::Response>(*bytes, backup::kResponseFields);
   if (!response) {
     return fail(ErrorCode::invalid, endpoints()[member] + " sent a malformed response");
   }
   return std::move(*response);
 }
 
-void MemberClient::tell_all(const std::string& service, const archive::Request& request) {
+void MemberClient::tell_all(const std::string& service, const backup::Request& request) {
   for (std::size_t member = 0; member < size(); ++member) {
     static_cast<void>(call(member, service, request));
   }

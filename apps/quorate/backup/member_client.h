@@ -5,14 +5,14 @@
 #include <string>
 #include <vector>
 
+#include "backup/archiver.h"
 #include "backup/subcommands.h"
 #include "cluster/client.h"
-#include "node/archive/archiver.h"
 #include "node/health/report.h"
 
 namespace quorate::backup_cli {
 
-class MemberClient final : public archive::Members {
+class MemberClient final : public backup::Members {
  public:
   /// Finds the members and the services. Followers come first, and unreachable members last.
   [[nodiscard]] static Result<MemberClient> discover(const Options& options, const std::string& endpoints);
@@ -30,10 +30,10 @@ class MemberClient final : public archive::Members {
   [[nodiscard]] const std::vector<health::DiskReport>& disks() const { return cluster_.disks; }
 
   [[nodiscard]] std::size_t size() const override { return endpoints().size(); }
-  [[nodiscard]] Result<archive::Response> call(std::size_t member, const std::string& service,
-                                               archive::Request request) override;
+  [[nodiscard]] Result<backup::Response> call(std::size_t member, const std::string& service,
+                                              backup::Request request) override;
   /// Sends the request to each member, and ignores failures.
-  void tell_all(const std::string& service, const archive::Request& request);
+  void tell_all(const std::string& service, const backup::Request& request);
   [[nodiscard]] Result<std::string> send(std::size_t member, std::string_view path, std::string_view message);
 
  private:
@@ -42,7 +42,7 @@ class MemberClient final : public archive::Members {
     std::vector<health::DiskReport> disks{};
     std::set<std::string> services{};
     std::string zookeeper_login{};
-    std::uint32_t repository = 0;  ///< see archive::Request
+    std::uint32_t repository = 0;  ///< see backup::Request
   };
   MemberClient(const ClusterClient& client, Cluster cluster) : client_(client), cluster_(std::move(cluster)) {}
 

@@ -8,6 +8,7 @@
 #include <optional>
 #include <vector>
 
+#include "backup/manifest.h"
 #include "backup/repository.h"
 #include "backup/scratch_engine.h"
 #include "backup/services.h"
@@ -18,7 +19,6 @@
 #include "env/posix/system_error.h"
 #include "etcd/files/snapshot_file.h"
 #include "group/restored_log.h"
-#include "node/archive/manifest.h"
 #include "zookeeper/files/snapshot_file.h"
 
 namespace quorate::backup_cli {
@@ -75,11 +75,11 @@ Path find_old_backup(const Path& path) {
 /// Converts the file of a key space to a part.
 class RangeFileConverter {
  public:
-  RangeFileConverter(archive::ObjectStore& store, const archive::Part& empty) : out_(store, empty) {
+  RangeFileConverter(backup::ObjectStore& store, const backup::Part& empty) : out_(store, empty) {
     out_.part.service = ranges::service_name(ranges::KeySpaceKind::raw);
   }
 
-  Result<archive::Part> convert(const Path& path) {
+  Result<backup::Part> convert(const Path& path) {
     constexpr std::size_t kFrameHeadBytes = 9;
     constexpr std::uint32_t kMaxFrameBytes = 32U << 20;
     const Result<posix::InputFile> file = posix::InputFile::open(path);
@@ -148,7 +148,7 @@ class RangeFileConverter {
     return pairs.ok();
   }
 
-  archive::PartWriter out_;
+  backup::PartWriter out_;
 };
 
 /// Sorts the records of a service with one log, and converts them to a part.
@@ -163,12 +163,12 @@ class RecordConverter final : public group::RecordSink {
     return engine_.write(std::move(batch));
   }
 
-  Result<archive::Part> finish(archive::ObjectStore& store, archive::Part part, const char* service,
-                               std::int64_t version) {
+  Result<backup::Part> finish(backup::ObjectStore& store, backup::Part part, const char* service,
+                              std::int64_t version) {
     part.service = service;
     part.version = version;
     part.position = {group::kRestoredEntry.index, group::kRestoredEntry.term};
-    archive::PartWriter out(store, std::move(part));
+    backup::PartWriter out(store, std::move(part));
     const std::unique_ptr<env::RecordCursor> records = engine_.scan(kSpace.first().view(), kSpace.end_key().view());
     for (; records->valid(); records->next()) {
       QUORATE_TRY(out.add(records->key().substr(group::kSpaceBytes), records->value()));
@@ -182,7 +182,7 @@ class RecordConverter final : public group::RecordSink {
   ScratchEngine engine_;
 };
 
-Result<archive::Part> convert_etcd_file(const Path& path, archive::ObjectStore& store, const archive::Part& empty) {
+Result<backup::Part> convert_etcd_file(const Path& path, backup::ObjectStore& store, const backup::Part& empty) {
   Result<etcd::SnapshotFile> file = etcd::SnapshotFile::open(path);
   QUORATE_TRY(file);
   QUORATE_TRY(file->verify_checksum());
@@ -194,7 +194,7 @@ Result<archive::Part> convert_etcd_file(const Path& path, archive::ObjectStore& 
   return records.finish(store, empty, kEtcd, stats->revision);
 }
 
-Result<archive::Part> convert_tree_file(const Path& path, archive::ObjectStore& store, const archive::Part& empty) {
+Result<backup::Part> convert_tree_file(const Path& path, backup::ObjectStore& store, const backup::Part& empty) {
   const auto zxid = parse_number<std::int64_t>(path.filename().string().substr(kOldTreePrefix.size()), 16);
   if (!zxid) {
     return fail(ErrorCode::invalid, "the name of '" + path.string() + "' does not end with a hexadecimal zxid");
@@ -219,7 +219,7 @@ Result<archive::Part> convert_tree_file(const Path& path, archive::ObjectStore& 
 
 /// The id of the restored cluster depends on the backup's id. So that depends only on the files, which all members
 /// have.
-Result<archive::Part> name_old_backup(const Path& backup, const std::vector<Path>& files) {
+Result<backup::Part> name_old_backup(const Path& backup, const std::vector<Path>& files) {
   constexpr std::uint64_t kBytesAtOnce = 1U << 20;
   std::uint32_t checksum = 0;
   for (const Path& path : files) {
@@ -232,10 +232,10 @@ Result<archive::Part> name_old_backup(const Path& backup, const std::vector<Path
     }
   }
   const std::int64_t time_ms = time_ms_in_name(backup).value_or(0);
-  return archive::Part{.backup = archive::backup_id(time_ms, checksum), .timeline = "0.4", .time_ms = time_ms};
+  return backup::Part{.backup = backup::backup_id(time_ms, checksum), .timeline = "0.4", .time_ms = time_ms};
 }
 
-Status convert_old_backup(const Path& backup, archive::ObjectStore& store) {
+Status convert_old_backup(const Path& backup, backup::ObjectStore& store) {
   const auto is_tree = [](const Path& path) { return path.filename().string().starts_with(kOldTreePrefix); };
   std::vector<Path> files = sorted_entries(backup);
   std::erase_if(files, [&](const Path& path) {
@@ -245,7 +245,7 @@ Status convert_old_backup(const Path& backup, archive::ObjectStore& store) {
   if (is_single_file) {
     files.push_back(backup);
   }
-  const Result<archive::Part> empty = name_old_backup(backup, files);
+  const Result<backup::Part> empty = name_old_backup(backup, files);
   QUORATE_TRY(empty);
   const auto convert = [&](const Path& path) {
     if (is_single_file || path.extension() == ".backup") {
@@ -253,13 +253,13 @@ Status convert_old_backup(const Path& backup, archive::ObjectStore& store) {
     }
     return is_tree(path) ? convert_tree_file(path, store, *empty) : convert_etcd_file(path, store, *empty);
   };
-  std::vector<archive::Part> parts;
+  std::vector<backup::Part> parts;
   for (const Path& path : files) {
-    Result<archive::Part> part = convert(path);
+    Result<backup::Part> part = convert(path);
     QUORATE_TRY(part);
     parts.push_back(std::move(*part));
   }
-  return archive::write_manifest(store, parts);
+  return backup::write_manifest(store, parts);
 }
 
 }  // namespace

@@ -2,16 +2,16 @@
 
 #include <algorithm>
 
-#include "node/archive/audit.h"
+#include "backup/audit.h"
 #include "server/command_line/output.h"
 
 namespace quorate::backup_cli {
 namespace {
 
-Result<archive::Catalog> filter_backups(Result<archive::Catalog> catalog, const Options& options,
-                                        const std::string& timeline, const std::string& backup) {
+Result<backup::Catalog> filter_backups(Result<backup::Catalog> catalog, const Options& options,
+                                       const std::string& timeline, const std::string& backup) {
   QUORATE_TRY(catalog);
-  std::erase_if(catalog->windows, [&](const archive::Window& one) {
+  std::erase_if(catalog->windows, [&](const backup::Window& one) {
     const bool matches_timeline = timeline.empty() || one.part.timeline == timeline;
     const bool matches_backup = backup.empty() || one.part.backup == backup;
     const bool matches_service = options.services.empty() || std::ranges::count(options.services, one.part.service) > 0;
@@ -30,46 +30,46 @@ Result<archive::Catalog> filter_backups(Result<archive::Catalog> catalog, const 
 
 }  // namespace
 
-Result<archive::Catalog> select_backups(archive::ObjectStore& store, const Options& options,
-                                        const std::string& timeline, const std::string& backup) {
-  return filter_backups(archive::Catalog::read(store), options, timeline, backup);
+Result<backup::Catalog> select_backups(backup::ObjectStore& store, const Options& options, const std::string& timeline,
+                                       const std::string& backup) {
+  return filter_backups(backup::Catalog::read(store), options, timeline, backup);
 }
 
-Result<archive::Catalog> select_timeline(archive::ObjectStore& store, const Options& options,
-                                         const std::string& timeline) {
-  const Result<archive::Catalog> all = archive::Catalog::read(store);
+Result<backup::Catalog> select_timeline(backup::ObjectStore& store, const Options& options,
+                                        const std::string& timeline) {
+  const Result<backup::Catalog> all = backup::Catalog::read(store);
   QUORATE_TRY(all);
   return select_timeline(store, *all, options, timeline);
 }
 
-Result<archive::Catalog> select_timeline(archive::ObjectStore& store, const archive::Catalog& all,
-                                         const Options& options, const std::string& timeline) {
-  const Result<std::string> chosen = timeline.empty() ? archive::choose_timeline(all, options.target) : timeline;
+Result<backup::Catalog> select_timeline(backup::ObjectStore& store, const backup::Catalog& all, const Options& options,
+                                        const std::string& timeline) {
+  const Result<std::string> chosen = timeline.empty() ? backup::choose_timeline(all, options.target) : timeline;
   QUORATE_TRY(chosen);
-  Result<archive::Catalog> catalog = filter_backups(all, options, *chosen, {});
+  Result<backup::Catalog> catalog = filter_backups(all, options, *chosen, {});
   QUORATE_TRY(catalog);
   for (const auto& [backup, error] : catalog->damaged) {
     print_format(stderr, "warning: the services in backup %s are not considered: %s\n", backup.c_str(),
                  error.text.c_str());
   }
-  archive::check_snapshots(store, *catalog);
+  backup::check_snapshots(store, *catalog);
   if (catalog->windows.empty()) {
     return fail(ErrorCode::busy, "the backups were deleted meanwhile", "try again");
   }
-  QUORATE_TRY(catalog->list_logs(store, archive::logs_needed_since_ms(*catalog, options.target)));
+  QUORATE_TRY(catalog->list_logs(store, backup::logs_needed_since_ms(*catalog, options.target)));
   return catalog;
 }
 
-std::unexpected<Error> with_advice(Error error, const archive::Catalog& catalog, const archive::RestorePoint& point,
+std::unexpected<Error> with_advice(Error error, const backup::Catalog& catalog, const backup::RestorePoint& point,
                                    LogIndex intact) {
-  if (archive::is_damage(error)) {
-    error.text += archive::nearest_point(archive::without_damage(catalog, point.window->part, intact), point.time_ms);
+  if (backup::is_damage(error)) {
+    error.text += backup::nearest_point(backup::without_damage(catalog, point.window->part, intact), point.time_ms);
   }
   return std::unexpected(std::move(error));
 }
 
-Status PastState::go_to(const archive::Catalog& catalog, const archive::RestorePoint& point) {
-  const archive::Part& part = point.window->part;
+Status PastState::go_to(const backup::Catalog& catalog, const backup::RestorePoint& point) {
+  const backup::Part& part = point.window->part;
   Status done = replay.position().index.is_none() ? replay.load(part) : Status();
   done = done ? replay.run(*point.window, point.index, point.version) : done;
   if (!done) {

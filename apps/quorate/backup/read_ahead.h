@@ -13,8 +13,8 @@
 #include <utility>
 #include <vector>
 
-#include "node/archive/bucket_policy.h"
-#include "node/archive/object_store.h"
+#include "backup/bucket_policy.h"
+#include "backup/object_store.h"
 
 namespace quorate::backup_cli {
 
@@ -23,7 +23,7 @@ class ReadAhead {
   /// Makes one attempt, on any thread.
   using Fetch = std::function<Result<std::string>(const std::string& name, std::size_t max_bytes)>;
 
-  ReadAhead(archive::ObjectStore& store, std::vector<std::string> names, Fetch fetch)
+  ReadAhead(backup::ObjectStore& store, std::vector<std::string> names, Fetch fetch)
       : store_(store), names_(std::move(names)), fetch_(std::move(fetch)) {}
 
   /// Call it at most once for each name.
@@ -33,13 +33,13 @@ class ReadAhead {
   void work(const std::stop_token& stop);
   [[nodiscard]] bool may_start() const { return started_ < names_.size() && started_ < returned_ + window_.objects(); }
 
-  archive::ObjectStore& store_;
+  backup::ObjectStore& store_;
   const std::vector<std::string> names_;
   const Fetch fetch_;
   std::mutex mutex_;
   std::condition_variable_any has_room_;
   std::condition_variable has_fetched_;
-  archive::ReadAheadWindow window_;
+  backup::ReadAheadWindow window_;
   std::size_t started_ = 0;
   std::size_t returned_ = 0;
   std::map<std::size_t, Result<std::string>> fetched_;  ///< by position in `names_`

@@ -10,6 +10,7 @@
 #include <openssl/rand.h>
 #include <zstd.h>
 
+#include "backup/catalog.h"
 #include "base/text.h"
 #include "cluster/progress.h"
 #include "cluster/status.h"
@@ -18,7 +19,6 @@
 #include "codec/sha256.h"
 #include "codec/writer.h"
 #include "env/posix/input/text_file.h"
-#include "node/archive/catalog.h"
 #include "range/client.h"
 
 namespace quorate::backup_cli {
@@ -69,7 +69,7 @@ bool run_cipher(Direction direction, std::string key, std::string name, std::str
          EVP_CipherFinal_ex(context.get(), tag, &written) == 1;
 }
 
-class Repository final : public archive::ObjectStore {
+class Repository final : public backup::ObjectStore {
  public:
   Repository(StorePointer base, std::string key) : base_(std::move(base)), key_(std::move(key)) {}
 
@@ -206,8 +206,8 @@ Result<FileKeys> read_keys(const std::string& path) {
 }
 
 /// False if the repository's backups have another key. Other errors show when the command reads them itself.
-bool fits_backups(archive::ObjectStore& repository) {
-  const Result<archive::Catalog> catalog = archive::Catalog::read(repository);
+bool fits_backups(backup::ObjectStore& repository) {
+  const Result<backup::Catalog> catalog = backup::Catalog::read(repository);
   return catalog || catalog.error().code != ErrorCode::invalid;
 }
 

@@ -5,13 +5,13 @@
 #include <memory>
 #include <string>
 
-#include "node/archive/object_store.h"
+#include "backup/object_store.h"
 
 namespace quorate::backup_cli {
 
 inline constexpr std::size_t kMaxObjectBytes = 256U << 20;
 
-using StorePointer = std::unique_ptr<archive::ObjectStore>;
+using StorePointer = std::unique_ptr<backup::ObjectStore>;
 
 /// `location` is a directory or s3://BUCKET/PREFIX. Objects are compressed, checksummed and bound to their names. With
 /// a `key_file` they are encrypted, and no others are accepted. Reports progress, and fails after an interruption.

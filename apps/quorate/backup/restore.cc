@@ -24,7 +24,7 @@ namespace {
 
 class MemberRestore {
  public:
-  MemberRestore(archive::ObjectStore& store, const Options& options, archive::Catalog catalog, server::MemberPlan plan,
+  MemberRestore(backup::ObjectStore& store, const Options& options, backup::Catalog catalog, server::MemberPlan plan,
                 int bumps)
       : store_(store), options_(options), catalog_(std::move(catalog)), plan_(std::move(plan)), bumps_(bumps) {}
 
@@ -59,7 +59,7 @@ class MemberRestore {
   [[nodiscard]] std::vector<std::string> services() const {
     const Target& target = options_.target;
     std::set<std::string> others(options_.services.begin(), options_.services.end());
-    for (const archive::Window& window : catalog_.windows) {
+    for (const backup::Window& window : catalog_.windows) {
       if (target.backup.empty() || window.part.backup == target.backup) {
         others.insert(window.part.service);
       }
@@ -72,17 +72,17 @@ class MemberRestore {
     return names;
   }
 
-  Result<archive::RestorePoint> point_of(const std::string& service) const {
+  Result<backup::RestorePoint> point_of(const std::string& service) const {
     if (!reached_) {
       return find_point(store_, catalog_, service, options_.target);
     }
-    return archive::find_point_beside(store_, catalog_, service, options_.target, *reached_);
+    return backup::find_point_beside(store_, catalog_, service, options_.target, *reached_);
   }
 
   Status restore_service(const std::string& name) {
     const Result<Service> service = find_service(name);
     QUORATE_TRY(service);
-    const Result<archive::RestorePoint> point = point_of(name);
+    const Result<backup::RestorePoint> point = point_of(name);
     QUORATE_TRY(point);
     const Result<std::string> state = service->key_space ? restore_ranges(*point) : restore_group(*service, *point);
     QUORATE_TRY(state);
@@ -92,7 +92,7 @@ class MemberRestore {
     return {};
   }
 
-  Result<std::string> restore_group(const Service& service, const archive::RestorePoint& point) {
+  Result<std::string> restore_group(const Service& service, const backup::RestorePoint& point) {
     server::NewGroup group{node::kFirstGroup, plan_.protocol};
     if (service.name == kTree) {
       const Result<const consensus::Protocol*> protocol =
@@ -114,8 +114,8 @@ class MemberRestore {
     return state;
   }
 
-  Result<std::string> restore_ranges(const archive::RestorePoint& point) {
-    const archive::Part& part = point.window->part;
+  Result<std::string> restore_ranges(const backup::RestorePoint& point) {
+    const backup::Part& part = point.window->part;
     auto groups = restore_key_space(store_, part, options_.prefix, plan_.identity.first_membership().voters,
                                     plan_.identity.self, engine_);
     if (!groups) {
@@ -128,9 +128,9 @@ class MemberRestore {
     return version_text(part.service, part.version);
   }
 
-  archive::ObjectStore& store_;
+  backup::ObjectStore& store_;
   const Options& options_;
-  const archive::Catalog catalog_;
+  const backup::Catalog catalog_;
   server::MemberPlan plan_;
   const int bumps_;
   ScratchEngine engine_;
@@ -161,10 +161,10 @@ Status check_replaceable(const std::string& data_dir) {
 }
 
 /// Tells the operator if the usual single bump is not enough.
-int choose_bumps(const archive::Catalog& all, const std::string& timeline, std::optional<int> given) {
-  const int needed = std::max(archive::bumps_needed(all, timeline, kEtcd, etcd::backup::kRevisionBump),
-                              archive::bumps_needed(all, timeline, kTree, zookeeper::files::kZxidBump));
-  const int bumps = given.value_or(std::min(needed, archive::kMaxBumps));
+int choose_bumps(const backup::Catalog& all, const std::string& timeline, std::optional<int> given) {
+  const int needed = std::max(backup::bumps_needed(all, timeline, kEtcd, etcd::backup::kRevisionBump),
+                              backup::bumps_needed(all, timeline, kTree, zookeeper::files::kZxidBump));
+  const int bumps = given.value_or(std::min(needed, backup::kMaxBumps));
   if (needed > 1 && bumps < needed) {
     print_format(stderr, "warning: revisions or zxids go back: the repository has higher ones, which need --bump %d\n",
                  needed);
@@ -179,7 +179,7 @@ int choose_bumps(const archive::Catalog& all, const std::string& timeline, std::
 
 }  // namespace
 
-Status restore_member(archive::ObjectStore& store, const Options& options) {
+Status restore_member(backup::ObjectStore& store, const Options& options) {
   const server::MemberOptions& member = options.server.member;
   if (member.initial_cluster.size() > 1 && std::ranges::any_of(member.advertise_peer_urls, &server::Url::is_wildcard)) {
     return fail(ErrorCode::invalid, "the address of " + member.name + " is a wildcard",
@@ -192,9 +192,9 @@ Status restore_member(archive::ObjectStore& store, const Options& options) {
     return fail(ErrorCode::invalid,
                 "--consensus=" + std::string(plan->protocol->name()) + " runs none of the services in a backup");
   }
-  const Result<archive::Catalog> all = archive::Catalog::read(store);
+  const Result<backup::Catalog> all = backup::Catalog::read(store);
   QUORATE_TRY(all);
-  Result<archive::Catalog> catalog = select_timeline(store, *all, options, options.timeline);
+  Result<backup::Catalog> catalog = select_timeline(store, *all, options, options.timeline);
   QUORATE_TRY(catalog);
   const int bumps = choose_bumps(*all, catalog->windows.front().part.timeline, options.bumps);
 

@@ -6,9 +6,9 @@
 #include <span>
 #include <string>
 
+#include "backup/archiver.h"
 #include "base/text.h"
 #include "etcd/files/backup/offline_store.h"
-#include "node/archive/archiver.h"
 #include "node/node.h"
 #include "ranges/hosting/flags.h"
 #include "ranges/service/policy/options.h"
@@ -22,7 +22,7 @@ struct Service {
   std::optional<ranges::KeySpaceKind> key_space{};
   // For a service with one log:
   std::unique_ptr<group::OfflineState> (*make_state)(GroupId, env::RecordStore&) = nullptr;
-  archive::Archiver::VersionIn version_in = nullptr;
+  backup::Archiver::VersionIn version_in = nullptr;
 };
 
 inline constexpr char kEtcd[] = "etcd";

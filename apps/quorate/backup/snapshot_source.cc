@@ -21,14 +21,14 @@ Result<std::string> call_once(client::RpcClient& connection, std::string_view pa
 }
 
 /// The index that a member of Quorate has applied. Unlike a read, this works on a learner too.
-Result<LogIndex> applied_index(client::RpcClient& connection, archive::Request::Kind kind) {
-  const std::string request = codec::encode_message(archive::Request{.kind = kind}, archive::kRequestFields);
-  const Result<std::string> sent = call_once(connection, service::kInspectMethod,
-                                             service::encode_operator_request(archive::call_of(kEtcd), request));
+Result<LogIndex> applied_index(client::RpcClient& connection, backup::Request::Kind kind) {
+  const std::string request = codec::encode_message(backup::Request{.kind = kind}, backup::kRequestFields);
+  const Result<std::string> sent =
+      call_once(connection, service::kInspectMethod, service::encode_operator_request(backup::call_of(kEtcd), request));
   QUORATE_TRY(sent);
   const Result<std::string> bytes = service::decode_operator_response(*sent);
   QUORATE_TRY(bytes);
-  const auto response = codec::decode_message<archive::Response>(*bytes, archive::kResponseFields);
+  const auto response = codec::decode_message<backup::Response>(*bytes, backup::kResponseFields);
   return response ? Result<LogIndex>(response->position.index) : fail(ErrorCode::invalid, "a malformed response");
 }
 
@@ -57,9 +57,9 @@ LogIndex examine(SnapshotSource& source) {
       source.services.push_back(service.name);
     }
   }
-  if (const Result<LogIndex> head = applied_index(*source.connection, archive::Request::Kind::head); !head) {
+  if (const Result<LogIndex> head = applied_index(*source.connection, backup::Request::Kind::head); !head) {
     source.has_all_writes = std::unexpected(head.error());
-    return applied_index(*source.connection, archive::Request::Kind::local_head).value_or(LogIndex());
+    return applied_index(*source.connection, backup::Request::Kind::local_head).value_or(LogIndex());
   }
   return {};
 }

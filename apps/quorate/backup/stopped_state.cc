@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
+#include "backup/log_point.h"
+#include "backup/replay.h"
 #include "cluster/status.h"
 #include "consensus/protocols/protocols.h"
 #include "env/posix/entropy.h"
-#include "node/archive/log_point.h"
-#include "node/archive/replay.h"
 #include "range/client.h"
 #include "server/command_line/output.h"
 #include "zookeeper/config/consensus_protocol.h"
@@ -16,18 +16,18 @@ namespace {
 
 constexpr std::size_t kMaxUnwrittenBytes = 8U << 20;
 
-Result<archive::Part> save_stopped_service(archive::ObjectStore& store, StoppedState& state, const Service& service,
-                                           const std::string& backup) {
+Result<backup::Part> save_stopped_service(backup::ObjectStore& store, StoppedState& state, const Service& service,
+                                          const std::string& backup) {
   Result<StoppedState::Rebuilt> rebuilt = state.rebuild(service);
   QUORATE_TRY(rebuilt);
-  archive::Part& part = rebuilt->part;
+  backup::Part& part = rebuilt->part;
   if (!rebuilt->has_all_writes) {
     print_line(part.service + " may lack acknowledged writes: " + rebuilt->has_all_writes.error().text);
   }
   part.backup = backup;
   part.time_ms = now_ms();
   part.lacks_quorum = true;  // no running quorum confirms that the state is that of this time
-  archive::PartWriter out(store, part);
+  backup::PartWriter out(store, part);
   const std::unique_ptr<env::RecordCursor> records = state.scan(service);
   for (; records->valid(); records->next()) {
     QUORATE_TRY(out.add(records->key().substr(group::kSpaceBytes), records->value()));
@@ -37,9 +37,9 @@ Result<archive::Part> save_stopped_service(archive::ObjectStore& store, StoppedS
   return out.part;
 }
 
-Status save_stopped_services(archive::ObjectStore& store, StoppedState& state, const Options& options,
+Status save_stopped_services(backup::ObjectStore& store, StoppedState& state, const Options& options,
                              const std::string& backup) {
-  std::vector<archive::Part> parts;
+  std::vector<backup::Part> parts;
   for (const Service& service : kServices) {
     const bool is_wanted =
         options.services.empty() ? state.has(service) : std::ranges::count(options.services, service.name) != 0;
@@ -50,12 +50,12 @@ Status save_stopped_services(archive::ObjectStore& store, StoppedState& state, c
       print_line(std::string(service.name) + ": NOT saved, because a member has only some of them");
       continue;
     }
-    const Result<archive::Part> part = save_stopped_service(store, state, service, backup);
+    const Result<backup::Part> part = save_stopped_service(store, state, service, backup);
     QUORATE_TRY(part);
     print_line(part->service + ": " + size_text(part->bytes) + ", " + version_text(part->service, part->version));
     parts.push_back(*part);
   }
-  return archive::write_manifest(store, parts);
+  return backup::write_manifest(store, parts);
 }
 
 }  // namespace
@@ -104,16 +104,16 @@ Result<StoppedState::Rebuilt> StoppedState::rebuild(const Service& service) {
     if (kind == consensus::EntryKind::command) {
       QUORATE_TRY(state->author_of(entry.payload.view()));  // fails for a command of a newer version
     }
-    QUORATE_TRY(archive::apply_entry(*state, entry.id, kind, entry.payload));
+    QUORATE_TRY(backup::apply_entry(*state, entry.id, kind, entry.payload));
     unwritten_bytes += entry.payload.size();
     if (unwritten_bytes < kMaxUnwrittenBytes) {
       return {};
     }
     unwritten_bytes = 0;
-    return archive::write_records(*state);
+    return backup::write_records(*state);
   };
   QUORATE_TRY(member.read_log(log, *saved, apply));
-  QUORATE_TRY(archive::write_records(*state));
+  QUORATE_TRY(backup::write_records(*state));
   QUORATE_TRY(member.check_is_stopped());
   const LogIndex applied = state->machine().applied();
   if (applied.is_none()) {
@@ -124,8 +124,8 @@ Result<StoppedState::Rebuilt> StoppedState::rebuild(const Service& service) {
   QUORATE_TRY(store);
   const group::Lineage founding = store->member.lineage_of(store->log);
   return Rebuilt{{.service = name,
-                  .timeline = archive::timeline_name(member.identity().effective_cluster(), founding),
-                  .position = archive::position_in(member.lineage_of(log), applied),
+                  .timeline = backup::timeline_name(member.identity().effective_cluster(), founding),
+                  .position = backup::position_in(member.lineage_of(log), applied),
                   .version = state->version()},
                  newest->has_all_writes};
 }
@@ -135,13 +135,13 @@ std::unique_ptr<env::RecordCursor> StoppedState::scan(const Service& service) {
   return engine_.scan(space.first().view(), space.end_key().view());
 }
 
-Status back_up_stopped_members(archive::ObjectStore& store, const Options& options) {
-  QUORATE_TRY(archive::Catalog::read(store));  // checks the encryption key
+Status back_up_stopped_members(backup::ObjectStore& store, const Options& options) {
+  QUORATE_TRY(backup::Catalog::read(store));  // checks the encryption key
   StoppedState state(options.accepts_lost_writes || options.lacks_quorum);
   QUORATE_TRY(state.open(options.data_dirs));
-  const std::string backup = archive::backup_id(now_ms(), static_cast<std::uint32_t>(posix::SystemEntropy().next()));
+  const std::string backup = backup::backup_id(now_ms(), static_cast<std::uint32_t>(posix::SystemEntropy().next()));
   if (const Status saved = save_stopped_services(store, state, options, backup); !saved) {
-    static_cast<void>(archive::remove_backup(store, backup));
+    static_cast<void>(backup::remove_backup(store, backup));
     return saved;
   }
   print_line("created backup " + backup);

@@ -15,7 +15,7 @@ namespace quorate::backup_cli {
 class StoppedState {
  public:
   struct Rebuilt {
-    archive::Part part;     ///< the service's name, timeline, position and version
+    backup::Part part;      ///< the service's name, timeline, position and version
     Status has_all_writes;  ///< an error only if lost writes are accepted
   };
 
@@ -39,6 +39,6 @@ class StoppedState {
 };
 
 /// `quorate backup create --data-dir`.
-[[nodiscard]] Status back_up_stopped_members(archive::ObjectStore& store, const Options& options);
+[[nodiscard]] Status back_up_stopped_members(backup::ObjectStore& store, const Options& options);
 
 }  // namespace quorate::backup_cli

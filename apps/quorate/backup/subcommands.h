@@ -6,16 +6,16 @@
 #include <string>
 #include <vector>
 
+#include "backup/retention.h"
+#include "backup/target.h"
+#include "backup/undo.h"
 #include "net/client/security.h"
-#include "node/archive/retention.h"
-#include "node/archive/target.h"
-#include "node/archive/undo.h"
 #include "server/config/options.h"
 #include "zookeeper/config/settings.h"
 
 namespace quorate::backup_cli {
 
-using archive::Target;
+using backup::Target;
 
 struct Options {
   std::string repository;
@@ -49,18 +49,18 @@ struct Options {
   std::string prefix;  ///< also `restore --range-prefix`
   std::string path;
   std::vector<std::string> zookeeper_servers;
-  archive::UndoRules undo;
+  backup::UndoRules undo;
 
   // restore
   server::ServerOptions server;
   zookeeper::ZookeeperSettings zookeeper;
   std::optional<int> bumps;  ///< see group::OfflineState::begin_timeline(); none: as many as needed
 
-  [[nodiscard]] std::optional<archive::Retention> retention() const {
+  [[nodiscard]] std::optional<backup::Retention> retention() const {
     if (!keep && keep_for.count() == 0) {
       return std::nullopt;
     }
-    return archive::Retention{.count = keep.value_or(1), .period_ms = keep_for.count(), .timeline = timeline};
+    return backup::Retention{.count = keep.value_or(1), .period_ms = keep_for.count(), .timeline = timeline};
   }
 };
 
@@ -69,20 +69,20 @@ struct Options {
 }
 
 // create.cc
-[[nodiscard]] Status create_backup(archive::ObjectStore& store, const Options& options);
-[[nodiscard]] Status run_archiver(archive::ObjectStore& store, const Options& options);
+[[nodiscard]] Status create_backup(backup::ObjectStore& store, const Options& options);
+[[nodiscard]] Status run_archiver(backup::ObjectStore& store, const Options& options);
 
 // inspect.cc
-[[nodiscard]] Status check_repository(archive::ObjectStore& store, const Options& options);
-[[nodiscard]] Status list_backups(archive::ObjectStore& store, const Options& options);
-[[nodiscard]] Status verify_backups(archive::ObjectStore& store, const Options& options);
-[[nodiscard]] Status prune_backups(archive::ObjectStore& store, const Options& options);
+[[nodiscard]] Status check_repository(backup::ObjectStore& store, const Options& options);
+[[nodiscard]] Status list_backups(backup::ObjectStore& store, const Options& options);
+[[nodiscard]] Status verify_backups(backup::ObjectStore& store, const Options& options);
+[[nodiscard]] Status prune_backups(backup::ObjectStore& store, const Options& options);
 
 // restore.cc
-[[nodiscard]] Status restore_member(archive::ObjectStore& store, const Options& options);
+[[nodiscard]] Status restore_member(backup::ObjectStore& store, const Options& options);
 
 // undo.cc
-[[nodiscard]] Status show_changes(archive::ObjectStore& store, const Options& options);
-[[nodiscard]] Status undo_changes(archive::ObjectStore& store, const Options& options);
+[[nodiscard]] Status show_changes(backup::ObjectStore& store, const Options& options);
+[[nodiscard]] Status undo_changes(backup::ObjectStore& store, const Options& options);
 
 }  // namespace quorate::backup_cli

@@ -20,7 +20,7 @@ struct LastWrite {
   std::string author;
 };
 
-struct Change : archive::Change {
+struct Change : backup::Change {
   LastWrite write;
 };
 
@@ -28,17 +28,17 @@ Service service_of(const Options& options) { return *find_service(options.path.e
 
 class Comparison {
  public:
-  Comparison(archive::ObjectStore& store, const Options& options) : store_(store), options_(options) {}
+  Comparison(backup::ObjectStore& store, const Options& options) : store_(store), options_(options) {}
 
   /// Without `until`, the later state is empty.
   Status load(const std::string& timeline, const std::optional<Target>& until) {
     const std::string service(service_of(options_).name);
-    Result<archive::Catalog> catalog = select_timeline(store_, options_, timeline);
+    Result<backup::Catalog> catalog = select_timeline(store_, options_, timeline);
     QUORATE_TRY(catalog);
     catalog->advises_since = true;
-    const Result<archive::RestorePoint> first = find_point(store_, *catalog, service, options_.target);
+    const Result<backup::RestorePoint> first = find_point(store_, *catalog, service, options_.target);
     QUORATE_TRY(first);
-    const Result<archive::RestorePoint> last = until ? find_point(store_, *catalog, service, *until) : first;
+    const Result<backup::RestorePoint> last = until ? find_point(store_, *catalog, service, *until) : first;
     QUORATE_TRY(last);
     if (last->time_ms < first->time_ms) {
       return fail(ErrorCode::invalid, "--until is before --since");
@@ -51,12 +51,12 @@ class Comparison {
   }
 
   Status for_each(const std::function<Status(const Change&)>& visit) {
-    for (const std::string& key : archive::undo_order(before_.keys, after_.keys)) {
+    for (const std::string& key : backup::undo_order(before_.keys, after_.keys)) {
       const Result<MaybeItem> before = before_.read(key);
       QUORATE_TRY(before);
       const Result<MaybeItem> after = after_.read(key);
       QUORATE_TRY(after);
-      if (!archive::have_same_content(*before, *after)) {
+      if (!backup::have_same_content(*before, *after)) {
         QUORATE_TRY(visit({{key, *before, *after}, writes_[key]}));
       }
     }
@@ -78,7 +78,7 @@ class Comparison {
 
   PastState& begin(Side& side) { return side.past.emplace(store_, service_of(options_), GroupId(++groups_), engine_); }
 
-  Status load(Side& side, const archive::Catalog& catalog, const archive::RestorePoint& point) {
+  Status load(Side& side, const backup::Catalog& catalog, const backup::RestorePoint& point) {
     if (!side.past) {
       begin(side);
     }
@@ -90,24 +90,24 @@ class Comparison {
   }
 
   /// Replays the logs between the two points, to see who wrote what. After a gap, only later writes are known.
-  Status load_writes(const archive::Catalog& catalog, const archive::RestorePoint& first,
-                     const archive::RestorePoint& last) {
-    const archive::Part& goal = last.window->part;
+  Status load_writes(const backup::Catalog& catalog, const backup::RestorePoint& first,
+                     const backup::RestorePoint& last) {
+    const backup::Part& goal = last.window->part;
     QUORATE_TRY(watch_from(catalog, first));
-    for (const archive::Window& window : catalog.windows) {
-      const archive::Part& part = window.part;
+    for (const backup::Window& window : catalog.windows) {
+      const backup::Part& part = window.part;
       if (part.service == goal.service && window.end_ms >= first.time_ms &&
           part.position.index <= after_.past->replay.position().index) {
         QUORATE_TRY(after_.past->go_to(catalog, {&window, goal.position.index, last.time_ms}));
       }
     }
     if (first.window != last.window && !after_.past->replay.position().matches(goal.position)) {
-      QUORATE_TRY(watch_from(catalog, archive::RestorePoint::start_of(*last.window)));
+      QUORATE_TRY(watch_from(catalog, backup::RestorePoint::start_of(*last.window)));
     }
     return load(after_, catalog, last);
   }
 
-  Status watch_from(const archive::Catalog& catalog, const archive::RestorePoint& point) {
+  Status watch_from(const backup::Catalog& catalog, const backup::RestorePoint& point) {
     writes_.clear();
     PastState& past = begin(after_);
     QUORATE_TRY(past.go_to(catalog, point));
@@ -119,7 +119,7 @@ class Comparison {
     return {};
   }
 
-  archive::ObjectStore& store_;
+  backup::ObjectStore& store_;
   const Options& options_;
   ScratchEngine engine_;
   std::uint64_t groups_ = 0;  ///< each state has its own group in `engine_`
@@ -141,8 +141,8 @@ struct UndoReport {
   std::size_t kept = 0;
   std::size_t failed = 0;
 
-  void add(const std::string& key, const Result<archive::UndoAction>& action) {
-    using enum archive::UndoAction;
+  void add(const std::string& key, const Result<backup::UndoAction>& action) {
+    using enum backup::UndoAction;
     const auto count = [](std::size_t& counter, const std::string& line) {
       ++counter;
       print_line(line);
@@ -164,10 +164,10 @@ struct UndoReport {
 };
 
 /// A member tells its timeline to anyone who may back up one of its services. Sets `member` to the one that did.
-Result<std::string> ask_timeline(MemberClient& members, archive::ObjectStore& store, const std::string& service,
+Result<std::string> ask_timeline(MemberClient& members, backup::ObjectStore& store, const std::string& service,
                                  std::size_t& member) {
-  archive::Archiver cluster(members, store, {.service = service});
-  const Result<archive::Response> head = cluster.head();
+  backup::Archiver cluster(members, store, {.service = service});
+  const Result<backup::Response> head = cluster.head();
   if (!head && head.error().lacks_rights() && service != kEtcd) {
     return ask_timeline(members, store, kEtcd, member);
   }
@@ -180,7 +180,7 @@ Result<std::string> ask_timeline(MemberClient& members, archive::ObjectStore& st
 
 }  // namespace
 
-Status show_changes(archive::ObjectStore& store, const Options& options) {
+Status show_changes(backup::ObjectStore& store, const Options& options) {
   Comparison comparison(store, options);
   QUORATE_TRY(comparison.load(options.timeline, options.until.value_or(Target())));
   return comparison.for_each([&](const Change& change) {
@@ -199,7 +199,7 @@ Status show_changes(archive::ObjectStore& store, const Options& options) {
   });
 }
 
-Status undo_changes(archive::ObjectStore& store, const Options& options) {
+Status undo_changes(backup::ObjectStore& store, const Options& options) {
   Result<MemberClient> members = MemberClient::discover(options);
   QUORATE_TRY(members);
   std::size_t member = 0;
@@ -212,10 +212,10 @@ Status undo_changes(archive::ObjectStore& store, const Options& options) {
 
   MemberClient writer = *members;  // the first connections may have been idle for long
   const std::unique_ptr<LiveKeys> live = options.path.empty() ? live_etcd_keys(writer, member) : live_znodes(options);
-  archive::Undo undo(*live, options.undo);
+  backup::Undo undo(*live, options.undo);
   UndoReport report;
   const auto undo_change = [&](const Change& change) -> Status {
-    const Result<archive::UndoAction> action =
+    const Result<backup::UndoAction> action =
         range_cli::is_interrupted() ? fail(ErrorCode::io, "interrupted") : undo.undo(change);
     const std::string key = ranges::key_text(change.key);
     if (!action && action.error().code == ErrorCode::io) {

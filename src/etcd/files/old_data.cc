@@ -8,6 +8,7 @@
 #include <tuple>
 #include <utility>
 
+#include "backup/replay.h"
 #include "base/hash.h"
 #include "base/text.h"
 #include "codec/reader.h"
@@ -22,7 +23,6 @@
 #include "etcd/files/move_aside.h"
 #include "etcd/files/restore.h"
 #include "etcd/store/records/record.h"
-#include "node/archive/replay.h"
 #include "server/members/new_member.h"
 
 namespace quorate::etcd {
@@ -105,9 +105,9 @@ Result<std::string> replay_store(server::StoppedMember& stopped, const wal::Reco
   const Result<LogIndex> saved = state->machine().recover(group::kFirstGeneration);
   QUORATE_TRY(saved);
   QUORATE_TRY(stopped.read_log(log, *saved, [&state](const wal::LogEntry& entry) {
-    return archive::apply_entry(*state, entry.id, static_cast<consensus::EntryKind>(entry.kind), entry.payload);
+    return backup::apply_entry(*state, entry.id, static_cast<consensus::EntryKind>(entry.kind), entry.payload);
   }));
-  QUORATE_TRY(archive::write_records(*state));
+  QUORATE_TRY(backup::write_records(*state));
   QUORATE_TRY(state->begin_timeline(state->machine().applied(), 0));  // drops the records of an unfinished revision
   return encode_store(*records.scan(log.group));
 }

@@ -292,18 +292,18 @@ Status EtcdService::open_ports(rpc::HttpHandler& http) {
 }
 
 void EtcdService::add_operator_calls(service::OperatorCalls& calls) {
-  const auto authorize = [this](const service::OperatorCaller& caller, const archive::Request& request) -> Status {
+  const auto authorize = [this](const service::OperatorCaller& caller, const backup::Request& request) -> Status {
     if (!caller.is_local_root) {
       return fail(ErrorCode::permission_denied, "permission denied: the user needs the root role");
     }
-    const bool has_own_source = front_end_->api->operator_calls().contains(archive::call_of(request.service));
+    const bool has_own_source = front_end_->api->operator_calls().contains(backup::call_of(request.service));
     if (has_own_source && request.service != name()) {
       return fail(ErrorCode::permission_denied, "permission denied: " + request.service + " takes its own reports");
     }
     return {};
   };
-  backup_source_ = std::make_unique<archive::Source>(node_, name(), node::kFirstGroup, authorize,
-                                                     std::bind_front(&KvService::barrier_read, service_.get()));
+  backup_source_ = std::make_unique<backup::Source>(node_, name(), node::kFirstGroup, authorize,
+                                                    std::bind_front(&KvService::barrier_read, service_.get()));
   backup_source_->add_to(calls);
   calls[std::string(kStandbyCall)].serve = [this](const Buffer& request, service::OperatorCall::Done done) {
     service_->serve_standby_call(request, std::move(done));

@@ -6,6 +6,7 @@
 #include <memory>
 #include <vector>
 
+#include "backup/source.h"
 #include "etcd/api/server/api.h"
 #include "etcd/hosting/corruption_check.h"
 #include "etcd/hosting/flags.h"
@@ -13,7 +14,6 @@
 #include "etcd/service/auto_compaction.h"
 #include "etcd/service/kv_service.h"
 #include "etcd/service/store_members.h"
-#include "node/archive/source.h"
 #include "node/history/sent_messages.h"
 #include "server/hosted_service.h"
 #include "server/web_ui_context.h"
@@ -71,7 +71,7 @@ class EtcdService final : public server::HostedService {
   std::unique_ptr<CorruptionCheck> corruption_;
   std::unique_ptr<StoreMembers> members_;
   std::unique_ptr<FrontEnd> front_end_;
-  std::unique_ptr<archive::Source> backup_source_;
+  std::unique_ptr<backup::Source> backup_source_;
 };
 
 }  // namespace quorate::etcd

@@ -1,5 +1,5 @@
 #pragma once
-// A product's state machine outside a cluster: a backup's records and log are replayed into it (node/archive/replay.h).
+// A product's state machine outside a cluster: a backup's records and log are replayed into it (backup/replay.h).
 //
 // Its records are in the first generation of its group. Its record store never answers `pending`. Blocking.
 

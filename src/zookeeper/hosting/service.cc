@@ -305,11 +305,11 @@ void ZookeeperService::close() {
 }
 
 void ZookeeperService::add_operator_calls(service::OperatorCalls& calls) {
-  const auto authorize = [this](const service::OperatorCaller& caller, const archive::Request& request) {
+  const auto authorize = [this](const service::OperatorCaller& caller, const backup::Request& request) {
     return backup_rights_.check(caller, request.login);
   };
-  backup_source_ = std::make_unique<archive::Source>(context_.node, name(), group_, authorize,
-                                                     std::bind_front(&ZnodeService::read, tree_.get(), Buffer()));
+  backup_source_ = std::make_unique<backup::Source>(context_.node, name(), group_, authorize,
+                                                    std::bind_front(&ZnodeService::read, tree_.get(), Buffer()));
   backup_source_->add_to(calls);
 }
 

@@ -11,8 +11,8 @@
 #include <string_view>
 #include <vector>
 
+#include "backup/source.h"
 #include "env/posix/entropy.h"
-#include "node/archive/source.h"
 #include "server/hosted_service.h"
 #include "zookeeper/config/settings.h"
 #include "zookeeper/service/znode_service.h"
@@ -73,7 +73,7 @@ class ZookeeperService final : public server::HostedService {
   std::map<std::string_view, BrokenConnections> broken_;  ///< by reason; must outlive the frontend, which adds to it
   std::unique_ptr<ZnodeService> tree_;
   std::unique_ptr<FrontEnd> front_end_;
-  std::unique_ptr<archive::Source> backup_source_;
+  std::unique_ptr<backup::Source> backup_source_;
 };
 
 }  // namespace quorate::zookeeper

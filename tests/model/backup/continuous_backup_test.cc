@@ -8,17 +8,17 @@
 
 #include <gtest/gtest.h>
 
+#include "backup/archiver.h"
+#include "backup/memory_store_for_test.h"
+#include "backup/replay.h"
+#include "backup/restore_point.h"
+#include "backup/source.h"
 #include "base/text.h"
 #include "consensus/protocols/protocols.h"
 #include "env/memory/record_store.h"
 #include "etcd/files/backup/offline_store.h"
 #include "etcd/sim/store_service.h"
 #include "etcd/sim/workload.h"
-#include "node/archive/archiver.h"
-#include "node/archive/memory_store_for_test.h"
-#include "node/archive/replay.h"
-#include "node/archive/restore_point.h"
-#include "node/archive/source.h"
 #include "simulator/runs/run.h"
 #include "simulator/runs/workload.h"
 #include "zookeeper/files/format/offline_tree.h"
@@ -35,7 +35,7 @@ constexpr int kPointsOfService = 25;
 class SourceService final : public Service {
  public:
   SourceService(Server& server, node::Node& node) {
-    const auto allow = [](const service::OperatorCaller&, const archive::Request&) { return Status(); };
+    const auto allow = [](const service::OperatorCaller&, const backup::Request&) { return Status(); };
     etcd_
         .emplace(node, "etcd", node::kFirstGroup, allow,
                  [&server](Instant by, service::ResponseCallback to) { kv_service_of(server).barrier_read(by, to); })
@@ -56,11 +56,11 @@ class SourceService final : public Service {
   service::OperatorCalls calls;
 
  private:
-  std::optional<archive::Source> etcd_;
-  std::optional<archive::Source> tree_;
+  std::optional<backup::Source> etcd_;
+  std::optional<backup::Source> tree_;
 };
 
-class BackupWorkload final : public Workload, private archive::Members {
+class BackupWorkload final : public Workload, private backup::Members {
  public:
   /// With `expects_no_gap`, the archiver also pauses, and the members must keep its log.
   BackupWorkload(Cluster& cluster, Random random, bool expects_no_gap = false)
@@ -88,10 +88,10 @@ class BackupWorkload final : public Workload, private archive::Members {
   }
 
   void finish() override {
-    const archive::Catalog all = catalog();
+    const backup::Catalog all = catalog();
     for (const Subject& subject : subjects_) {
-      std::vector<std::pair<const archive::Window*, LogIndex>> points;
-      for (const archive::Window& window : all.windows) {
+      std::vector<std::pair<const backup::Window*, LogIndex>> points;
+      for (const backup::Window& window : all.windows) {
         cluster_.check(window.is_broken() ? "a backup: its log has a hole" : "");
         for (const auto& [index, hash] : subject.states) {
           if (window.part.service == subject.name && window.part.position.index <= index && index <= window.end()) {
@@ -112,9 +112,9 @@ class BackupWorkload final : public Workload, private archive::Members {
  private:
   struct Subject {
     std::string name;
-    archive::Archiver::VersionIn version_in;
+    backup::Archiver::VersionIn version_in;
     decltype(&etcd::backup::make_offline_store) make_state;
-    std::optional<archive::Archiver> archiver{};
+    std::optional<backup::Archiver> archiver{};
     std::map<LogIndex, std::uint64_t> states{};  ///< hashes of live replicas
     int reports_to_all = 0;
 
@@ -124,24 +124,24 @@ class BackupWorkload final : public Workload, private archive::Members {
 
   std::size_t size() const override { return cluster_.host_count(); }
 
-  Result<archive::Response> call(std::size_t member, const std::string& name, archive::Request request) override {
+  Result<backup::Response> call(std::size_t member, const std::string& name, backup::Request request) override {
     const Server& server = cluster_.server(member + 1);
     const auto response = std::make_shared<std::optional<Result<std::string>>>();
     if (server.is_member() && !server.has_stopped && !cluster_.is_paused(server)) {
       static_cast<SourceService*>(server.find_service("backup"))
-          ->calls.at(archive::call_of(name))
-          .check_and_serve(Buffer::adopt(codec::encode_message(request, archive::kRequestFields)),
+          ->calls.at(backup::call_of(name))
+          .check_and_serve(Buffer::adopt(codec::encode_message(request, backup::kRequestFields)),
                            {.is_local_root = true},
                            [response](const Result<std::string>& bytes) { *response = bytes; });
       cluster_.run_until(cluster_.election_timeout(), [&] { return response->has_value(); });
     }
     const Result<std::string> bytes = response->value_or(fail(ErrorCode::busy, "no response"));
     QUORATE_TRY(bytes);
-    return *codec::decode_message<archive::Response>(*bytes, archive::kResponseFields);
+    return *codec::decode_message<backup::Response>(*bytes, backup::kResponseFields);
   }
 
-  archive::Catalog catalog() {
-    archive::Catalog all = *archive::Catalog::read(store_);
+  backup::Catalog catalog() {
+    backup::Catalog all = *backup::Catalog::read(store_);
     EXPECT_TRUE(all.list_logs(store_));
     return all;
   }
@@ -160,13 +160,13 @@ class BackupWorkload final : public Workload, private archive::Members {
   }
 
   Status begin_backup(Subject& subject) {
-    archive::Archiver archiver(
-        *this, store_, {.backup = archive::backup_id(0, ++backups_), .service = subject.name, .is_continuous = true});
-    const Result<archive::Response> head = archiver.head();
+    backup::Archiver archiver(
+        *this, store_, {.backup = backup::backup_id(0, ++backups_), .service = subject.name, .is_continuous = true});
+    const Result<backup::Response> head = archiver.head();
     QUORATE_TRY(head);
-    const Result<archive::Part> part = archiver.save_snapshot(subject.version_in);
+    const Result<backup::Part> part = archiver.save_snapshot(subject.version_in);
     QUORATE_TRY(part);
-    QUORATE_TRY(archive::write_manifest(store_, {*part}));
+    QUORATE_TRY(backup::write_manifest(store_, {*part}));
     subject.archiver.emplace(archiver).begin_log(head->position);
     return {};
   }
@@ -180,7 +180,7 @@ class BackupWorkload final : public Workload, private archive::Members {
       subject.archiver.reset();
     }
     QUORATE_TRY(saved);
-    const archive::Request report = subject.archiver->report();
+    const backup::Request report = subject.archiver->report();
     cluster_.check(report.position.index < applied_before ? "a backup: it claims a time, but lacks earlier writes"
                                                           : "");
     std::size_t reached = 0;
@@ -191,17 +191,17 @@ class BackupWorkload final : public Workload, private archive::Members {
     if (!random_.chance(1, 10)) {
       return {};
     }
-    const archive::Window window = *catalog().find(report.backup, subject.name);  // the archiver restarts
-    return subject.archiver.emplace(static_cast<archive::Members&>(*this), store_, window.part).resume_log(window);
+    const backup::Window window = *catalog().find(report.backup, subject.name);  // the archiver restarts
+    return subject.archiver.emplace(static_cast<backup::Members&>(*this), store_, window.part).resume_log(window);
   }
 
-  Status restore(const Subject& subject, const archive::Window& window, LogIndex index) {
+  Status restore(const Subject& subject, const backup::Window& window, LogIndex index) {
     const ClockBehaviour clock;
     NodeEnv env(cluster_.queue(), Owner{}, random_, clock);
     env::MemoryRecords memory;
     env::MemoryRecordStore records(memory, env, env, env);
     const auto state = subject.make_state(GroupId(1), records);
-    archive::Replay replay(store_, *state);
+    backup::Replay replay(store_, *state);
     QUORATE_TRY(replay.load(window.part));
     QUORATE_TRY(replay.run(window, index));
     if (index > window.part.position.index && window.covers(replay.time_ms())) {
@@ -210,21 +210,21 @@ class BackupWorkload final : public Workload, private archive::Members {
     const auto restarted = subject.make_state(GroupId(1), records);  // sees only what was written
     QUORATE_TRY(restarted->machine().recover(group::kFirstGeneration));
 
-    return archive::Replay(store_, *restarted).state_hash() == subject.states.at(index)
+    return backup::Replay(store_, *restarted).state_hash() == subject.states.at(index)
                ? Status()
                : fail(ErrorCode::corrupt, "the replicas had another state");
   }
 
   /// The last command had `time_ms`, and gave `version`. A restore to that time must pass exactly that version.
-  Status check_targets(const Subject& subject, const archive::Window& window, env::RecordStore& records,
+  Status check_targets(const Subject& subject, const backup::Window& window, env::RecordStore& records,
                        std::int64_t time_ms, std::int64_t version) {
-    const archive::Catalog own{.windows = {window}};
-    const Result<archive::RestorePoint> point = archive::point_at_time(store_, own, subject.name, time_ms);
+    const backup::Catalog own{.windows = {window}};
+    const Result<backup::RestorePoint> point = backup::point_at_time(store_, own, subject.name, time_ms);
     if (!point) {
       return point.error().code == ErrorCode::invalid ? Status() : std::unexpected(point.error());  // ambiguous
     }
     const auto state = subject.make_state(GroupId(2), records);
-    archive::Replay replay(store_, *state);
+    backup::Replay replay(store_, *state);
     QUORATE_TRY(replay.load(window.part));
     QUORATE_TRY(replay.run(window, point->index, version));
     ++cluster_.result().trace_points["replayed points"];
@@ -234,8 +234,8 @@ class BackupWorkload final : public Workload, private archive::Members {
   Cluster& cluster_;
   Random random_;
   const bool expects_no_gap_;
-  archive::UploadPace uploads_{milliseconds(10), {}};
-  archive::MemoryStore store_;
+  backup::UploadPace uploads_{milliseconds(10), {}};
+  backup::MemoryStore store_;
   Subject subjects_[2] = {{"etcd", etcd::backup::revision_in, etcd::backup::make_offline_store},
                           {"zookeeper", zookeeper::files::zxid_in, zookeeper::files::make_offline_tree}};
   std::uint32_t backups_ = 0;

@@ -13,16 +13,16 @@
 
 #include <gtest/gtest.h>
 
+#include "backup/audit.h"
+#include "backup/restore_point.h"
+#include "backup/run/model_world_for_test.h"
+#include "backup/run/runner.h"
+#include "backup/run/single_backup.h"
 #include "base/text.h"
 #include "base/utc_text.h"
-#include "node/archive/audit.h"
-#include "node/archive/restore_point.h"
-#include "node/archive/run/model_world_for_test.h"
-#include "node/archive/run/runner.h"
-#include "node/archive/run/single_backup.h"
 #include "simulator/world/random.h"
 
-namespace quorate::archive::model {
+namespace quorate::backup::model {
 namespace {
 
 constexpr std::int64_t kStep = 5 * kMinute;
@@ -456,4 +456,4 @@ TEST(UnattendedBackup, AJumpOfAllClocksCostsAFullRepositoryOnlyItsOldestBackup) 
 }
 
 }  // namespace
-}  // namespace quorate::archive::model
+}  // namespace quorate::backup::model
