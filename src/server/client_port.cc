@@ -56,7 +56,7 @@ Status ClientPort::listen_at_client_urls(rpc::HttpHandler& monitoring) {
 
 Status ClientPort::listen_for_monitoring(const std::vector<Url>& urls, rpc::HttpHandler& monitoring) {
   monitoring_clients_.reset();  // that of an attempt that has failed, before its handlers
-  monitoring_port_ = std::make_unique<PortAdmission>(
+  monitoring_port_ = std::make_unique<admission::PortAdmission>(
       threads::GrpcPort{client_limits_of(options_), no_grpc_, monitoring, &memory_}, admission_, loop_);
   monitoring_clients_ = std::make_unique<ClientListener>(*monitoring_port_, loop_, loop_, SIZE_MAX);
   monitoring_clients_->share_limit(connections_);

@@ -6,13 +6,13 @@
 #include <memory>
 #include <vector>
 
+#include "admission/port/port_admission.h"
 #include "env/posix/loop.h"
 #include "env/timer.h"
 #include "server/hosted_service.h"
 #include "server/listen/browser_access.h"
 #include "server/listen/client_listener.h"
 #include "server/listen/client_transport.h"
-#include "server/listen/port_admission.h"
 #include "server/listen/unimplemented_handler.h"
 #include "server/logging/event_log.h"
 #include "service/serving/serving_state.h"
@@ -53,12 +53,12 @@ class ClientPort {
   posix::EventLoop& loop_;
   EventLog& log_;
   rpc::ClientMemory& memory_;
-  service::Admission& admission_;
-  ConnectionLimit& connections_;
+  admission::Admission& admission_;
+  admission::ConnectionLimit& connections_;
   UnimplementedHandler no_grpc_;
   BrowserAccess browsers_;
-  PortAdmission port_;
-  std::unique_ptr<PortAdmission> monitoring_port_;  ///< the handlers of listen_for_monitoring()
+  admission::PortAdmission port_;
+  std::unique_ptr<admission::PortAdmission> monitoring_port_;  ///< the handlers of listen_for_monitoring()
   ClientTransport transport_;
   ClientListener clients_;
   std::unique_ptr<ClientListener> monitoring_clients_;  ///< the listener of listen_for_monitoring()

@@ -198,7 +198,7 @@ Status Daemon::open_node(const cluster::StartSettings& settings) {
   options->start = settings;
   QUORATE_TRY(open_records());
   transport_ = std::make_unique<posix::TcpTransport>(loop_, kConnectTime + options->core.election_timeout);
-  transport_->accept_below(descriptor_ceilings(posix::descriptor_limit()).peers);
+  transport_->accept_below(admission::descriptor_ceilings(posix::descriptor_limit()).peers);
   TlsTransportOrError peers = add_peer_tls(options_.peers, options_.member.data_dir, loop_, *transport_, log_);
   QUORATE_TRY(peers);
   peers_ = std::move(*peers);
@@ -320,12 +320,12 @@ Status Daemon::open_services() {
     calls[std::string(kLoadCall)] = {
         .needs_root = false,
         .serve = [this](const Buffer&, const service::OperatorCall::Done& done) { done(load_report()); }};
-    calls[std::string(service::kUsageCall)].check_and_serve =
+    calls[std::string(admission::kUsageCall)].check_and_serve =
         [this](const Buffer& login, const service::OperatorCaller& caller, const service::OperatorCall::Done& done) {
           done(usage_report(caller, login.view()));
         };
-    calls[std::string(service::kUsageCall)].is_polled = true;
-    calls[std::string(service::kUsageCall)].needs_operator = false;
+    calls[std::string(admission::kUsageCall)].is_polled = true;
+    calls[std::string(admission::kUsageCall)].needs_operator = false;
     calls[std::string(kCanStopCall)] = can_stop_call(*node_);
     add_compare_calls(*node_, calls);
     if (protocol_.keeps_log()) {
@@ -542,20 +542,20 @@ std::string Daemon::load_report() const {
 }
 
 Result<std::string> Daemon::usage_report(const service::OperatorCaller& caller, ByteView login) {
-  service::UsageRights rights{.is_root = caller.is_root};
+  admission::UsageRights rights{.is_root = caller.is_root};
   for (ServiceFrontend* front : frontends_) {
     front->add_usage_rights(caller, login, rights);
   }
   if (!rights.allow_any()) {
     return fail(ErrorCode::permission_denied, "permission denied: the user needs the root role");
   }
-  service::UsageTables watches;
+  admission::UsageTables watches;
   for (const ServiceFrontend* front : frontends_) {
     front->add_watches(watches);
   }
-  service::UsageReport report = admission_.usage.report(watches);
+  admission::UsageReport report = admission_.usage.report(watches);
   rights.apply_to(report);
-  return codec::encode_message(report, service::kUsageReportFields);
+  return codec::encode_message(report, admission::kUsageReportFields);
 }
 
 /// Logs at most one line per second. Evictions that are not logged are still counted in the metric.

@@ -129,8 +129,8 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   rpc::ClientMemory client_memory_{
       options_.clients.max_memory_bytes, loop_, loop_,
       [this](std::string_view remote, std::size_t bytes) { log_evicted_client(remote, bytes); }};
-  service::Admission admission_{loop_, loop_, &client_memory_};
-  ConnectionLimit connections_{[this](std::string_view host) { return client_memory_.may_keep(0, host); }};
+  admission::Admission admission_{loop_, loop_, &client_memory_};
+  admission::ConnectionLimit connections_{[this](std::string_view host) { return client_memory_.may_keep(0, host); }};
   env::MemoryRecords memory_records_;
   std::unique_ptr<env::RecordStore> records_;
   std::unique_ptr<posix::TcpTransport> transport_;

@@ -10,19 +10,19 @@
 #include <string>
 #include <vector>
 
+#include "admission/admission.h"
+#include "admission/port/connection_limit.h"
 #include "consensus/contract/protocol.h"
 #include "net/rpc/client_memory.h"
 #include "net/rpc/server.h"
 #include "node/node.h"
 #include "server/config/options.h"
-#include "server/listen/connection_limit.h"
 #include "server/logging/audit_log.h"
 #include "server/logging/event_log.h"
 #include "server/metrics/load_report.h"
 #include "server/metrics/metrics.h"
 #include "server/process/node_resources.h"
 #include "server/ui/api.h"
-#include "service/clients/admission.h"
 #include "service/operator_call.h"
 
 namespace quorate::server {
@@ -39,8 +39,8 @@ struct ServiceContext {
   AuditLog& audit_log;  ///< writes to the server log, unless `is_audited`
   bool is_audited;      ///< --audit-log-output is set
   rpc::ClientMemory& client_memory;
-  ConnectionLimit& connections;
-  service::Admission& admission;
+  admission::ConnectionLimit& connections;
+  admission::Admission& admission;
   std::function<std::string()> metrics;                    ///< the text of /metrics
   std::function<ui::ApiHandlers()> ui_handlers;            ///< the web UI handlers of all services
   std::function<service::OperatorCalls()> operator_calls;  ///< the operator calls of all services
@@ -62,10 +62,10 @@ class ServiceFrontend {
   [[nodiscard]] virtual bool has_clients() const = 0;
   virtual void add_metrics(Metrics& metrics) const = 0;
   virtual void add_load(std::vector<ServiceLoad>& /*services*/) const {}
-  virtual void add_watches(service::UsageTables& /*watches*/) const {}
+  virtual void add_watches(admission::UsageTables& /*watches*/) const {}
   /// For a service that decides itself who may see its load. `login`: NAME:PASSWORD, or empty.
   virtual void add_usage_rights(const service::OperatorCaller& /*caller*/, ByteView /*login*/,
-                                service::UsageRights& /*rights*/) {}
+                                admission::UsageRights& /*rights*/) {}
   virtual void add_ui_handlers(ui::ApiHandlers& /*parts*/) const {}
   /// Adds this service's operator calls, which the member serves on its client port. Called after open().
   virtual void add_operator_calls(service::OperatorCalls& /*calls*/) {}

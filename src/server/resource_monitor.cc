@@ -7,7 +7,7 @@
 namespace quorate::server {
 
 ResourceMonitor::ResourceMonitor(const ServerOptions& options, posix::EventLoop& loop, group::Host& host,
-                                 rpc::ClientMemory& memory, ConnectionLimit& connections)
+                                 rpc::ClientMemory& memory, admission::ConnectionLimit& connections)
     : plan_(node::plan_memory(options.memory_limit_bytes)),
       loop_(loop),
       host_(host),

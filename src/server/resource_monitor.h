@@ -8,6 +8,7 @@
 #include <optional>
 #include <vector>
 
+#include "admission/port/connection_limit.h"
 #include "env/posix/loop.h"
 #include "env/timer.h"
 #include "group/host/host.h"
@@ -15,7 +16,6 @@
 #include "node/health/report.h"
 #include "node/memory_plan.h"
 #include "server/config/options.h"
-#include "server/listen/connection_limit.h"
 
 namespace quorate::server {
 
@@ -23,7 +23,7 @@ class ResourceMonitor {
  public:
   /// All arguments outlive this object.
   ResourceMonitor(const ServerOptions& options, posix::EventLoop& loop, group::Host& host, rpc::ClientMemory& memory,
-                  ConnectionLimit& connections);
+                  admission::ConnectionLimit& connections);
 
   /// The resources that clients use.
   [[nodiscard]] std::vector<health::ResourceUsage> usage() const;
@@ -37,7 +37,7 @@ class ResourceMonitor {
   posix::EventLoop& loop_;
   group::Host& host_;
   rpc::ClientMemory& memory_;
-  ConnectionLimit& connections_;
+  admission::ConnectionLimit& connections_;
   const int descriptor_limit_;  ///< at startup, when the ports have set their ceilings
   env::Timer memory_timer_{loop_, Callback<>::to<&ResourceMonitor::measure_memory>(this)};
   env::Timer descriptor_timer_{loop_, Callback<>::to<&ResourceMonitor::measure_descriptors>(this)};

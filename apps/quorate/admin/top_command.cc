@@ -8,6 +8,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "admission/client_usage.h"
 #include "cluster/key_space_calls.h"
 #include "cluster/status.h"
 #include "cluster/zookeeper_login.h"
@@ -19,7 +20,6 @@
 #include "ranges/admin/messages.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
-#include "service/clients/client_usage.h"
 #include "service/operator_call.h"
 
 namespace quorate {
@@ -58,19 +58,19 @@ TopColumn top_column_named(std::string_view name) {
 }
 
 struct TopTables {
-  std::array<std::vector<TopRow>, service::kUsageTables> tables;
+  std::array<std::vector<TopRow>, admission::kUsageTables> tables;
   std::vector<ranges::RangeReport> hot_keys;
   std::vector<Error> errors;       ///< of the members that are not included
   std::set<std::string> withheld;  ///< see UsageReport
   std::string coverage;            ///< empty unless some members cannot be queried from another machine
 };
 
-Result<service::UsageReport> fetch_usage(const ClusterClient& cluster, const NodeResponse& member,
-                                         const std::string& login) {
+Result<admission::UsageReport> fetch_usage(const ClusterClient& cluster, const NodeResponse& member,
+                                           const std::string& login) {
   QUORATE_TRY(member.view);
   const auto call = [&](std::string_view method) {
     const Result<std::string> sent =
-        client::call_node(member.endpoint, method, service::encode_operator_request(service::kUsageCall, login),
+        client::call_node(member.endpoint, method, service::encode_operator_request(admission::kUsageCall, login),
                           cluster.timeout_ms(), cluster.security());
     return sent ? service::decode_operator_response(*sent) : sent;
   };
@@ -81,7 +81,7 @@ Result<service::UsageReport> fetch_usage(const ClusterClient& cluster, const Nod
     }
   }
   QUORATE_TRY(response);
-  const auto report = codec::decode_message<service::UsageReport>(*response, service::kUsageReportFields);
+  const auto report = codec::decode_message<admission::UsageReport>(*response, admission::kUsageReportFields);
   if (!report || report->period_ms == 0) {
     return fail(ErrorCode::invalid, member.endpoint + " sent a malformed report");
   }
@@ -141,11 +141,11 @@ std::string describe_coverage(const std::vector<NodeResponse>& responses) {
 Result<TopTables> collect_top(ClusterClient& cluster, std::string_view sort, std::size_t max_rows,
                               const std::string& login = {}) {
   TopTables top;
-  std::map<service::UsageTable, std::map<std::string, TopRow>> sums;
+  std::map<admission::UsageTable, std::map<std::string, TopRow>> sums;
   const std::vector<NodeResponse> members = distinct_members(cluster.query_all());
   top.coverage = describe_coverage(members);
   for (const NodeResponse& member : members) {
-    const Result<service::UsageReport> report = fetch_usage(cluster, member, login);
+    const Result<admission::UsageReport> report = fetch_usage(cluster, member, login);
     if (!report) {
       top.errors.push_back(report.error());
       continue;
@@ -173,7 +173,7 @@ Result<TopTables> collect_top(ClusterClient& cluster, std::string_view sort, std
   const TopColumn column = top_column_named(sort);
   for (std::size_t i = 0; i < top.tables.size(); ++i) {
     std::vector<TopRow>& rows = top.tables[i];
-    for (auto& [key, row] : sums[static_cast<service::UsageTable>(i)]) {
+    for (auto& [key, row] : sums[static_cast<admission::UsageTable>(i)]) {
       rows.push_back(std::move(row));
     }
     std::ranges::stable_sort(rows, std::greater<>(), column);

@@ -3,13 +3,13 @@
 //
 // Owned by the Api, on the loop.
 
+#include "admission/memory_waiter.h"
 #include "etcd/service/cost/memory_gate.h"
 #include "net/rpc/client_memory.h"
-#include "service/clients/memory_waiter.h"
 
 namespace quorate::etcd {
 
-static_assert(kSmallResponseBytes == rpc::kSmallMessageBytes);
+static_assert(kSmallResponseBytes == admission::kSmallMessageBytes);
 
 class AccountGate final : public MemoryGate {
  public:
@@ -24,7 +24,7 @@ class AccountGate final : public MemoryGate {
 
   [[nodiscard]] bool is_short() const override { return memory_->is_short(account_); }
   [[nodiscard]] bool overtakes(std::uint64_t bytes) override {
-    return bytes <= kSmallResponseBytes || service::MemoryWaiter::overtakes(*memory_, account_, bytes);
+    return bytes <= kSmallResponseBytes || admission::MemoryWaiter::overtakes(*memory_, account_, bytes);
   }
   [[nodiscard]] bool has_room(Callback<> on_room) override {
     on_room_ = on_room;

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "admission/admission.h"
 #include "env/clock.h"
 #include "env/entropy.h"
 #include "env/loop.h"
@@ -18,8 +19,7 @@
 #include "etcd/api/response_header.h"
 #include "etcd/service/authorizer.h"
 #include "etcd/store/standby.h"
-#include "service/clients/admission.h"
-#include "service/clients/audit.h"
+#include "service/audit/audit.h"
 #include "service/operator_call.h"
 
 namespace quorate::history {
@@ -53,7 +53,7 @@ struct NodeReport {
   bool is_brief = false;       ///< `health` lacks the part that the client knows; see health::omit_common_part()
 };
 
-inline constexpr std::string_view kUsageName = "etcd";  ///< see service::UsageSource
+inline constexpr std::string_view kUsageName = "etcd";  ///< see admission::UsageSource
 
 struct ApiConfig {
   ClusterId cluster;
@@ -75,7 +75,7 @@ struct ApiConfig {
   PasswordHasher* passwords = nullptr;             ///< needed, with `entropy`, to support password logins
   env::Entropy* entropy = nullptr;
   rpc::ClientMemory* client_memory = nullptr;  ///< accounts for large responses and watchers; null means no limit
-  service::Admission* admission = nullptr;     ///< null: no request waits
+  admission::Admission* admission = nullptr;   ///< null: no request waits
   TokenSigner* token_signer = nullptr;         ///< --auth-token=jwt; null for simple tokens
   bool has_certificate_users = false;          ///< --client-cert-auth: a certificate's common name is the user name
   Duration slow_call = Duration::max();        ///< unary calls that take longer are reported to `on_slow_call`

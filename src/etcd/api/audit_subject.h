@@ -12,7 +12,7 @@
 #include <string>
 
 #include "base/bytes.h"
-#include "service/clients/audit.h"
+#include "service/audit/audit.h"
 
 namespace quorate::etcd {
 

@@ -30,7 +30,7 @@ class BidiStream : public rpc::CallOwner {
   /// True if the stream has no pending request.
   [[nodiscard]] virtual bool is_idle() const { return true; }
   /// Adds the stream's watchers, under the keys of at most `samples` of them.
-  virtual void add_watches(service::UsageTables& /*watches*/, std::size_t /*samples*/) const {}
+  virtual void add_watches(admission::UsageTables& /*watches*/, std::size_t /*samples*/) const {}
   [[nodiscard]] bool needs_leader() const { return needs_leader_; }
   [[nodiscard]] bool is_without_leader() const { return needs_leader_ && has_lost_leader(api_, call_, group_); }
   /// These three destroy the stream.
@@ -66,9 +66,9 @@ class BidiStreams {
   /// Ends all streams, so that their clients reopen them on another member.
   void send_clients_away();
   [[nodiscard]] std::size_t count() const { return streams_.size(); }
-  void add_watches(service::UsageTables& watches) const {
+  void add_watches(admission::UsageTables& watches) const {
     for (std::size_t i = 0; i < count(); ++i) {
-      streams_[i].add_watches(watches, 1 + service::UsageTables::kSampledWatches / count());
+      streams_[i].add_watches(watches, 1 + admission::UsageTables::kSampledWatches / count());
     }
   }
 

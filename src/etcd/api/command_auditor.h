@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "etcd/api/audit_record.h"
-#include "service/clients/abandoned_writes.h"
+#include "service/audit/abandoned_writes.h"
 
 namespace quorate::etcd {
 

@@ -12,17 +12,17 @@ void count_usage(const Request& request, Duration surplus, std::uint64_t respons
   if (request.grant) {
     request.api.config.admission->usage.count(
         1, request.grant.permit.estimate() + surplus, request.message.size() + response_bytes, [&request] {
-          return service::UsageSource{kUsageName, user_name_of(request.client, request.call), request.call.remote(),
-                                      request.key};
+          return admission::UsageSource{kUsageName, user_name_of(request.client, request.call), request.call.remote(),
+                                        request.key};
         });
   }
 }
 
 /// Also sets the request's key.
-service::Admission::Demand demand_of(Request& request, const Method& method) {
-  using Kind = service::Admission::Kind;
+admission::Admission::Demand demand_of(Request& request, const Method& method) {
+  using Kind = admission::Admission::Kind;
   if (method.traits.estimate == nullptr) {
-    return {Kind::command, service::kCostOfWrite + service::cost_of({.written_bytes = request.message.size()})};
+    return {Kind::command, admission::kCostOfWrite + admission::cost_of({.written_bytes = request.message.size()})};
   }
   const RequestEstimate estimate = method.traits.estimate(request.message.view(), request.group.service->store());
   request.key = estimate.key;
@@ -68,14 +68,14 @@ Requests::Slot& Requests::occupy(Request&& request, Purpose purpose, Continuatio
 }
 
 bool Requests::admit(Request& request, ByteView user, Continuation then) {
-  service::Admission* const admission = request.api.config.admission;
+  admission::Admission* const admission = request.api.config.admission;
   const Method& method = request.api.methods.of(request.call);
   // A diagnosis must not wait behind commands that wait for the cluster. The port has admitted its step.
   if (admission == nullptr || request.grant || method.auth_policy == AuthPolicy::diagnosis) {
     return true;
   }
-  const service::Admission::Client client{user, request.call.remote()};
-  const service::Admission::Demand demand = demand_of(request, method);
+  const admission::Admission::Client client{user, request.call.remote()};
+  const admission::Admission::Demand demand = demand_of(request, method);
   if (admission->would_be_too_late(client, demand.kind, request.call.began(), request.call.deadline())) {
     refuse_as_late(request);
     return false;
@@ -86,11 +86,11 @@ bool Requests::admit(Request& request, ByteView user, Continuation then) {
   }
   Slot& slot = occupy(std::move(request), Purpose::response, then);
   slot.kind = demand.kind;
-  admission->enqueue(client, demand, slot.waiter, Callback<service::Admission::Grant>::to<&Slot::on_admitted>(&slot));
+  admission->enqueue(client, demand, slot.waiter, Callback<admission::Admission::Grant>::to<&Slot::on_admitted>(&slot));
   return false;
 }
 
-void Requests::Slot::on_admitted(std::uint64_t, service::Admission::Grant grant) {
+void Requests::Slot::on_admitted(std::uint64_t, admission::Admission::Grant grant) {
   Request admitted = release();
   admitted.grant = std::move(grant);
   // Without a leader, the queue would otherwise lose only one window of requests in each timeout.
@@ -122,9 +122,9 @@ void Requests::Slot::on_response(std::uint64_t, const service::Response& respons
   if (purpose == Purpose::response) {
     Responder& responder = completed.api.responder;
     responder.count_response(completed.call, response);
-    const Duration surplus = service::cost_of({.read_bytes = response.size_bytes(), .work = response.work});
+    const Duration surplus = admission::cost_of({.read_bytes = response.size_bytes(), .work = response.work});
     count_usage(completed, surplus, response.size_bytes());
-    service::FairQueue::Permit& permit = completed.grant.permit;
+    admission::FairQueue::Permit& permit = completed.grant.permit;
     response.outcome == service::Outcome::timed_out ? permit.abandon() : permit.settle(surplus);
     responder.report_if_slow(completed.call, {.user = completed.client.user.view(),
                                               .took = response.took,

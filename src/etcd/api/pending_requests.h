@@ -13,8 +13,8 @@
 #include <utility>
 #include <vector>
 
+#include "admission/admission.h"
 #include "etcd/api/responder.h"
-#include "service/clients/admission.h"
 
 namespace quorate::etcd {
 
@@ -28,7 +28,7 @@ struct Request {
   Client client;
   Buffer message;
   Duration took{};  ///< the service's latency for this request
-  service::Admission::Grant grant{};
+  admission::Admission::Grant grant{};
   ByteView key{};  ///< RequestEstimate::key, in `message`
 
   /// Moves the request into a slot and calls `begin(request, callback)`, which returns the service's ticket. If the
@@ -75,7 +75,7 @@ class Requests {
  private:
   struct Slot final : rpc::CallOwner {
     void on_response(std::uint64_t, const service::Response& response);
-    void on_admitted(std::uint64_t, service::Admission::Grant grant);
+    void on_admitted(std::uint64_t, admission::Admission::Grant grant);
     void on_call_gone(rpc::Call& call) override;
     [[nodiscard]] Request release();
 
@@ -83,8 +83,8 @@ class Requests {
     Purpose purpose = Purpose::response;
     Continuation then = nullptr;
     Ticket ticket = 0;
-    service::Admission::Waiter waiter;
-    service::Admission::Kind kind{};  ///< of the waiter's demand
+    admission::Admission::Waiter waiter;
+    admission::Admission::Kind kind{};  ///< of the waiter's demand
   };
 
   [[nodiscard]] Slot& occupy(Request&& request, Purpose purpose, Continuation then);

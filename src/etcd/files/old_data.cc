@@ -105,9 +105,9 @@ Result<std::string> replay_store(server::StoppedMember& stopped, const wal::Reco
   const Result<LogIndex> saved = state->machine().recover(group::kFirstGeneration);
   QUORATE_TRY(saved);
   QUORATE_TRY(stopped.read_log(log, *saved, [&state](const wal::LogEntry& entry) {
-    return backup::apply_entry(*state, entry.id, static_cast<consensus::EntryKind>(entry.kind), entry.payload);
+    return quorate::backup::apply_entry(*state, entry.id, static_cast<consensus::EntryKind>(entry.kind), entry.payload);
   }));
-  QUORATE_TRY(backup::write_records(*state));
+  QUORATE_TRY(quorate::backup::write_records(*state));
   QUORATE_TRY(state->begin_timeline(state->machine().applied(), 0));  // drops the records of an unfinished revision
   return encode_store(*records.scan(log.group));
 }

@@ -55,7 +55,7 @@ void merge_slashes(std::string& target) {
 
 }  // namespace
 
-Gateway::Gateway(rpc::Handler& calls, rpc::HttpHandler& pages, service::Admission& admission, env::Loop& loop,
+Gateway::Gateway(rpc::Handler& calls, rpc::HttpHandler& pages, admission::Admission& admission, env::Loop& loop,
                  const env::Clock& clock)
     : calls_(calls), pages_(pages), admission_(admission), loop_(loop), clock_(clock) {}
 
@@ -83,7 +83,7 @@ void Gateway::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResp
     return;
   }
   // AuthService has the same limit, but it does not see the padding of the JSON.
-  if (route->method == "/etcdserverpb.Auth/Authenticate" && request.body.size() > rpc::kSmallMessageBytes) {
+  if (route->method == "/etcdserverpb.Auth/Authenticate" && request.body.size() > admission::kSmallMessageBytes) {
     responder->respond(error_page(rpc::Code::invalid_argument, "quorate: a login may have at most 4 KiB"));
     return;
   }

@@ -8,10 +8,10 @@
 #include <memory>
 #include <unordered_map>
 
+#include "admission/admission.h"
 #include "env/clock.h"
 #include "env/loop.h"
 #include "net/rpc/server.h"
-#include "service/clients/admission.h"
 
 namespace quorate::etcd::gateway {
 
@@ -20,7 +20,7 @@ class GatewayCall;
 class Gateway : public rpc::HttpHandler {
  public:
   /// `calls` handles the requests that map to gRPC methods; `pages` handles all other paths.
-  Gateway(rpc::Handler& calls, rpc::HttpHandler& pages, service::Admission& admission, env::Loop& loop,
+  Gateway(rpc::Handler& calls, rpc::HttpHandler& pages, admission::Admission& admission, env::Loop& loop,
           const env::Clock& clock);
   ~Gateway() override;
   Gateway(const Gateway&) = delete;
@@ -34,14 +34,14 @@ class Gateway : public rpc::HttpHandler {
   friend class GatewayCall;
 
   [[nodiscard]] rpc::Handler& calls() { return calls_; }
-  [[nodiscard]] service::Admission& admission() { return admission_; }
+  [[nodiscard]] admission::Admission& admission() { return admission_; }
   [[nodiscard]] env::Loop& loop() { return loop_; }
   [[nodiscard]] const env::Clock& clock() const { return clock_; }
   void release(const GatewayCall& call) { open_.erase(&call); }
 
   rpc::Handler& calls_;
   rpc::HttpHandler& pages_;
-  service::Admission& admission_;
+  admission::Admission& admission_;
   env::Loop& loop_;
   const env::Clock& clock_;
   std::unordered_map<const GatewayCall*, std::shared_ptr<GatewayCall>> open_;

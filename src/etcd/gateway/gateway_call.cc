@@ -11,7 +11,7 @@
 namespace quorate::etcd::gateway {
 namespace {
 
-using service::Admission;
+using admission::Admission;
 
 constexpr int kMessagesPerFeed = 64;
 constexpr Duration kDeadlineGrace = std::chrono::seconds(1);  // gives the handler time to respond first
@@ -151,7 +151,7 @@ void GatewayCall::feed() {
 void GatewayCall::feed_later() {
   if (!next_feed_.is_waiting()) {
     const Admission::Kind kind = method_.client_streams ? Admission::Kind::message : Admission::Kind::call;
-    gateway_.admission().enqueue({{}, request_.remote}, {kind, service::kCostOfRead}, next_feed_,
+    gateway_.admission().enqueue({{}, request_.remote}, {kind, admission::kCostOfRead}, next_feed_,
                                  Callback<Admission::Grant>::to<&GatewayCall::on_admitted>(this));
   }
 }

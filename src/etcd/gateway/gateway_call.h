@@ -16,12 +16,12 @@
 #include <string>
 #include <string_view>
 
+#include "admission/admission.h"
 #include "env/timer.h"
 #include "etcd/gateway/long_message.h"
 #include "etcd/gateway/routes.h"
 #include "net/rpc/server.h"
 #include "net/rpc/websocket/websocket.h"
-#include "service/clients/admission.h"
 
 namespace quorate::etcd::gateway {
 
@@ -69,7 +69,7 @@ class GatewayCall final : public rpc::Call, public rpc::HttpProducer, public std
   /// Notifies the handler of the call. Returns false if the handler ended it immediately.
   [[nodiscard]] bool begin_call();
   void feed_later();
-  void on_admitted(std::uint64_t, service::Admission::Grant grant);
+  void on_admitted(std::uint64_t, admission::Admission::Grant grant);
   void on_deadline(std::uint64_t);
   /// Fails the call because of an error in the gateway itself, and tells the handler that the call is gone.
   void cancel(rpc::Code code, std::string_view text);
@@ -86,7 +86,7 @@ class GatewayCall final : public rpc::Call, public rpc::HttpProducer, public std
   rpc::WebSocket* socket_ = nullptr;  ///< responder_, if that is a WebSocket
   const Instant deadline_;
   env::Timer deadline_timer_;
-  service::Admission::Waiter next_feed_;  ///< waits while further messages are to be translated
+  admission::Admission::Waiter next_feed_;  ///< waits while further messages are to be translated
 
   bool has_begun_ = false;       ///< the handler was notified of the call
   bool is_over_ = false;         ///< the handler gets no more events

@@ -103,7 +103,7 @@ class GatewayTest : public ::testing::Test {
   Calls calls;
   rpc::testing::TestHttp pages;
   testing::FakeTime time;
-  service::Admission admission{time, time};
+  admission::Admission admission{time, time};
   Gateway gateway{calls, pages, admission, time, time};
 };
 
@@ -221,7 +221,7 @@ TEST_F(GatewayTest, FeedsAFewMessagesInEachLoopIteration) {
 }
 
 TEST_F(GatewayTest, AWebSocketMessageIsTranslatedOnlyWithAGrant) {
-  using service::Admission;
+  using admission::Admission;
   const auto connection = std::make_shared<UpgradedConnection>();
   gateway.on_request({.method = "GET",
                       .target = "/v3/kv/range",

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "admission/port/call_admission.h"
 #include "base/text.h"
 #include "env/posix/entropy.h"
 #include "env/posix/files.h"
@@ -24,7 +25,6 @@
 #include "node/health/brief_report.h"
 #include "node/health/evaluation.h"
 #include "server/client_port.h"
-#include "server/listen/call_admission.h"
 #include "server/members/can_stop.h"
 #include "server/metrics/debug_vars.h"
 #include "server/metrics/node_metrics.h"
@@ -79,7 +79,7 @@ struct EtcdService::FrontEnd {
   std::unique_ptr<Api> api;
   std::unique_ptr<http::HttpEndpoints> pages;
   std::unique_ptr<MonitoringEndpoints> monitoring_endpoints;
-  std::unique_ptr<server::CallAdmission> gateway_calls;
+  std::unique_ptr<admission::CallAdmission> gateway_calls;
   std::unique_ptr<gateway::Gateway> gateway;
   std::unique_ptr<rpc::HttpHandler> operator_page;  ///< null without a web UI
   std::unique_ptr<ZnodeUiAccess> tree_page;
@@ -228,7 +228,7 @@ Status EtcdService::listen() {
   rpc::HttpHandler* http = front_end_->pages.get();
   if (options_.json_gateway) {
     front_end_->gateway_calls =
-        std::make_unique<server::CallAdmission>(*front_end_->api, context_.admission, &context_.client_memory, loop);
+        std::make_unique<admission::CallAdmission>(*front_end_->api, context_.admission, &context_.client_memory, loop);
     front_end_->gateway =
         std::make_unique<gateway::Gateway>(*front_end_->gateway_calls, *http, context_.admission, loop, loop);
     http = front_end_->gateway.get();
@@ -292,18 +292,19 @@ Status EtcdService::open_ports(rpc::HttpHandler& http) {
 }
 
 void EtcdService::add_operator_calls(service::OperatorCalls& calls) {
-  const auto authorize = [this](const service::OperatorCaller& caller, const backup::Request& request) -> Status {
+  const auto authorize = [this](const service::OperatorCaller& caller,
+                                const quorate::backup::Request& request) -> Status {
     if (!caller.is_local_root) {
       return fail(ErrorCode::permission_denied, "permission denied: the user needs the root role");
     }
-    const bool has_own_source = front_end_->api->operator_calls().contains(backup::call_of(request.service));
+    const bool has_own_source = front_end_->api->operator_calls().contains(quorate::backup::call_of(request.service));
     if (has_own_source && request.service != name()) {
       return fail(ErrorCode::permission_denied, "permission denied: " + request.service + " takes its own reports");
     }
     return {};
   };
-  backup_source_ = std::make_unique<backup::Source>(node_, name(), node::kFirstGroup, authorize,
-                                                    std::bind_front(&KvService::barrier_read, service_.get()));
+  backup_source_ = std::make_unique<quorate::backup::Source>(node_, name(), node::kFirstGroup, authorize,
+                                                             std::bind_front(&KvService::barrier_read, service_.get()));
   backup_source_->add_to(calls);
   calls[std::string(kStandbyCall)].serve = [this](const Buffer& request, service::OperatorCall::Done done) {
     service_->serve_standby_call(request, std::move(done));
@@ -398,7 +399,7 @@ std::vector<http::ServiceCheck> EtcdService::check_other_services() const {
   return checks;
 }
 
-void EtcdService::add_watches(service::UsageTables& watches) const { front_end_->api->add_watches(watches); }
+void EtcdService::add_watches(admission::UsageTables& watches) const { front_end_->api->add_watches(watches); }
 
 void EtcdService::add_load(std::vector<server::ServiceLoad>& services) const {
   server::ServiceLoad load{.name = name(), .protocol = std::string(context_.protocol.name())};

@@ -43,7 +43,7 @@ class EtcdService final : public server::HostedService {
   [[nodiscard]] rpc::Handler* client_api() override;
   void add_operator_calls(service::OperatorCalls& calls) override;
   void add_metrics(server::Metrics& metrics) const override;
-  void add_watches(service::UsageTables& watches) const override;
+  void add_watches(admission::UsageTables& watches) const override;
   void add_load(std::vector<server::ServiceLoad>& services) const override;
 
  private:
@@ -71,7 +71,7 @@ class EtcdService final : public server::HostedService {
   std::unique_ptr<CorruptionCheck> corruption_;
   std::unique_ptr<StoreMembers> members_;
   std::unique_ptr<FrontEnd> front_end_;
-  std::unique_ptr<backup::Source> backup_source_;
+  std::unique_ptr<quorate::backup::Source> backup_source_;
 };
 
 }  // namespace quorate::etcd

@@ -45,7 +45,7 @@ GreedyClient::~GreedyClient() {
 
 bool GreedyClient::is_idle() const {
   return calls_.empty() && admission_.waiting() == 0 &&
-         memory_.bytes() + memory_.bytes(rpc::MemoryAccounts::Account::writes) == 0;
+         memory_.bytes() + memory_.bytes(admission::MemoryAccounts::Account::writes) == 0;
 }
 
 void GreedyClient::tick(std::uint64_t) {
@@ -75,7 +75,7 @@ void GreedyClient::send(Kind kind, bool is_modest, std::string_view connection) 
   const Buffer request = greedy_request(kind == Kind::write, kind == Kind::scan);
   const etcd::RequestEstimate estimate =
       (kind == Kind::write ? etcd::estimate_write : etcd::estimate_range)(request.view(), service_.store());
-  using service::Admission;
+  using admission::Admission;
   const Admission::Client client{is_modest ? "modest" : "greedy", connection};
   const std::size_t bytes = kind == Kind::write && !is_modest ? kGreedyBytes : 0;
   const Admission::Demand demand{estimate.is_scan ? Admission::Kind::scan : Admission::Kind::request, estimate.cost,
@@ -92,13 +92,14 @@ void GreedyClient::send(Kind kind, bool is_modest, std::string_view connection) 
   }
 }
 
-void GreedyClient::on_admitted(std::uint64_t number, service::Admission::Grant grant) {
+void GreedyClient::on_admitted(std::uint64_t number, admission::Admission::Grant grant) {
   Call& call = calls_.at(number);
   const std::uint64_t overtakes = admitted_[call.kind == Kind::scan]++ - call.admitted_before;
   if (call.is_modest && overtakes > kMaxOvertakes) {
     fail_("FS-1: a modest client has waited for " + std::to_string(overtakes) + " requests of a greedy one");
   }
-  for (const auto account : {rpc::MemoryAccounts::Account::writes, rpc::MemoryAccounts::Account::responses}) {
+  for (const auto account :
+       {admission::MemoryAccounts::Account::writes, admission::MemoryAccounts::Account::responses}) {
     if (memory_.bytes(account) >= memory_.share_bytes(account) + kGreedyBytes) {
       fail_("FS-3: the admitted requests hold " + std::to_string(memory_.bytes(account)) + " bytes of one account");
     }
@@ -113,7 +114,8 @@ void GreedyClient::on_admitted(std::uint64_t number, service::Admission::Grant g
 }
 
 void GreedyClient::on_response(std::uint64_t number, const service::Response& response) {
-  calls_.at(number).grant.permit.settle(service::cost_of({.read_bytes = response.size_bytes(), .work = response.work}));
+  calls_.at(number).grant.permit.settle(
+      admission::cost_of({.read_bytes = response.size_bytes(), .work = response.work}));
   calls_.erase(number);
 }
 

@@ -14,10 +14,10 @@
 #include <map>
 #include <string>
 
+#include "admission/admission.h"
+#include "admission/memory/memory_accounts.h"
 #include "etcd/service/cost/request_estimate.h"
 #include "etcd/service/kv_service.h"
-#include "net/rpc/memory/memory_accounts.h"
-#include "service/clients/admission.h"
 
 namespace quorate::sim {
 
@@ -38,20 +38,20 @@ class GreedyClient {
     bool is_modest = false;
     std::uint64_t admitted_before = 0;
     Ticket ticket = 0;
-    service::Admission::Waiter waiter;
-    service::Admission::Grant grant;
+    admission::Admission::Waiter waiter;
+    admission::Admission::Grant grant;
   };
 
   void tick(std::uint64_t);
   void send(Kind kind, bool is_modest, std::string_view connection);
-  void on_admitted(std::uint64_t number, service::Admission::Grant grant);
+  void on_admitted(std::uint64_t number, admission::Admission::Grant grant);
   void on_response(std::uint64_t number, const service::Response& response);
 
   etcd::KvService& service_;
   const env::Clock& clock_;
   const Fail fail_;
-  rpc::MemoryAccounts memory_;
-  service::Admission admission_;
+  admission::MemoryAccounts memory_;
+  admission::Admission admission_;
   std::map<std::uint64_t, Call> calls_;
   std::uint64_t last_call_ = 0;
   std::map<bool, std::uint64_t> admitted_;  ///< the number of admitted scans (true) and other requests

@@ -9,14 +9,14 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "net/rpc/memory/memory_accounts.h"
+#include "admission/memory/memory_accounts.h"
 #include "net/rpc/shared_bytes.h"
 
 namespace quorate::rpc {
 
-class ClientMemory final : public MemoryAccounts {
+class ClientMemory final : public admission::MemoryAccounts {
  public:
-  using MemoryAccounts::MemoryAccounts;
+  using admission::MemoryAccounts::MemoryAccounts;
 
   /// The large parts of responses. They count in the account `responses`. Also for client threads.
   [[nodiscard]] SharedBytes& shared() { return shared_; }

@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include "net/rpc/memory/progress_meter.h"
+#include "admission/memory/progress_meter.h"
 #include "simulator/fakes/loop.h"
 
 namespace quorate::rpc {
@@ -251,7 +251,7 @@ TEST_F(ClientMemoryTest, SharedBytesCountOnceUntilTheLastReferenceEnds) {
 
 TEST(ProgressMeter, AClientMustTransferATenthOfItsBacklogInThreeSeconds) {
   for (const std::uint64_t rate : {33U, 34U}) {
-    ProgressMeter meter;
+    admission::ProgressMeter meter;
     for (std::uint64_t second = 0; second < 4; ++second) {
       EXPECT_EQ(meter.stalled_bytes(), 0U);
       meter.add({.backlog_bytes = 1000, .transferred_bytes = rate * second});

@@ -10,12 +10,12 @@
 #include <utility>
 #include <vector>
 
+#include "admission/port/port_admission.h"
 #include "ranges/hosting/flags.h"
 #include "ranges/tikv/api.h"
 #include "server/hosted_service.h"
 #include "server/listen/client_listener.h"
 #include "server/listen/client_transport.h"
-#include "server/listen/port_admission.h"
 
 namespace quorate::ranges {
 
@@ -80,7 +80,7 @@ class TikvPort final : private tikv::Ranges {
   posix::EventLoop& loop_;
   server::EventLog& log_;
   tikv::Api api_;
-  server::PortAdmission port_;
+  admission::PortAdmission port_;
   server::ClientTransport transport_;
   server::ClientListener clients_;
 };

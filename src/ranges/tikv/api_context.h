@@ -8,13 +8,13 @@
 #include <utility>
 #include <vector>
 
+#include "admission/admission.h"
 #include "env/clock.h"
 #include "env/loop.h"
 #include "net/rpc/client_memory.h"
 #include "net/rpc/server.h"
 #include "ranges/service/key_space.h"
 #include "ranges/transactions/transactions.h"
-#include "service/clients/admission.h"
 
 namespace quorate::ranges::tikv {
 
@@ -55,8 +55,8 @@ struct Context {
   ClusterId cluster;  ///< the id that members use; clients get pd_cluster()
   NodeId self;
   KeySpaceKind kind;
-  service::Admission* admission = nullptr;  ///< null: no command waits
-  rpc::ClientMemory* memory = nullptr;      ///< null: nothing waits for memory
+  admission::Admission* admission = nullptr;  ///< null: no command waits
+  rpc::ClientMemory* memory = nullptr;        ///< null: nothing waits for memory
   bool is_stopping = false;
 
   [[nodiscard]] bool is_short(rpc::ClientMemory::Account account) const {

@@ -194,7 +194,7 @@ TEST_F(TikvAdmissionTest, ALargeReadWaitsForMemoryAndASmallOnePasses) {
   others.set(1U << 20);
   const FakeCall& large = store("RawGet", get_request());
   const FakeCall& small = store("RawGet", get_request());
-  EXPECT_EQ(allowed_bytes(), rpc::kSmallMessageBytes);
+  EXPECT_EQ(allowed_bytes(), admission::kSmallMessageBytes);
   ranges.reply({.code = ReplyCode::busy, .needed_bytes = 300'001});
   ranges.reply(found("v"));
   loop.pass(std::chrono::seconds(10));

@@ -202,7 +202,7 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDis
     const std::size_t size = response.size();
     codec::append_varint(ids_, id);
     append_head(small_, kind, size);
-    if (size < rpc::kSmallMessageBytes) {
+    if (size < admission::kSmallMessageBytes) {
       small_ += response;
     } else {
       parts_bytes_ += small_.size() + size;

@@ -36,16 +36,16 @@ bool is_scan(const Request& request) {
          request.transactional<mvcc::Get>() == nullptr;
 }
 
-service::Admission::Demand demand_of(const DecodedCommand& decoded, std::size_t message_bytes,
-                                     std::size_t result_bytes) {
-  using Kind = service::Admission::Kind;
-  const Duration cost = service::cost_of({.written_bytes = message_bytes, .work = decoded.keys * kWorkOfStoredKey});
+admission::Admission::Demand demand_of(const DecodedCommand& decoded, std::size_t message_bytes,
+                                       std::size_t result_bytes) {
+  using Kind = admission::Admission::Kind;
+  const Duration cost = admission::cost_of({.written_bytes = message_bytes, .work = decoded.keys * kWorkOfStoredKey});
   if (is_scan(decoded.request)) {
-    return {.kind = Kind::scan, .cost = service::kCostOfScan + cost, .response_bytes = result_bytes};
+    return {.kind = Kind::scan, .cost = admission::kCostOfScan + cost, .response_bytes = result_bytes};
   }
   const bool is_renewal = decoded.request.transactional<mvcc::TxnHeartbeat>() != nullptr;
   return {.kind = is_renewal ? Kind::renewal : Kind::request,
-          .cost = service::kCostOfRead + cost,
+          .cost = admission::kCostOfRead + cost,
           .response_bytes = result_bytes};
 }
 
@@ -165,14 +165,14 @@ bool CommandDispatcher::admit(Slot& slot, const DecodedCommand& decoded) {
   if (context_.admission == nullptr) {
     return !refuse_above(1);
   }
-  const service::Admission::Demand demand = demand_of(decoded, slot.message.size(), slot.needed_bytes);
+  const admission::Admission::Demand demand = demand_of(decoded, slot.message.size(), slot.needed_bytes);
   if (slot.grant && context_.clock.now() >= slot.call->deadline()) {
     end_call(slot, rpc::Code::deadline_exceeded, "context deadline exceeded");
     return false;
   }
   // The deadline of a stream is not that of its commands. A command that is repeated may have had an effect.
   const Instant deadline = slot.stream == nullptr && slot.needed_bytes == 0 ? slot.call->deadline() : Instant::max();
-  const service::Admission::Client client{slot.call->peer_common_name(), slot.call->remote()};
+  const admission::Admission::Client client{slot.call->peer_common_name(), slot.call->remote()};
   const bool is_late = slot.grant
                            ? context_.admission->is_too_late(demand.kind, slot.call->began(), deadline)
                            : context_.admission->would_be_too_late(client, demand.kind, slot.call->began(), deadline);
@@ -189,7 +189,7 @@ bool CommandDispatcher::admit(Slot& slot, const DecodedCommand& decoded) {
     slot.grant = context_.admission->try_admit(client, demand);
     if (!slot.grant) {
       context_.admission->enqueue(client, demand, slot.waiter,
-                                  Callback<service::Admission::Grant>::to<&Slot::on_admitted>(&slot));
+                                  Callback<admission::Admission::Grant>::to<&Slot::on_admitted>(&slot));
       return false;
     }
   }
@@ -204,14 +204,14 @@ void CommandDispatcher::settle(Slot& slot, const Reply& reply) {
     return;
   }
   const std::size_t bytes = reply.size_bytes();
-  const Duration surplus = service::cost_of({.read_bytes = bytes + reply.checksum.bytes,
-                                             .work = (reply.pairs.size() + reply.checksum.pairs) * kWorkOfStoredKey});
+  const Duration surplus = admission::cost_of({.read_bytes = bytes + reply.checksum.bytes,
+                                               .work = (reply.pairs.size() + reply.checksum.pairs) * kWorkOfStoredKey});
   slot.grant.permit.settle(surplus);
   std::string key;
   context_.admission->usage.count(1, slot.grant.permit.estimate() + surplus, slot.message.size() + bytes, [&] {
     key = first_key_of(decode(slot)->request);
-    return service::UsageSource{context_.kind == KeySpaceKind::raw ? "ranges" : "txn-ranges",
-                                slot.call->peer_common_name(), slot.call->remote(), key};
+    return admission::UsageSource{context_.kind == KeySpaceKind::raw ? "ranges" : "txn-ranges",
+                                  slot.call->peer_common_name(), slot.call->remote(), key};
   });
 }
 
@@ -277,7 +277,7 @@ void CommandDispatcher::handle_result(Slot& slot, const Reply& reply) {
   const bool lacks_room = slot.grant.response.bytes() == 0 && context_.is_short(rpc::ClientMemory::Account::responses);
   if (slot.is_sliced && reply.view != 0) {
     send_slices(slot, reply.view);
-  } else if (can_repeat && reply.size_bytes() > rpc::kSmallMessageBytes && (lacks_room || is_unread(slot))) {
+  } else if (can_repeat && reply.size_bytes() > admission::kSmallMessageBytes && (lacks_room || is_unread(slot))) {
     slot.needed_bytes = std::max(slot.needed_bytes, reply.size_bytes());
     retry_with_memory(slot);
   } else {
@@ -292,7 +292,7 @@ std::size_t CommandDispatcher::max_reply_bytes(const Slot& slot) const {
     return kMaxUnslicedBytes;
   }
   const std::size_t part = context_.is_short(responses) ? 0 : context_.memory->share_bytes(responses) / (8 * pending_);
-  return std::clamp(std::max(part, slot.needed_bytes), rpc::kSmallMessageBytes, kMaxUnslicedBytes);
+  return std::clamp(std::max(part, slot.needed_bytes), admission::kSmallMessageBytes, kMaxUnslicedBytes);
 }
 
 bool CommandDispatcher::is_unread(const Slot& slot) {

@@ -97,7 +97,7 @@ class CommandDispatcher {
         : commands(&all), timer(all.context_.loop, Callback<>::to<&Slot::on_pause_over>(this)) {}
     void on_reply(std::uint64_t, const Reply& reply) { commands->handle_reply(*this, reply); }
     void on_pause_over(std::uint64_t) { commands->resume(*this); }
-    void on_admitted(std::uint64_t, service::Admission::Grant granted) {
+    void on_admitted(std::uint64_t, admission::Admission::Grant granted) {
       grant = std::move(granted);
       commands->submit(*this);
     }
@@ -122,8 +122,8 @@ class CommandDispatcher {
     Instant began;
     Ticket ticket = 0;  ///< the pending request to the key space; 0 while the command waits
     env::Timer timer;
-    service::Admission::Grant grant;
-    service::Admission::Waiter waiter;
+    admission::Admission::Grant grant;
+    admission::Admission::Waiter waiter;
     std::shared_ptr<const void> message_charge;
     std::size_t needed_bytes = 0;  ///< not 0 after a result was dropped
   };

@@ -170,7 +170,7 @@ struct FakeNode {
   fakes::TestLoop loop;
   FakeRanges ranges;
   rpc::ClientMemory memory{1U << 30, loop, loop, {}};
-  service::Admission admission{loop, loop, &memory};
+  admission::Admission admission{loop, loop, &memory};
   Api api{{.ranges = ranges,
            .loop = loop,
            .clock = loop,

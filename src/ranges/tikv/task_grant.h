@@ -7,24 +7,24 @@
 #include <cstdint>
 #include <utility>
 
+#include "admission/admission.h"
 #include "net/rpc/server.h"
 #include "ranges/tikv/api_context.h"
-#include "service/clients/admission.h"
 
 namespace quorate::ranges::tikv {
 
 class TaskGrant {
  public:
   /// About 1,000 short tasks are in progress at a time, or 16 long ones.
-  static constexpr Duration kShort = service::Admission::kTaskWindow / 1000;
-  static constexpr Duration kLong = service::Admission::kTaskWindow / 16;
+  static constexpr Duration kShort = admission::Admission::kTaskWindow / 1000;
+  static constexpr Duration kLong = admission::Admission::kTaskWindow / 16;
 
   /// Returns false if the call would have to wait.
   [[nodiscard]] bool try_take(const Context& context, const rpc::Call& call, Duration cost) {
     if (context.admission == nullptr) {
       return true;
     }
-    grant_ = context.admission->try_admit(client_of(call), {service::Admission::Kind::task, cost});
+    grant_ = context.admission->try_admit(client_of(call), {admission::Admission::Kind::task, cost});
     return static_cast<bool>(grant_);
   }
   /// Calls `begin` now or later. That call may destroy this object.
@@ -34,21 +34,21 @@ class TaskGrant {
       return;
     }
     begin_ = begin;
-    context.admission->enqueue(client_of(call), {service::Admission::Kind::task, cost}, waiter_,
-                               Callback<service::Admission::Grant>::to<&TaskGrant::on_admitted>(this));
+    context.admission->enqueue(client_of(call), {admission::Admission::Kind::task, cost}, waiter_,
+                               Callback<admission::Admission::Grant>::to<&TaskGrant::on_admitted>(this));
   }
 
  private:
-  [[nodiscard]] static service::Admission::Client client_of(const rpc::Call& call) {
+  [[nodiscard]] static admission::Admission::Client client_of(const rpc::Call& call) {
     return {call.peer_common_name(), call.remote()};
   }
-  void on_admitted(std::uint64_t, service::Admission::Grant grant) {
+  void on_admitted(std::uint64_t, admission::Admission::Grant grant) {
     grant_ = std::move(grant);
     std::exchange(begin_, {})();
   }
 
-  service::Admission::Grant grant_;
-  service::Admission::Waiter waiter_;
+  admission::Admission::Grant grant_;
+  admission::Admission::Waiter waiter_;
   Callback<> begin_;
 };
 

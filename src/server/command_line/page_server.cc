@@ -2,11 +2,11 @@
 
 #include <csignal>
 
+#include "admission/port/port_admission.h"
 #include "env/address.h"
 #include "env/posix/tcp_transport.h"
 #include "server/command_line/output.h"
 #include "server/listen/client_listener.h"
-#include "server/listen/port_admission.h"
 #include "server/listen/unimplemented_handler.h"
 
 namespace quorate {
@@ -15,8 +15,8 @@ Status serve_page(posix::EventLoop& loop, rpc::HttpHandler& handler, const std::
                   const std::string& title, const std::string& path) {
   constexpr std::size_t kMaxBrowserConnections = 64;
   server::UnimplementedHandler no_grpc;
-  service::Admission admission(loop, loop);
-  server::PortAdmission port({{}, no_grpc, handler}, admission, loop);
+  admission::Admission admission(loop, loop);
+  admission::PortAdmission port({{}, no_grpc, handler}, admission, loop);
   server::ClientListener clients(port, loop, loop, kMaxBrowserConnections);
   posix::TcpTransport transport(loop);
   if (const Status listening = transport.listen(address, clients); !listening) {

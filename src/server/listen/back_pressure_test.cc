@@ -171,7 +171,7 @@ TEST_P(BackPressure, TooManyRequestsAreRefusedAndNobodyIsDisconnected) {
     last = greedy.client.unary(kHold, large_.substr(0, 200'000));
     run();
   }
-  EXPECT_EQ(greedy.client.response(last).text(), rpc::kNoMemoryForRequest);
+  EXPECT_EQ(greedy.client.response(last).text(), admission::kNoMemoryForRequest);
   Remote& other = open();
   const auto call = other.client.unary(kEcho, large_.substr(0, 60'000));
   pass_seconds(10);

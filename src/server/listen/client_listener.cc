@@ -4,11 +4,11 @@
 #include <string>
 #include <utility>
 
+#include "admission/memory/progress_meter.h"
+#include "admission/port/port_admission.h"
 #include "env/address.h"
 #include "env/member_certificate.h"
 #include "net/rpc/connection/sniffing_connection.h"
-#include "net/rpc/memory/progress_meter.h"
-#include "server/listen/port_admission.h"
 
 namespace quorate::server {
 namespace {
@@ -188,7 +188,7 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
   }
 
   bool queued = false;  ///< true if it is in the listener's flush list
-  ConnectionLimit::Slot slot{Callback<>::to<&ClientConnection::on_displaced>(this)};
+  admission::ConnectionLimit::Slot slot{Callback<>::to<&ClientConnection::on_displaced>(this)};
 
  private:
   using Account = rpc::ClientMemory::Account;
@@ -256,10 +256,10 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
   bool gone_ = false;     ///< the stream is closed
   bool is_end_counted_ = false;
   std::uint64_t transferred_bytes_ = 0;  ///< received, or passed to the stream
-  rpc::ProgressMeter progress_;
+  admission::ProgressMeter progress_;
 };
 
-ClientListener::ClientListener(PortAdmission& port, env::Loop& loop, const env::Clock& clock,
+ClientListener::ClientListener(admission::PortAdmission& port, env::Loop& loop, const env::Clock& clock,
                                std::size_t max_connections)
     : ClientListener(
           [admitted = port.admitted_port()](rpc::Output& output) {
@@ -279,7 +279,7 @@ ClientListener::~ClientListener() {
 }
 
 threads::Client& ClientListener::on_accepted(std::unique_ptr<env::Stream> stream, std::string_view remote) {
-  const ConnectionLimit::Source source{.port = this, .host = std::string(env::host_of(remote))};
+  const admission::ConnectionLimit::Source source{.port = this, .host = std::string(env::host_of(remote))};
   const bool is_admitted = connections_.size() < max_connections_ &&
                            (shared_limit_ == nullptr || shared_limit_->make_room(source, clock_.now()));
   if (!is_admitted) {

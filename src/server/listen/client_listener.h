@@ -16,6 +16,8 @@
 #include <string_view>
 #include <vector>
 
+#include "admission/port/connection_limit.h"
+#include "admission/port/reconnect_gate.h"
 #include "env/clock.h"
 #include "env/loop.h"
 #include "env/timer.h"
@@ -24,13 +26,14 @@
 #include "net/rpc/server.h"
 #include "net/threads/listener.h"
 #include "node/health/report.h"
-#include "server/listen/connection_limit.h"
-#include "server/listen/reconnect_gate.h"
+
+namespace quorate::admission {
+class PortAdmission;
+}
 
 namespace quorate::server {
 
 class ClientConnection;
-class PortAdmission;
 
 /// Creates the server side of the client protocol for one connection.
 using ConnectionMaker = std::function<std::unique_ptr<rpc::Connection>(rpc::Output& output)>;
@@ -41,13 +44,13 @@ class ClientListener : public threads::Listener {
   ClientListener(ConnectionMaker make, env::Loop& loop, const env::Clock& clock, std::size_t max_connections,
                  rpc::ClientMemory* memory);
   /// A listener for gRPC and HTTP. `port` must outlive it.
-  ClientListener(PortAdmission& port, env::Loop& loop, const env::Clock& clock, std::size_t max_connections);
+  ClientListener(admission::PortAdmission& port, env::Loop& loop, const env::Clock& clock, std::size_t max_connections);
   ~ClientListener() override;
   ClientListener(const ClientListener&) = delete;
   ClientListener& operator=(const ClientListener&) = delete;
 
   /// Counts the connections against `limit`, which must outlive this object. Call it before the first connection.
-  void share_limit(ConnectionLimit& limit) { shared_limit_ = &limit; }
+  void share_limit(admission::ConnectionLimit& limit) { shared_limit_ = &limit; }
 
   threads::Client& on_accepted(std::unique_ptr<env::Stream> stream, std::string_view remote) override;
 
@@ -84,13 +87,13 @@ class ClientListener : public threads::Listener {
   env::Loop& loop_;
   const env::Clock& clock_;
   std::size_t max_connections_;
-  ConnectionLimit* shared_limit_ = nullptr;
+  admission::ConnectionLimit* shared_limit_ = nullptr;
   rpc::ClientMemory* const memory_;
   std::vector<std::unique_ptr<ClientConnection>> connections_;
   std::vector<ClientConnection*> flush_;  ///< connections that have output in this loop iteration
   bool flush_deferred_ = false;
   bool holds_handshakes_ = false;
-  ReconnectGate reconnections_;
+  admission::ReconnectGate reconnections_;
   env::Timer timer_{loop_, Callback<>::to<&ClientListener::check_timeouts>(this)};
   std::uint64_t unix_clients_ = 0;
   std::uint64_t received_bytes_ = 0;

@@ -7,9 +7,9 @@
 
 #include <gtest/gtest.h>
 
+#include "admission/port/port_admission.h"
 #include "net/rpc/h2_client_for_test.h"
 #include "net/rpc/service_for_test.h"
-#include "server/listen/port_admission.h"
 
 namespace quorate::server {
 namespace {
@@ -92,8 +92,8 @@ class ClientListenerTest : public ::testing::Test {
   rpc::testing::TestHttp http;
   StepLoop loop;
   rpc::testing::TestClient client;
-  service::Admission admission{loop, loop};
-  PortAdmission port{{{}, handler, http}, admission, loop};
+  admission::Admission admission{loop, loop};
+  admission::PortAdmission port{{{}, handler, http}, admission, loop};
   ClientListener listener{port, loop, loop, 1};
 };
 

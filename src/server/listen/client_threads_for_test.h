@@ -8,12 +8,12 @@
 #include <string>
 #include <vector>
 
+#include "admission/port/port_admission.h"
 #include "net/rpc/h2_client_for_test.h"
 #include "net/rpc/service_for_test.h"
 #include "net/threads/loop_side.h"
 #include "net/threads/thread_connection.h"
 #include "server/listen/client_listener.h"
-#include "server/listen/port_admission.h"
 #include "simulator/fakes/loop.h"
 
 namespace quorate::server {
@@ -135,8 +135,8 @@ class TwoSides {
   rpc::testing::TestHttp http_;
   const rpc::ServerLimits limits_{.max_unsent_bytes = 2U << 20};
   rpc::ClientMemory memory_{kMemoryBytes, loop_, loop_, [](std::string_view, std::size_t) {}};
-  service::Admission admission_{loop_, loop_, &memory_};
-  PortAdmission port_{{limits_, handler_, http_, &memory_}, admission_, loop_};
+  admission::Admission admission_{loop_, loop_, &memory_};
+  admission::PortAdmission port_{{limits_, handler_, http_, &memory_}, admission_, loop_};
   std::deque<threads::Events> events_;
   std::deque<threads::Commands> commands_;
   bool has_commands_ = false;

@@ -4,10 +4,10 @@
 #include <string>
 #include <utility>
 
+#include "admission/port/connection_limit.h"
+#include "admission/port/port_admission.h"
 #include "env/posix/process_limits.h"
 #include "env/posix/tcp_stream.h"
-#include "server/listen/connection_limit.h"
-#include "server/listen/port_admission.h"
 
 namespace quorate::server {
 namespace {
@@ -39,12 +39,13 @@ class ClientTransport::Distributor final : public env::AcceptEvents, private env
   const Security security_;
 };
 
-ClientTransport::ClientTransport(posix::EventLoop& loop, std::optional<std::uint32_t> thread_count, PortAdmission* grpc)
+ClientTransport::ClientTransport(posix::EventLoop& loop, std::optional<std::uint32_t> thread_count,
+                                 admission::PortAdmission* grpc)
     : loop_(loop),
       thread_count_(thread_count.value_or(default_thread_count())),
       grpc_(grpc == nullptr ? std::nullopt : std::optional(grpc->admitted_port())),
       sockets_(std::make_unique<posix::TcpTransport>(loop)) {
-  sockets_->accept_below(descriptor_ceilings(posix::descriptor_limit()).clients);
+  sockets_->accept_below(admission::descriptor_ceilings(posix::descriptor_limit()).clients);
 }
 
 ClientTransport::~ClientTransport() = default;

@@ -14,16 +14,18 @@
 #include "net/threads/client_thread.h"
 #include "net/tls/transport.h"
 
-namespace quorate::server {
-
+namespace quorate::admission {
 class PortAdmission;
+}
+
+namespace quorate::server {
 
 class ClientTransport {
  public:
   using Security = threads::Security;
 
   /// `thread_count`: see ClientOptions::threads. `grpc`: null if the port speaks another protocol.
-  ClientTransport(posix::EventLoop& loop, std::optional<std::uint32_t> thread_count, PortAdmission* grpc);
+  ClientTransport(posix::EventLoop& loop, std::optional<std::uint32_t> thread_count, admission::PortAdmission* grpc);
   ~ClientTransport();
   ClientTransport(const ClientTransport&) = delete;
   ClientTransport& operator=(const ClientTransport&) = delete;

@@ -19,7 +19,7 @@
 #include "codec/json.h"
 #include "env/posix/worker_thread.h"
 #include "server/logging/log_outputs.h"
-#include "service/clients/audit.h"
+#include "service/audit/audit.h"
 
 namespace quorate::server {
 

@@ -43,7 +43,7 @@ class SlowClients {
   }
 
  private:
-  using Account = rpc::MemoryAccounts::Account;
+  using Account = admission::MemoryAccounts::Account;
   using Operation = SlowConnection::Operation;
 
   /// The modest client is the first.
@@ -188,9 +188,9 @@ class SlowClients {
   EventQueue queue_;
   const ClockBehaviour clock_{};
   NodeEnv env_{queue_, {}, random_.split("node"), clock_};
-  rpc::MemoryAccounts memory_{static_cast<std::size_t>(plan_.min_client_bytes), env_, env_,
-                              [](std::string_view, std::size_t) {}};
-  service::Admission admission_{env_, env_, &memory_};
+  admission::MemoryAccounts memory_{static_cast<std::size_t>(plan_.min_client_bytes), env_, env_,
+                                    [](std::string_view, std::size_t) {}};
+  admission::Admission admission_{env_, env_, &memory_};
   std::deque<SlowConnection> connections_;
   std::uint64_t data_bytes_ = 0;
   std::uint64_t lent_bytes_ = 0;

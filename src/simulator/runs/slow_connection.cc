@@ -13,8 +13,8 @@ constexpr std::size_t kMaxUnsentBytes = 4U << 20;
 
 }  // namespace
 
-SlowConnection::SlowConnection(Behaviour behaviour, NodeEnv& env, rpc::MemoryAccounts& memory,
-                               service::Admission& admission)
+SlowConnection::SlowConnection(Behaviour behaviour, NodeEnv& env, admission::MemoryAccounts& memory,
+                               admission::Admission& admission)
     : Holder(&memory),
       behaviour_(std::move(behaviour)),
       env_(env),
@@ -80,19 +80,19 @@ void SlowConnection::reserve(std::uint64_t) {
 void SlowConnection::ask_admission() {
   stage_ = Stage::in_progress;
   const std::size_t known_bytes = behaviour_.operation == Operation::sized_read ? behaviour_.message_bytes : 0;
-  const service::Admission::Client client{.user = {}, .connection = behaviour_.remote};
-  const service::Admission::Demand demand{.cost = service::cost_of({.read_bytes = behaviour_.message_bytes}),
-                                          .write_bytes = request_bytes_,
-                                          .response_bytes = known_bytes};
-  if (service::Admission::Grant grant = admission_.try_admit(client, demand)) {
+  const admission::Admission::Client client{.user = {}, .connection = behaviour_.remote};
+  const admission::Admission::Demand demand{.cost = admission::cost_of({.read_bytes = behaviour_.message_bytes}),
+                                            .write_bytes = request_bytes_,
+                                            .response_bytes = known_bytes};
+  if (admission::Admission::Grant grant = admission_.try_admit(client, demand)) {
     on_admitted(0, std::move(grant));
   } else {
     admission_.enqueue(client, demand, waiter_,
-                       Callback<service::Admission::Grant>::to<&SlowConnection::on_admitted>(this));
+                       Callback<admission::Admission::Grant>::to<&SlowConnection::on_admitted>(this));
   }
 }
 
-void SlowConnection::on_admitted(std::uint64_t, service::Admission::Grant grant) {
+void SlowConnection::on_admitted(std::uint64_t, admission::Admission::Grant grant) {
   grant_ = std::move(grant);
   service_timer_.arm(env_.now() + behaviour_.service_time);
 }

@@ -10,15 +10,15 @@
 #include <string>
 #include <string_view>
 
-#include "net/rpc/memory/memory_accounts.h"
-#include "net/rpc/memory/progress_meter.h"
-#include "service/clients/admission.h"
-#include "service/clients/memory_waiter.h"
+#include "admission/admission.h"
+#include "admission/memory/memory_accounts.h"
+#include "admission/memory/progress_meter.h"
+#include "admission/memory_waiter.h"
 #include "simulator/world/node_env.h"
 
 namespace quorate::sim {
 
-class SlowConnection final : private rpc::MemoryAccounts::Holder {
+class SlowConnection final : private admission::MemoryAccounts::Holder {
  public:
   enum class Operation : std::uint8_t {
     write,
@@ -34,7 +34,7 @@ class SlowConnection final : private rpc::MemoryAccounts::Holder {
     Duration service_time{};
   };
 
-  SlowConnection(Behaviour behaviour, NodeEnv& env, rpc::MemoryAccounts& memory, service::Admission& admission);
+  SlowConnection(Behaviour behaviour, NodeEnv& env, admission::MemoryAccounts& memory, admission::Admission& admission);
 
   /// Adds watches, unless the server refuses them.
   void add_watches(std::size_t bytes);
@@ -53,13 +53,13 @@ class SlowConnection final : private rpc::MemoryAccounts::Holder {
   [[nodiscard]] std::string_view remote() const override { return behaviour_.remote; }
 
  private:
-  using Account = rpc::MemoryAccounts::Account;
+  using Account = admission::MemoryAccounts::Account;
   enum class Stage : std::uint8_t { idle, reserving, receiving, in_progress, cut_off };
 
   void begin_request();
   void reserve(std::uint64_t);
   void ask_admission();
-  void on_admitted(std::uint64_t, service::Admission::Grant grant);
+  void on_admitted(std::uint64_t, admission::Admission::Grant grant);
   void respond(std::uint64_t);
   void count_memory();
   /// The bytes that only the client can free.
@@ -71,8 +71,8 @@ class SlowConnection final : private rpc::MemoryAccounts::Holder {
 
   const Behaviour behaviour_;
   NodeEnv& env_;
-  rpc::MemoryAccounts& memory_;
-  service::Admission& admission_;
+  admission::MemoryAccounts& memory_;
+  admission::Admission& admission_;
 
   Stage stage_ = Stage::idle;
   std::uint64_t begun_requests_ = 0;
@@ -81,15 +81,15 @@ class SlowConnection final : private rpc::MemoryAccounts::Holder {
   std::size_t missing_bytes_ = 0;  ///< the part of it that has not arrived
   std::size_t unsent_bytes_ = 0;
   std::uint64_t transferred_bytes_ = 0;
-  rpc::ProgressMeter progress_;
+  admission::ProgressMeter progress_;
 
-  rpc::MemoryAccounts::Charge kept_{&memory_, Account::kept};
-  rpc::MemoryAccounts::Charge reserved_{&memory_, Account::reserved};
-  rpc::MemoryAccounts::Charge responses_{&memory_, Account::responses};
-  rpc::MemoryAccounts::Waiter reservation_;
-  service::Admission::Waiter waiter_;
-  service::Admission::Grant grant_;
-  std::optional<service::MemoryWaiter> response_room_;  ///< empty once the connection is cut off
+  admission::MemoryAccounts::Charge kept_{&memory_, Account::kept};
+  admission::MemoryAccounts::Charge reserved_{&memory_, Account::reserved};
+  admission::MemoryAccounts::Charge responses_{&memory_, Account::responses};
+  admission::MemoryAccounts::Waiter reservation_;
+  admission::Admission::Waiter waiter_;
+  admission::Admission::Grant grant_;
+  std::optional<admission::MemoryWaiter> response_room_;  ///< empty once the connection is cut off
   env::Timer service_timer_{env_, Callback<>::to<&SlowConnection::respond>(this)};
 };
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "service/clients/audit.h"
+#include "service/audit/audit.h"
 #include "zookeeper/service/audit/audited_write.h"
 
 namespace quorate::zookeeper {

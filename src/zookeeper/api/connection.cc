@@ -185,8 +185,8 @@ void Connection::handle_four_letter_word(const std::string& word) {
 }
 
 void Connection::admit_word() {
-  using service::Admission;
-  constexpr Admission::Demand kProbe{Admission::Kind::call, service::kCostOfRead};
+  using admission::Admission;
+  constexpr Admission::Demand kProbe{Admission::Kind::call, admission::kCostOfRead};
   constexpr Admission::Demand kPage{Admission::Kind::page, Admission::kCostOfPage};
   const bool is_page = word_->listing || may_have_long_text(word_->name);
   admit(is_page ? kPage : kProbe, word_->waiter, Callback<Grant>::to<&Connection::on_word_admitted>(this));
@@ -301,23 +301,23 @@ void Connection::handle_request(const Buffer& frame) {
   }
 }
 
-service::Admission::Client Connection::admission_client() const {
+admission::Admission::Client Connection::admission_client() const {
   // Anybody can claim any name in the scheme `digest`, so such a name earns no share.
   const bool is_verified =
       identities_.size() > 1 && (identities_[1].scheme == "x509" || identities_[1].scheme == "sasl");
   return {is_verified ? usage_source({}).user : std::string_view(), output_.remote()};
 }
 
-const service::Admission::Share& Connection::share() {
+const admission::Admission::Share& Connection::share() {
   if (share_ == nullptr && front_end_.config_.admission != nullptr) {
     share_ = front_end_.config_.admission->share_of(admission_client());
   }
   return share_;
 }
 
-void Connection::admit(const service::Admission::Demand& demand, service::Admission::Waiter& waiter,
+void Connection::admit(const admission::Admission::Demand& demand, admission::Admission::Waiter& waiter,
                        Callback<Grant> admitted) {
-  service::Admission* const admission = front_end_.config_.admission;
+  admission::Admission* const admission = front_end_.config_.admission;
   if (admission == nullptr) {
     admitted({});
   } else if (Grant grant = admission->try_admit(admission_client(), demand)) {
@@ -333,12 +333,12 @@ void Connection::on_admitted(std::uint64_t) {
 }
 
 /// The user is the first identity after the address.
-service::UsageSource Connection::usage_source(ByteView path) const {
+admission::UsageSource Connection::usage_source(ByteView path) const {
   const std::string_view user = identities_.size() > 1 ? shown_name_of(identities_[1]) : std::string_view();
   return {"zookeeper", user, output_.remote(), path};
 }
 
-void Connection::add_watches(service::UsageTables& watches, std::size_t samples) const {
+void Connection::add_watches(admission::UsageTables& watches, std::size_t samples) const {
   if (service_ != nullptr) {
     for (const auto& [path, count] : service_->sample_watches(samples)) {
       watches.add(usage_source(path), {.watches = count});
@@ -417,7 +417,7 @@ void Connection::on_connected(const ZnodeSession& session) {
 void Connection::on_response(const ZnodeResponse& response) {
   InboundFlow::Request request = inbound_.complete(response.xid);
   if (request.permit) {
-    const Duration surplus = service::cost_of({.read_bytes = response.body.size(), .work = response.work});
+    const Duration surplus = admission::cost_of({.read_bytes = response.body.size(), .work = response.work});
     request.permit.settle(surplus);
     front_end_.config_.admission->usage.count(
         1, request.permit.estimate() + surplus, request.bytes() + response.body.size(),
@@ -451,8 +451,8 @@ void Connection::on_event(const ZnodeEvent& event) {
   body.int32(kSyncConnected);
   body.string(event.path);
   front_end_.traffic_.event_bytes += ReplyHeader::kBytes + body.size();
-  if (service::Admission* const admission = front_end_.config_.admission; admission != nullptr) {
-    admission->usage.count(0, service::kCostOfEvent, body.size(), [&] { return usage_source(event.path); });
+  if (admission::Admission* const admission = front_end_.config_.admission; admission != nullptr) {
+    admission->usage.count(0, admission::kCostOfEvent, body.size(), [&] { return usage_source(event.path); });
   }
   write_response(kEventXid, event.zxid, tree::ErrorCode::ok, Buffer::adopt(body.take()));
 }
@@ -533,8 +533,8 @@ void Connection::continue_long_response() {
   }
   if (const std::optional<std::size_t> bytes = outbound_.continue_long_response()) {
     count_sent(*bytes);
-    if (service::Admission* const admission = front_end_.config_.admission; admission != nullptr) {
-      admission->usage.count(0, service::cost_of({.written_bytes = *bytes}), *bytes,
+    if (admission::Admission* const admission = front_end_.config_.admission; admission != nullptr) {
+      admission->usage.count(0, admission::cost_of({.written_bytes = *bytes}), *bytes,
                              [this] { return usage_source({}); });
     }
   }

@@ -55,20 +55,20 @@ class Connection final : public rpc::Connection, private ZnodeClient {
 
   [[nodiscard]] ConnectionReport report() const;
   /// Adds the client's watches, under the paths of at most `samples` of them.
-  void add_watches(service::UsageTables& watches, std::size_t samples) const;
+  void add_watches(admission::UsageTables& watches, std::size_t samples) const;
   /// Serves the four-letter word `crst`.
   void reset_counters();
 
  private:
   enum class State : std::uint8_t { fresh, connecting, open, reporting, closing };
-  using Grant = service::Admission::Grant;
+  using Grant = admission::Admission::Grant;
   /// A four-letter word that waits for its turn, or whose list of watches or ephemeral nodes is being collected.
   struct Word {
     std::string name;
     std::string argument;
     std::optional<Listing> listing;
     QueueSlot slot;
-    service::Admission::Waiter waiter{};
+    admission::Admission::Waiter waiter{};
     Grant grant{};
     Duration loop_time{};
   };
@@ -77,7 +77,7 @@ class Connection final : public rpc::Connection, private ZnodeClient {
     std::int32_t xid = 0;
     std::int32_t operation = 0;
     Buffer body;
-    service::Admission::Waiter waiter{};
+    admission::Admission::Waiter waiter{};
     Grant grant{};
   };
 
@@ -94,14 +94,15 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   [[nodiscard]] bool may_read() const;
   void connect(const Buffer& frame);
   void handle_request(const Buffer& frame);
-  [[nodiscard]] service::Admission::Client admission_client() const;
+  [[nodiscard]] admission::Admission::Client admission_client() const;
   /// Null if there is no admission.
-  [[nodiscard]] const service::Admission::Share& share();
+  [[nodiscard]] const admission::Admission::Share& share();
   /// Calls `admitted` now or later. For words and logins, which do not pass the inbound flow.
-  void admit(const service::Admission::Demand& demand, service::Admission::Waiter& waiter, Callback<Grant> admitted);
+  void admit(const admission::Admission::Demand& demand, admission::Admission::Waiter& waiter,
+             Callback<Grant> admitted);
   void on_admitted(std::uint64_t);
   void on_room_for_response(std::uint64_t);
-  [[nodiscard]] service::UsageSource usage_source(ByteView path) const;
+  [[nodiscard]] admission::UsageSource usage_source(ByteView path) const;
   /// Renews the session if the client has shown that it is alive. False if it is dead.
   [[nodiscard]] bool check_liveness(Instant now);
   /// Lets the oldest request pass the queues for memory before its client gives up.
@@ -160,7 +161,7 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   bool lets_client_read_ = false;
   bool has_timed_out_ = false;  ///< the server is closing the connection because the client is silent
 
-  service::Admission::Share share_;  ///< looked up again after each new identity
+  admission::Admission::Share share_;  ///< looked up again after each new identity
   OutboundFlow outbound_{output_, front_end_.slices_, Callback<>::to<&Connection::on_room_for_response>(this)};
   InboundFlow inbound_{front_end_, output_, outbound_, Callback<>::to<&Connection::on_admitted>(this)};
   std::unique_ptr<Word> word_;  ///< set in State::reporting

@@ -16,14 +16,14 @@ constexpr std::size_t kMaxCredentialBytes = 4096;
 // Limit on the total size of a client's identities, because they are included in the log entry of each of its writes.
 constexpr std::size_t kMaxIdentityBytes = 16U << 10;
 // Twenty steps are at the Kerberos thread. The others wait in the admission, where their order can still change.
-constexpr Duration kCostOfKerberosStep = service::Admission::kCostOfPassword / 10;
+constexpr Duration kCostOfKerberosStep = admission::Admission::kCostOfPassword / 10;
 
 }  // namespace
 
 void Connection::begin_login(std::int32_t xid, std::int32_t operation, Buffer body) {
-  using service::Admission;
+  using admission::Admission;
   constexpr Admission::Demand kOnThread{Admission::Kind::password, kCostOfKerberosStep};
-  constexpr Admission::Demand kOnLoop{Admission::Kind::command, service::kCostOfWrite};
+  constexpr Admission::Demand kOnLoop{Admission::Kind::command, admission::kCostOfWrite};
   login_.reset(new Login{xid, operation, std::move(body)});
   admit(is_kerberos_step(operation) ? kOnThread : kOnLoop, login_->waiter,
         Callback<Grant>::to<&Connection::on_login_admitted>(this));

@@ -20,9 +20,9 @@ FrontEnd::FrontEnd(ZnodeService& service, const ServerInfo& info, const env::Clo
 
 FrontEnd::~FrontEnd() = default;
 
-void FrontEnd::add_watches(service::UsageTables& watches) const {
+void FrontEnd::add_watches(admission::UsageTables& watches) const {
   for (const Connection* connection : connections_) {
-    connection->add_watches(watches, 1 + service::UsageTables::kSampledWatches / connections_.size());
+    connection->add_watches(watches, 1 + admission::UsageTables::kSampledWatches / connections_.size());
   }
 }
 

@@ -17,9 +17,9 @@
 #include <unordered_map>
 #include <vector>
 
+#include "admission/admission.h"
 #include "env/clock.h"
 #include "net/rpc/server.h"
-#include "service/clients/admission.h"
 #include "zookeeper/api/auth/digest_md5.h"
 #include "zookeeper/api/auth/kerberos.h"
 #include "zookeeper/api/connection_throttle.h"
@@ -44,7 +44,7 @@ struct FrontEndConfig {
   std::string version = "3.9.5";  ///< shown by four-letter words; clients read its first three numbers
   std::vector<std::string> allowed_words = default_allowed_words();  ///< four-letter words; "*": all
   std::size_t max_frame_bytes = 0xfffff;                             ///< ZooKeeper's jute.maxbuffer
-  service::Admission* admission = nullptr;                           ///< null: nothing waits for its turn
+  admission::Admission* admission = nullptr;                         ///< null: nothing waits for its turn
   std::size_t max_connections_per_address = 60;                      ///< 0: no limit
   Duration time_to_connect = std::chrono::seconds(10);  ///< a new connection must send its ConnectRequest in this time
   ConnectionThrottleConfig connection_throttle;
@@ -87,7 +87,7 @@ class FrontEnd {
   [[nodiscard]] std::unique_ptr<rpc::Connection> accept(rpc::Output& output);
 
   [[nodiscard]] ServerReport report() const;
-  void add_watches(service::UsageTables& watches) const;
+  void add_watches(admission::UsageTables& watches) const;
   /// Up to `max` addresses, sorted, that had a connection refused and are still at their limit.
   [[nodiscard]] std::vector<std::string> refused_addresses(std::size_t max) const;
   /// Call it when a client's TLS handshake fails.

@@ -749,7 +749,7 @@ class FrontEndAdmissionTest : public ::testing::Test {
 
   fakes::TestLoop loop;
   rpc::ClientMemory memory{8U << 20, loop, loop, {}};
-  service::Admission admission{loop, loop, &memory};
+  admission::Admission admission{loop, loop, &memory};
   testing::FakeClock clock;
   testing::FakeService service;
   testing::FakeServerInfo info;

@@ -4,8 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include "admission/memory_waiter.h"
 #include "base/assert.h"
-#include "service/clients/memory_waiter.h"
 #include "zookeeper/tree/write_request.h"
 
 namespace quorate::zookeeper {
@@ -34,7 +34,7 @@ bool may_be_refused(std::int32_t operation) {
 }
 
 /// The bytes of a request that need a reservation: all or none.
-std::size_t large_part_of(std::size_t bytes) { return bytes > rpc::kSmallMessageBytes ? bytes : 0; }
+std::size_t large_part_of(std::size_t bytes) { return bytes > admission::kSmallMessageBytes ? bytes : 0; }
 
 }  // namespace
 
@@ -116,7 +116,7 @@ void InboundFlow::on_reserved() {
 bool InboundFlow::hurry() {
   const bool is_oldest = wait_ == Wait::reservation && in_flight_.empty();
   if (!is_oldest || memory_ == nullptr ||
-      service::MemoryWaiter::overdraft_bytes(*memory_, rpc::ClientMemory::Account::reserved) == 0) {
+      admission::MemoryWaiter::overdraft_bytes(*memory_, rpc::ClientMemory::Account::reserved) == 0) {
     return false;
   }
   on_reserved();
@@ -142,24 +142,24 @@ void InboundFlow::count_requests(std::size_t requests) {
 
 // ---- requests
 
-void InboundFlow::admit(Request&& request, const service::Admission::Share& share) {
+void InboundFlow::admit(Request&& request, const admission::Admission::Share& share) {
   if (share != nullptr && !is_about_session(request.operation)) {
-    service::Admission& admission = *front_end_.config_.admission;
+    admission::Admission& admission = *front_end_.config_.admission;
     const Duration estimate = (tree::is_write(request.operation) ? kCostOfZnodeWrite : kCostOfZnodeRead) +
-                              service::cost_of({.written_bytes = request.body.size()});
+                              admission::cost_of({.written_bytes = request.body.size()});
     request.permit = admission.try_admit(share, estimate).permit;
     if (!request.permit) {
       begin_wait(Wait::admission);
       waiting_ = std::move(request);
       admission.enqueue(share, estimate, waiter_,
-                        Callback<service::Admission::Grant>::to<&InboundFlow::on_grant>(this));
+                        Callback<admission::Admission::Grant>::to<&InboundFlow::on_grant>(this));
       return;
     }
   }
   throttle(std::move(request));
 }
 
-void InboundFlow::on_grant(std::uint64_t, service::Admission::Grant grant) {
+void InboundFlow::on_grant(std::uint64_t, admission::Admission::Grant grant) {
   Request request = end_wait(Wait::admission);
   request.permit = std::move(grant.permit);
   throttle(std::move(request));

@@ -32,8 +32,8 @@ class InboundFlow {
     std::int32_t xid = 0;
     std::int32_t operation = 0;
     Buffer body;
-    Instant since;                        ///< when the request was read from the socket
-    service::FairQueue::Permit permit{};  ///< of its grant, which holds no memory
+    Instant since;                          ///< when the request was read from the socket
+    admission::FairQueue::Permit permit{};  ///< of its grant, which holds no memory
 
     [[nodiscard]] std::size_t bytes() const { return kHeaderBytes + body.size(); }
   };
@@ -67,7 +67,7 @@ class InboundFlow {
 
   // ---- requests
   /// Submits the request, or lets it wait. `share` is null if there is no admission. Requires takes_frames().
-  void admit(Request&& request, const service::Admission::Share& share);
+  void admit(Request&& request, const admission::Admission::Share& share);
   /// Submits the request that waits in the request throttle, if that now admits it.
   void retry_throttled();
   /// Removes the oldest request in flight, whose response has `xid`.
@@ -88,7 +88,7 @@ class InboundFlow {
   void begin_wait(Wait wait);
   /// Returns `waiting_`.
   [[nodiscard]] Request end_wait(Wait wait);
-  void on_grant(std::uint64_t, service::Admission::Grant grant);
+  void on_grant(std::uint64_t, admission::Admission::Grant grant);
   void throttle(Request&& request);
   [[nodiscard]] bool has_waited_too_long(const Request& request) const;
   void submit(Request&& request);
@@ -114,7 +114,7 @@ class InboundFlow {
 
   Wait wait_ = Wait::none;
   Request waiting_;  ///< set while it waits for admission or in the throttle
-  service::Admission::Waiter waiter_;
+  admission::Admission::Waiter waiter_;
   Instant throttled_since_;
   Duration throttled_for_{};  ///< how long the requests in frames_ have waited for the request throttle
 

@@ -55,7 +55,8 @@ bool OutboundFlow::is_short_of_memory() const {
 }
 
 bool OutboundFlow::admit_response(std::size_t bytes) {
-  const bool is_guaranteed = bytes <= rpc::kSmallMessageBytes || unsent_bytes() + bytes <= kGuaranteedResponseBytes;
+  const bool is_guaranteed =
+      bytes <= admission::kSmallMessageBytes || unsent_bytes() + bytes <= kGuaranteedResponseBytes;
   return is_guaranteed || waiter_.admits(bytes);
 }
 

@@ -10,9 +10,9 @@
 #include <cstddef>
 #include <optional>
 
+#include "admission/memory_waiter.h"
 #include "base/callback.h"
 #include "net/rpc/client_memory.h"
-#include "service/clients/memory_waiter.h"
 #include "zookeeper/api/frame_writer.h"
 #include "zookeeper/api/long_responses.h"
 
@@ -65,7 +65,7 @@ class OutboundFlow {
   rpc::ClientMemory* const memory_ = output_.memory();  ///< may be null
   LongResponses long_responses_;                        ///< sent before `frames_`
   FrameWriter frames_;
-  service::MemoryWaiter waiter_;
+  admission::MemoryWaiter waiter_;
   std::size_t largest_chunk_bytes_ = 0;  ///< since all output was last sent
 };
 

@@ -314,7 +314,7 @@ void ZookeeperService::add_operator_calls(service::OperatorCalls& calls) {
 }
 
 void ZookeeperService::add_usage_rights(const service::OperatorCaller& caller, ByteView login,
-                                        service::UsageRights& rights) {
+                                        admission::UsageRights& rights) {
   rights.own_rules[name()] = backup_rights_.check(caller, login).has_value();
 }
 
@@ -364,7 +364,7 @@ void ZookeeperService::add_broken_connections(server::Metrics& metrics) const {
   }
 }
 
-void ZookeeperService::add_watches(service::UsageTables& watches) const { front_end_->protocol.add_watches(watches); }
+void ZookeeperService::add_watches(admission::UsageTables& watches) const { front_end_->protocol.add_watches(watches); }
 
 void ZookeeperService::add_load(std::vector<server::ServiceLoad>& services) const {
   const ServerReport report = front_end_->protocol.report();

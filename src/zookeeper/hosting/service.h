@@ -40,8 +40,8 @@ class ZookeeperService final : public server::HostedService {
   void begin_graceful_stop() override;
   [[nodiscard]] bool has_clients() const override;
   void add_metrics(server::Metrics& metrics) const override;
-  void add_watches(service::UsageTables& watches) const override;
-  void add_usage_rights(const service::OperatorCaller& caller, ByteView login, service::UsageRights& rights) override;
+  void add_watches(admission::UsageTables& watches) const override;
+  void add_usage_rights(const service::OperatorCaller& caller, ByteView login, admission::UsageRights& rights) override;
   void add_load(std::vector<server::ServiceLoad>& services) const override;
   void add_ui_handlers(ui::ApiHandlers& parts) const override;
   void add_operator_calls(service::OperatorCalls& calls) override;

@@ -117,7 +117,7 @@ std::size_t Api::waiting_calls() const {
 
 std::size_t Api::watch_stream_count() const { return services_->watches.count(); }
 
-void Api::add_watches(service::UsageTables& watches) const { services_->watches.add_watches(watches); }
+void Api::add_watches(admission::UsageTables& watches) const { services_->watches.add_watches(watches); }
 
 // ---- call events
 

@@ -40,7 +40,7 @@ class Api : public rpc::Handler {
   [[nodiscard]] const ClientVersions& client_versions() const { return client_versions_; }
   [[nodiscard]] const service::OperatorCalls& operator_calls() const { return config_.operator_calls; }
   [[nodiscard]] std::size_t watch_stream_count() const;
-  void add_watches(service::UsageTables& watches) const;
+  void add_watches(admission::UsageTables& watches) const;
 
   // rpc::Handler
   [[nodiscard]] const rpc::Method* find(std::string_view path) const override { return methods_.find(path); }

@@ -77,7 +77,7 @@ class BackPressureTest : public ::testing::Test {
 
   test::Cluster cluster{1, KvConfig{{.max_pending_bytes = kMaxPendingBytes}}};
   rpc::ClientMemory memory{64U << 20, cluster.loop, cluster.loop, [](std::string_view, std::size_t) {}};
-  service::Admission admission{cluster.loop, cluster.loop, &memory};
+  admission::Admission admission{cluster.loop, cluster.loop, &memory};
   std::deque<CountingCall> calls;
   std::vector<service::OperatorCall::Done> checks;
   const service::OperatorCall check{.needs_root = false,

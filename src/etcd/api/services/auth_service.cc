@@ -150,7 +150,7 @@ bool log_in_operator(Request& request, const AuthRequest& decoded) {
 
 void AuthService::serve(Operation operation, Request& request, TokenScope scope) {
   // A larger request may have a reservation. It would keep that from others while it waits for its hash.
-  if (operation == Operation::authenticate && request.message.size() > rpc::kSmallMessageBytes) {
+  if (operation == Operation::authenticate && request.message.size() > admission::kSmallMessageBytes) {
     request.finish({rpc::Code::invalid_argument, "quorate: a login may have at most 4 KiB"});
     return;
   }
@@ -206,7 +206,7 @@ void AuthService::begin_with_password(Waiting& waiting) {
 }
 
 void AuthService::queue_password(Waiting& waiting) {
-  using service::Admission;
+  using admission::Admission;
   waiting.awaits_check = waiting.request.operation == Operation::authenticate;
   Admission* const admission = api_.config.admission;
   if (admission == nullptr) {
@@ -224,7 +224,7 @@ void AuthService::queue_password(Waiting& waiting) {
   }
 }
 
-void AuthService::begin_job(std::uint64_t number, service::Admission::Grant grant) {
+void AuthService::begin_job(std::uint64_t number, admission::Admission::Grant grant) {
   Waiting& waiting = waiting_.at(number);
   Job& job = jobs_[++last_number_] = {.grant = std::move(grant), .call = number};
   if (!waiting.awaits_check) {

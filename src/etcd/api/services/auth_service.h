@@ -62,11 +62,11 @@ class AuthService {
     bool awaits_check = false;           ///< it is a login, and its password is not checked yet
     std::uint64_t checked_revision = 0;  ///< the auth revision at which the password was checked
     Ticket ticket = 0;
-    service::Admission::Waiter turn;
+    admission::Admission::Waiter turn;
   };
   /// A password that the thread is working on.
   struct Job {
-    service::Admission::Grant grant;
+    admission::Admission::Grant grant;
     std::uint64_t call = 0;  ///< the number of the call whose turn it was
     std::string name{};      ///< this and the following fields are set only for a login
     std::string password{};
@@ -77,7 +77,7 @@ class AuthService {
   void begin_with_password(Waiting& waiting);
   /// Gives the call's password to the thread, when it is the client's turn.
   void queue_password(Waiting& waiting);
-  void begin_job(std::uint64_t number, service::Admission::Grant grant);
+  void begin_job(std::uint64_t number, admission::Admission::Grant grant);
   /// The numbers of the logins that get the result of the job.
   [[nodiscard]] std::vector<std::uint64_t> sharers_of(const Job& job) const;
   void on_checked(std::uint64_t job_number, bool fits);

@@ -7,10 +7,10 @@
 #include <utility>
 #include <vector>
 
+#include "admission/admission.h"
 #include "etcd/api/auth_interfaces.h"
 #include "etcd/api/protobuf_arena.h"
 #include "etcd/api/server/api_fixture_for_test.h"
-#include "service/clients/admission.h"
 
 namespace quorate::etcd {
 namespace {
@@ -138,7 +138,7 @@ class AuthApiTest : public ::testing::Test {
   FakePasswordHasher passwords;
   FakeEntropy entropy;
   FakeTokenSigner signer;
-  service::Admission admission{time, time};
+  admission::Admission admission{time, time};
   Api api;
   std::unique_ptr<Api> other_api;
   rpc::testing::TestHttp http;
@@ -361,7 +361,7 @@ TEST_F(AuthApiTest, refuses_a_wrong_password_and_an_unknown_user_alike) {
 TEST_F(AuthApiTest, a_large_login_does_not_wait_for_a_hash) {
   pb::AuthenticateRequest request;
   request.set_name("u");
-  request.set_password(std::string(rpc::kSmallMessageBytes, 'p'));
+  request.set_password(std::string(admission::kSmallMessageBytes, 'p'));
   const std::int32_t stream = unary(kLogin, request);
   respond_to_last({});
   EXPECT_EQ(outcome(stream), "quorate: a login may have at most 4 KiB");

@@ -18,12 +18,12 @@ KeepAliveStream::~KeepAliveStream() {
 
 void KeepAliveStream::on_message(rpc::Call&, Buffer message) { renew(std::move(message), {}); }
 
-void KeepAliveStream::on_admitted(std::uint64_t, service::Admission::Grant grant) {
+void KeepAliveStream::on_admitted(std::uint64_t, admission::Admission::Grant grant) {
   call_.resume_messages();
   renew(std::exchange(queued_, {}), std::move(grant));
 }
 
-void KeepAliveStream::renew(Buffer message, service::Admission::Grant grant) {
+void KeepAliveStream::renew(Buffer message, admission::Admission::Grant grant) {
   const Authentication authentication = identify(api_, call_, group_);
   if (api_.auditor != nullptr) {
     api_.auditor->on_request(call_, authentication.client);
@@ -33,11 +33,11 @@ void KeepAliveStream::renew(Buffer message, service::Admission::Grant grant) {
     api_.responder.sends_clients_away() ? send_client_away() : finish(authentication.refusal);
     return;
   }
-  if (service::Admission* const admission = api_.config.admission; admission != nullptr && !grant) {
-    const service::UsageSource source{kUsageName, user_name_of(authentication.client, call_), call_.remote(), {}};
-    admission->usage.count(1, service::kCostOfRead, message.size(), [&source] { return source; });
-    constexpr service::Admission::Demand kRenewal{service::Admission::Kind::renewal, service::kCostOfRead};
-    const service::Admission::Client client{source.user, source.connection};
+  if (admission::Admission* const admission = api_.config.admission; admission != nullptr && !grant) {
+    const admission::UsageSource source{kUsageName, user_name_of(authentication.client, call_), call_.remote(), {}};
+    admission->usage.count(1, admission::kCostOfRead, message.size(), [&source] { return source; });
+    constexpr admission::Admission::Demand kRenewal{admission::Admission::Kind::renewal, admission::kCostOfRead};
+    const admission::Admission::Client client{source.user, source.connection};
     grant = admission->try_admit(client, kRenewal);
     if (!grant) {
       std::int64_t lease = 0;
@@ -49,7 +49,7 @@ void KeepAliveStream::renew(Buffer message, service::Admission::Grant grant) {
           codec::FieldWriter().number(1, static_cast<std::uint64_t>(lease)).take());  // without any padding
       call_.pause_messages();
       admission->enqueue(client, kRenewal, waiter_,
-                         Callback<service::Admission::Grant>::to<&KeepAliveStream::on_admitted>(this));
+                         Callback<admission::Admission::Grant>::to<&KeepAliveStream::on_admitted>(this));
       return;
     }
   }

@@ -32,17 +32,17 @@ class KeepAliveStream final : public BidiStream {
   struct Waiting {
     Ticket ticket = 0;
     std::optional<service::Response> response;
-    service::Admission::Grant grant;
+    admission::Admission::Grant grant;
   };
 
-  void renew(Buffer message, service::Admission::Grant grant);
-  void on_admitted(std::uint64_t, service::Admission::Grant grant);
+  void renew(Buffer message, admission::Admission::Grant grant);
+  void on_admitted(std::uint64_t, admission::Admission::Grant grant);
   void on_response(std::uint64_t number, const service::Response& response);
 
   std::deque<Waiting> waiting_;
   std::uint64_t first_number_ = 0;  ///< the sequence number of the request at waiting_.front()
   Buffer queued_;                   ///< the request that waits in the fair queue; messages are paused meanwhile
-  service::Admission::Waiter waiter_;
+  admission::Admission::Waiter waiter_;
   bool is_half_closed_ = false;
 };
 

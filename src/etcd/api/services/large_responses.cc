@@ -124,7 +124,7 @@ bool LargeResponses::reserve_chunk(Response& response) {
   }
   response.stall_timer.cancel();
   const std::uint64_t bytes = std::min(response.reply->size_bytes() - response.made_bytes, kUsualChunkBytes);
-  if (bytes > rpc::kSmallMessageBytes && !response.room.admits(bytes)) {
+  if (bytes > admission::kSmallMessageBytes && !response.room.admits(bytes)) {
     return false;
   }
   response.next_chunk.set(bytes);
@@ -132,21 +132,21 @@ bool LargeResponses::reserve_chunk(Response& response) {
 }
 
 bool LargeResponses::admit_chunk(Response& response) {
-  service::Admission* const admission = api_.config.admission;
+  admission::Admission* const admission = api_.config.admission;
   if (admission != nullptr && !response.chunk_grant && !response.waiter.is_waiting()) {
-    constexpr service::Admission::Demand kChunk{service::Admission::Kind::chunk,
-                                                service::cost_of({.read_bytes = kUsualChunkBytes})};
-    const service::Admission::Client client{response.user, response.call->remote()};
+    constexpr admission::Admission::Demand kChunk{admission::Admission::Kind::chunk,
+                                                  admission::cost_of({.read_bytes = kUsualChunkBytes})};
+    const admission::Admission::Client client{response.user, response.call->remote()};
     response.chunk_grant = admission->try_admit(client, kChunk);
     if (!response.chunk_grant) {
       admission->enqueue(client, kChunk, response.waiter,
-                         Callback<service::Admission::Grant>::to<&Response::on_admitted>(&response));
+                         Callback<admission::Admission::Grant>::to<&Response::on_admitted>(&response));
     }
   }
   return !response.waiter.is_waiting();
 }
 
-void LargeResponses::Response::on_admitted(std::uint64_t, service::Admission::Grant grant) {
+void LargeResponses::Response::on_admitted(std::uint64_t, admission::Admission::Grant grant) {
   chunk_grant = std::move(grant);
   owner.resume(*this);
 }

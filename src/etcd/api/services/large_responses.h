@@ -52,7 +52,7 @@ class LargeResponses final : public rpc::CallOwner {
           call(&the_call),
           stall_timer(the_owner.api_.loop, Callback<>::to<&Response::on_stalled>(this)) {}
     void on_room(std::uint64_t) { owner.resume(*this); }
-    void on_admitted(std::uint64_t, service::Admission::Grant grant);
+    void on_admitted(std::uint64_t, admission::Admission::Grant grant);
     void on_stalled(std::uint64_t);
 
     LargeResponses& owner;
@@ -67,12 +67,12 @@ class LargeResponses final : public rpc::CallOwner {
     std::size_t unsent_bytes = 0;  ///< when stall_timer was armed
     rpc::ClientMemory::Charge held{owner.api_.config.client_memory, Account::reserved};
     rpc::ClientMemory::Charge next_chunk{owner.api_.config.client_memory, Account::responses};
-    service::MemoryWaiter room{owner.api_.config.client_memory, Account::responses,
-                               Callback<>::to<&Response::on_room>(this), call->remote()};
-    service::FairQueue::Permit request_permit;
+    admission::MemoryWaiter room{owner.api_.config.client_memory, Account::responses,
+                                 Callback<>::to<&Response::on_room>(this), call->remote()};
+    admission::FairQueue::Permit request_permit;
     std::string user;  ///< see user_name_of()
-    service::Admission::Grant chunk_grant;
-    service::Admission::Waiter waiter;
+    admission::Admission::Grant chunk_grant;
+    admission::Admission::Waiter waiter;
     std::size_t list_index = 0;
   };
 

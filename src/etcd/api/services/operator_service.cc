@@ -39,7 +39,7 @@ class OperatorsCall final : public rpc::CallOwner {
  private:
   Responder& responder_;
   rpc::Call* call_;  ///< null once the call has ended; all calls end before the responder is destroyed
-  service::Admission::Grant grant_;
+  admission::Admission::Grant grant_;
 };
 
 void pass_to_service(Request& request, bool is_root) {

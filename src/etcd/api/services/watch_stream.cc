@@ -78,7 +78,7 @@ WatchStream::~WatchStream() {
   }
 }
 
-void WatchStream::add_watches(service::UsageTables& watches, std::size_t samples) const {
+void WatchStream::add_watches(admission::UsageTables& watches, std::size_t samples) const {
   const std::size_t stride = 1 + hub_ids_.size() / samples;
   for (std::size_t i = 0; i < hub_ids_.size(); i += stride) {
     watches.add({kUsageName, user_, call_.remote(), by_hub_id_.at(hub_ids_[i]).key.view()},
@@ -291,9 +291,9 @@ void WatchStream::count_usage(const Watcher& watcher, std::span<const WatchEvent
     for (const WatchEvent& event : events) {
       bytes += event.encoded.size();
     }
-    api_.config.admission->usage.count(0, service::kCostOfEvent + service::cost_of({.read_bytes = bytes}), bytes, [&] {
-      return service::UsageSource{kUsageName, user_, call_.remote(), watcher.key.view()};
-    });
+    api_.config.admission->usage.count(
+        0, admission::kCostOfEvent + admission::cost_of({.read_bytes = bytes}), bytes,
+        [&] { return admission::UsageSource{kUsageName, user_, call_.remote(), watcher.key.view()}; });
   }
 }
 

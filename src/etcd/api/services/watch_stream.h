@@ -31,7 +31,7 @@ class WatchStream final : public BidiStream, public WatchSink {
   using BidiStream::BidiStream;
   ~WatchStream() override;
   static void open(BidiStreams& streams, Request& request);
-  void add_watches(service::UsageTables& watches, std::size_t samples) const override;
+  void add_watches(admission::UsageTables& watches, std::size_t samples) const override;
 
   // rpc::CallOwner. After a half close the stream continues, because its client may only want to receive.
   void on_message(rpc::Call& call, Buffer bytes) override;
@@ -39,7 +39,7 @@ class WatchStream final : public BidiStream, public WatchSink {
 
   // WatchSink
   [[nodiscard]] bool can_take() const override;
-  [[nodiscard]] bool is_drained() const override { return call_.unsent_bytes() <= rpc::kSmallMessageBytes; }
+  [[nodiscard]] bool is_drained() const override { return call_.unsent_bytes() <= admission::kSmallMessageBytes; }
   void on_events(WatcherId watcher, std::int64_t header_revision, std::span<const WatchEvent> events) override;
   void on_part(WatcherId watcher, std::int64_t header_revision, const RevisionPart& part) override;
   void on_compacted(WatcherId watcher, std::int64_t compact_revision) override;

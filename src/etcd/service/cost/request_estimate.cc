@@ -11,7 +11,7 @@ namespace quorate::etcd {
 namespace {
 
 /// Sorting by value holds a batch of values, so only a few such reads may start together.
-constexpr Duration kCostOfSortByValue = service::kMaxScanCharge;
+constexpr Duration kCostOfSortByValue = admission::kMaxScanCharge;
 
 struct TxnSurvey {
   const store::Store& store;
@@ -86,18 +86,18 @@ RequestEstimate estimate_range(ByteView request, const store::Store& /*store*/) 
   ByteView range_end;
   std::int64_t sort_target = 0;
   (void)codec::read_fields<1, 2, 6>(request, key, range_end, sort_target);
-  Duration base = service::kCostOfScan;
+  Duration base = admission::kCostOfScan;
   if (range_end.empty()) {
-    base = service::kCostOfRead;
+    base = admission::kCostOfRead;
   } else if (static_cast<std::int32_t>(sort_target) == wire::RangeRequest::by_value) {
     base = kCostOfSortByValue;
   }
-  return {base + service::cost_of({.read_bytes = request.size()}), !range_end.empty(), key};
+  return {base + admission::cost_of({.read_bytes = request.size()}), !range_end.empty(), key};
 }
 
 RequestEstimate estimate_write(ByteView request, const store::Store& /*store*/) {
   codec::FieldReader field(request);
-  return {.cost = service::kCostOfWrite + service::cost_of({.written_bytes = request.size()}),
+  return {.cost = admission::kCostOfWrite + admission::cost_of({.written_bytes = request.size()}),
           .key = field.next() && field.is_bytes(1) ? field.bytes() : ByteView()};
 }
 
@@ -117,8 +117,8 @@ RequestEstimate estimate_txn(ByteView request, const store::Store& store) {
     survey.add(txn);
   }
   const std::uint64_t work = std::min(survey.work, kDefaultCommandBudget.work);
-  const Duration base = survey.sorts_by_value ? kCostOfSortByValue : service::kCostOfWrite;
-  return {.cost = base + service::cost_of({.written_bytes = request.size(), .work = work}),
+  const Duration base = survey.sorts_by_value ? kCostOfSortByValue : admission::kCostOfWrite;
+  return {.cost = base + admission::cost_of({.written_bytes = request.size(), .work = work}),
           .is_scan = !survey.writes,
           .key = survey.key,
           .work = work,
@@ -134,7 +134,7 @@ std::uint64_t estimate_txn_work(ByteView request, const store::Store& store) {
 }
 
 RequestEstimate estimate_list(ByteView /*request*/, const store::Store& /*store*/) {
-  return {.cost = service::kCostOfRead, .is_scan = true};
+  return {.cost = admission::kCostOfRead, .is_scan = true};
 }
 
 RequestEstimate estimate_role_get(ByteView request, const store::Store& store) {
@@ -144,7 +144,8 @@ RequestEstimate estimate_role_get(ByteView request, const store::Store& store) {
   role.name = name;
   Buffer body;
   (void)store.auth().read(auth::Operation::role_get, role, body);
-  return {.cost = service::kCostOfRead + service::cost_of({.read_bytes = body.size()}), .response_bytes = body.size()};
+  return {.cost = admission::kCostOfRead + admission::cost_of({.read_bytes = body.size()}),
+          .response_bytes = body.size()};
 }
 
 }  // namespace quorate::etcd

@@ -1,10 +1,10 @@
 #pragma once
-// Estimates what a client's request will cost, for the admission (service/clients/admission.h).
+// Estimates what a client's request will cost, for the admission (admission/admission.h).
 //
 // Pure functions. A request is its encoded message, and may be malformed.
 
+#include "admission/request_cost.h"
 #include "etcd/store/store.h"
-#include "service/clients/request_cost.h"
 
 namespace quorate::etcd {
 

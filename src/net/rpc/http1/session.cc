@@ -184,7 +184,7 @@ void Http1Session::refuse(int status, std::string_view text) {
 
 void Http1Session::reserve_request() {
   const ClientMemory* const memory = output_.memory();
-  if (memory == nullptr || reserved_bytes_ > 0 || parser_.held_bytes() <= kGuaranteedBytes) {
+  if (memory == nullptr || reserved_bytes_ > 0 || parser_.held_bytes() <= admission::kGuaranteedBytes) {
     return;
   }
   if (!awaits_reservation_ && output_.reserve(parser_.announced_bytes())) {
@@ -194,7 +194,7 @@ void Http1Session::reserve_request() {
   awaits_reservation_ = true;
   update_reading();
   if (!memory->may_buffer(parser_.held_bytes(), env::host_of(output_.remote()))) {
-    refuse(503, kNoMemoryForRequest);
+    refuse(503, admission::kNoMemoryForRequest);
   }
 }
 

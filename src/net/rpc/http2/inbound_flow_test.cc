@@ -221,7 +221,7 @@ TEST_F(InboundFlowTest, ALargeMessageIsReadOnlyAfterItsReservationAndSmallOnesPa
   run();
   EXPECT_EQ(handler.messages.size(), 2U);
   EXPECT_EQ(session->memory_use().reserved, kLargeBytes);
-  EXPECT_LT(session->memory_use().kept, kSmallMessageBytes);
+  EXPECT_LT(session->memory_use().kept, admission::kSmallMessageBytes);
   finish_oldest();
   EXPECT_EQ(session->memory_use(), MemoryUse());
 }
@@ -249,7 +249,7 @@ TEST_F(InboundFlowTest, ALengthAloneReservesNothing) {
   client.send_raw(stream, message.substr(0, 1000));
   run();
   EXPECT_TRUE(socket.reservations.empty());
-  client.send_raw(stream, message.substr(1000, kSmallMessageBytes));
+  client.send_raw(stream, message.substr(1000, admission::kSmallMessageBytes));
   run();
   EXPECT_EQ(session->memory_use().incomplete, kLargeBytes) << "now only the client holds it up";
 }
@@ -275,7 +275,7 @@ TEST_F(InboundFlowTest, RequestsAreTransientButOpenStreamsLast) {
   ClientMemory::Charge counted(&memory, ClientMemory::Account::kept);
   EXPECT_EQ(memory.lasting_bytes(), 0U);
   counted.set(session->memory_use().kept);
-  EXPECT_NEAR(memory.lasting_bytes(), lasting, kGuaranteedBytes);
+  EXPECT_NEAR(memory.lasting_bytes(), lasting, admission::kGuaranteedBytes);
   EXPECT_GT(memory.transient_bytes(), 0U);
   session.reset();
   EXPECT_EQ(memory.transient_bytes(), 0U);
@@ -320,7 +320,7 @@ TEST_F(InboundFlowTest, WithoutMemoryAConnectionStillGetsAFewSmallCalls) {
     run();
   }
   EXPECT_GE(handler.held.size(), 10U);
-  EXPECT_LE(session->memory_use().kept, kGuaranteedBytes);
+  EXPECT_LE(session->memory_use().kept, admission::kGuaranteedBytes);
   EXPECT_EQ(client.response(last).status(), "8");
 }
 

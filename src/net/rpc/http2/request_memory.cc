@@ -32,12 +32,12 @@ std::string RequestMemory::memory_refusal(bool lasts) const {
     return "quorate: the calls of this connection hold more than " + std::to_string(limits_.max_buffered_bytes) +
            " bytes";
   }
-  if (memory_ == nullptr || buffered_bytes_ <= kGuaranteedBytes) {
+  if (memory_ == nullptr || buffered_bytes_ <= admission::kGuaranteedBytes) {
     return {};
   }
   const std::string_view host = env::host_of(output_.remote());
   const bool fits = memory_->may_buffer(buffered_bytes_, host) && (!lasts || memory_->may_keep(buffered_bytes_, host));
-  return fits ? std::string() : std::string(kNoMemoryForRequest);
+  return fits ? std::string() : std::string(admission::kNoMemoryForRequest);
 }
 
 void RequestMemory::forget(const ServerCall& call) {
@@ -74,7 +74,7 @@ void RequestMemory::survey(std::span<const std::unique_ptr<ServerCall>> calls) {
 // The common counter changes in steps, so that threads rarely write to it.
 void RequestMemory::count_transient() {
   const std::size_t bytes = buffered_bytes_ - std::min(buffered_bytes_, lasting_bytes_);
-  set_transient_bytes(bytes / kGuaranteedBytes * kGuaranteedBytes);
+  set_transient_bytes(bytes / admission::kGuaranteedBytes * admission::kGuaranteedBytes);
 }
 
 void RequestMemory::set_transient_bytes(std::size_t bytes) {
@@ -103,7 +103,7 @@ void RequestMemory::reserve_if_large(ServerCall& call) {
   if (memory_ == nullptr || call.wanted_bytes_ > 0 || call.reserved_bytes_ > 0) {
     return;
   }
-  if (call.partial_bytes() <= kSmallMessageBytes) {
+  if (call.partial_bytes() <= admission::kSmallMessageBytes) {
     return;  // a length prefix alone blocks nobody
   }
   if (call.reader_.announced_bytes() > limits_.stream_window_bytes) {

@@ -298,7 +298,7 @@ bool InboundFlow::refuse_if_full(ServerCall& call, bool lasts) {
 
 bool InboundFlow::refuse_large_if_full(ServerCall& call) {
   memory_.recount(call);
-  return call.request_bytes() > call.reserved_bytes_ + kSmallMessageBytes && refuse_if_full(call);
+  return call.request_bytes() > call.reserved_bytes_ + admission::kSmallMessageBytes && refuse_if_full(call);
 }
 
 void InboundFlow::check_call(ServerCall& call) {

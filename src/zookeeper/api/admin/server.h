@@ -17,7 +17,7 @@
 #include "env/loop.h"
 #include "env/timer.h"
 #include "net/rpc/server.h"
-#include "service/clients/audit.h"
+#include "service/audit/audit.h"
 #include "zookeeper/api/admin/snapshot_download.h"
 #include "zookeeper/api/auth/backup_rights.h"
 #include "zookeeper/api/front_end.h"

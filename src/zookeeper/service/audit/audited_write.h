@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "service/clients/audit.h"
+#include "service/audit/audit.h"
 #include "zookeeper/tree/acl.h"
 
 namespace quorate::zookeeper {

@@ -12,7 +12,7 @@
 #include <memory>
 #include <string>
 
-#include "service/clients/abandoned_writes.h"
+#include "service/audit/abandoned_writes.h"
 #include "service/engine/request_engine.h"
 #include "zookeeper/service/audit/audited_write.h"
 #include "zookeeper/tree/store.h"

@@ -1,4 +1,4 @@
-#include "server/listen/port_admission.h"
+#include "admission/port/port_admission.h"
 
 #include <algorithm>
 #include <deque>
@@ -11,7 +11,7 @@
 #include "net/rpc/service_for_test.h"
 #include "simulator/fakes/loop.h"
 
-namespace quorate::server {
+namespace quorate::admission {
 namespace {
 
 using namespace std::chrono_literals;
@@ -63,7 +63,7 @@ class PortAdmissionTest : public ::testing::Test, public rpc::HttpHandler, publi
   int served_calls = 0;
   std::deque<std::shared_ptr<rpc::HttpResponder>> pending;
   std::vector<std::shared_ptr<Responder>> responders;
-  service::Admission admission{loop, loop};
+  Admission admission{loop, loop};
   std::unique_ptr<PortAdmission> port =
       std::make_unique<PortAdmission>(threads::GrpcPort{{}, *this, *this}, admission, loop);
 };
@@ -130,4 +130,4 @@ TEST_F(PortAdmissionTest, TheCallsOfThePortWaitForAdmission) {
 }
 
 }  // namespace
-}  // namespace quorate::server
+}  // namespace quorate::admission

@@ -6,7 +6,7 @@
 
 #include "base/time.h"
 
-namespace quorate::service {
+namespace quorate::admission {
 
 // Loop times on the machine of docs/operating/hardware.md. Only their order of magnitude matters.
 inline constexpr Duration kCostOfEvent = std::chrono::microseconds(3);
@@ -26,4 +26,4 @@ struct Effort {
       static_cast<std::int64_t>(3 * effort.written_bytes + effort.read_bytes + 30 * effort.work));
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::admission

@@ -20,16 +20,16 @@
 #include <string>
 #include <string_view>
 
-#include "net/rpc/memory/memory_accounts.h"
-#include "service/clients/client_usage.h"
-#include "service/clients/fair_queue.h"
-#include "service/clients/memory_waiter.h"
-#include "service/clients/request_cost.h"
+#include "admission/client_usage.h"
+#include "admission/fair_queue.h"
+#include "admission/memory/memory_accounts.h"
+#include "admission/memory_waiter.h"
+#include "admission/request_cost.h"
 
-namespace quorate::service {
+namespace quorate::admission {
 
 class Admission {
-  using Account = rpc::MemoryAccounts::Account;
+  using Account = MemoryAccounts::Account;
 
  public:
   enum class Kind : std::uint8_t {
@@ -68,8 +68,8 @@ class Admission {
     explicit operator bool() const { return static_cast<bool>(permit); }
 
     FairQueue::Permit permit{};
-    rpc::MemoryAccounts::Charge write{};
-    rpc::MemoryAccounts::Charge response{};
+    MemoryAccounts::Charge write{};
+    MemoryAccounts::Charge response{};
   };
 
   /// A request that waits. Destroying it cancels the wait.
@@ -84,7 +84,7 @@ class Admission {
     void on_permit(std::uint64_t, FairQueue::Permit permit);
     /// Takes the memory that is still missing, or waits for it.
     void take_memory(std::uint64_t);
-    [[nodiscard]] bool take(Account account, rpc::MemoryAccounts::Charge& charge);
+    [[nodiscard]] bool take(Account account, MemoryAccounts::Charge& charge);
 
     Admission* admission_ = nullptr;
     std::string connection_;
@@ -98,7 +98,7 @@ class Admission {
   };
 
   /// If `memory` is null, no request waits for memory.
-  Admission(env::Loop& loop, const env::Clock& clock, rpc::MemoryAccounts* memory = nullptr);
+  Admission(env::Loop& loop, const env::Clock& clock, MemoryAccounts* memory = nullptr);
 
   /// Returns an empty grant if the request must wait.
   [[nodiscard]] Grant try_admit(const Client& client, const Demand& demand);
@@ -138,7 +138,7 @@ class Admission {
 
   env::Loop& loop_;
   const env::Clock& clock_;
-  rpc::MemoryAccounts* const memory_;
+  MemoryAccounts* const memory_;
   FairQueue requests_;
   FairQueue scans_;
   FairQueue chunks_;
@@ -153,4 +153,4 @@ class Admission {
   std::uint64_t late_count_ = 0;
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::admission

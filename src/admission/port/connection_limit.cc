@@ -1,9 +1,9 @@
-#include "server/listen/connection_limit.h"
+#include "admission/port/connection_limit.h"
 
 #include <algorithm>
 #include <utility>
 
-namespace quorate::server {
+namespace quorate::admission {
 
 DescriptorCeilings descriptor_ceilings(int descriptor_limit) {
   const int reserved = std::clamp(1024, descriptor_limit / 8, descriptor_limit / 4);
@@ -74,4 +74,4 @@ ConnectionLimit::Slot* ConnectionLimit::choose_displaced(const Source& source, I
   return chosen != nullptr && (has_unfair_share || now - chosen->since >= kMinStay) ? chosen->slot : nullptr;
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::admission

@@ -15,26 +15,26 @@
 #include <list>
 #include <memory>
 
+#include "admission/admission.h"
+#include "admission/port/call_admission.h"
 #include "env/clock.h"
 #include "net/rpc/client_memory.h"
 #include "net/rpc/server.h"
 #include "net/threads/listener.h"
-#include "server/listen/call_admission.h"
-#include "service/clients/admission.h"
 
-namespace quorate::server {
+namespace quorate::admission {
 
 class PortAdmission final : private rpc::HttpHandler {
  public:
   /// `port`: the handlers that get the admitted requests.
-  PortAdmission(const threads::GrpcPort& port, service::Admission& admission, const env::Clock& clock)
+  PortAdmission(const threads::GrpcPort& port, Admission& admission, const env::Clock& clock)
       : port_(port), admission_(admission), clock_(clock), calls_(port.handler, admission, port.memory, clock) {}
 
   /// The port as its connections see it.
   [[nodiscard]] threads::GrpcPort admitted_port() { return {port_.limits, calls_, *this, port_.memory}; }
 
  private:
-  using Grant = service::Admission::Grant;
+  using Grant = Admission::Grant;
   class Page;
 
   struct WaitingRequest final : rpc::HttpProducer {
@@ -46,7 +46,7 @@ class PortAdmission final : private rpc::HttpHandler {
     rpc::HttpRequest request;
     std::shared_ptr<rpc::HttpResponder> responder;
     rpc::ClientMemory::Charge charge;
-    service::Admission::Waiter waiter;
+    Admission::Waiter waiter;
   };
 
   void on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) override;
@@ -54,7 +54,7 @@ class PortAdmission final : private rpc::HttpHandler {
   void serve(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder, Grant grant);
 
   const threads::GrpcPort port_;
-  service::Admission& admission_;
+  Admission& admission_;
   const env::Clock& clock_;
   CallAdmission calls_;
   std::list<WaitingRequest> requests_;
@@ -62,4 +62,4 @@ class PortAdmission final : private rpc::HttpHandler {
   const std::shared_ptr<std::list<Grant>> page_grants_ = std::make_shared<std::list<Grant>>();
 };
 
-}  // namespace quorate::server
+}  // namespace quorate::admission

@@ -1,4 +1,4 @@
-#include "server/listen/call_admission.h"
+#include "admission/port/call_admission.h"
 
 #include <algorithm>
 #include <deque>
@@ -10,7 +10,7 @@
 
 #include "simulator/fakes/loop.h"
 
-namespace quorate::server {
+namespace quorate::admission {
 namespace {
 
 using namespace std::chrono_literals;
@@ -80,7 +80,7 @@ class CallAdmissionTest : public ::testing::Test, public rpc::Handler {
   std::vector<rpc::Call*> events;
   std::deque<RecordedCall> opened;
   rpc::ClientMemory memory{1U << 30, loop, loop, {}};
-  service::Admission admission{loop, loop};
+  Admission admission{loop, loop};
   CallAdmission calls{*this, admission, &memory, loop};
 };
 
@@ -97,9 +97,9 @@ TEST_F(CallAdmissionTest, AStreamsMessageOfAnySizeWaitsAndCountsAsMemory) {
 TEST_F(CallAdmissionTest, WithoutMemoryOnlyASmallMessageMayWait) {
   rpc::ClientMemory::Charge others(&memory, rpc::ClientMemory::Account::kept);
   others.set(memory.limit_bytes());
-  EXPECT_FALSE(stream_that_waits_with(std::string(rpc::kSmallMessageBytes, 'x')).code);
+  EXPECT_FALSE(stream_that_waits_with(std::string(kSmallMessageBytes, 'x')).code);
   RecordedCall& large = open(true);
-  send(large, std::string(rpc::kSmallMessageBytes + 1, 'x'));
+  send(large, std::string(kSmallMessageBytes + 1, 'x'));
   EXPECT_EQ(large.code, rpc::Code::resource_exhausted);
   EXPECT_EQ(events, std::vector{seen});
 }
@@ -221,4 +221,4 @@ TEST_F(CallAdmissionTest, TheHandlerSeesOneCallInAllEvents) {
 }
 
 }  // namespace
-}  // namespace quorate::server
+}  // namespace quorate::admission

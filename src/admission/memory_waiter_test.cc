@@ -1,10 +1,10 @@
-#include "service/clients/memory_waiter.h"
+#include "admission/memory_waiter.h"
 
 #include <gtest/gtest.h>
 
 #include "simulator/fakes/loop.h"
 
-namespace quorate::service {
+namespace quorate::admission {
 namespace {
 
 /// Other clients have used up the share of responses: 48 MB, with an overdraft of 16 MB.
@@ -19,8 +19,8 @@ class MemoryWaiterTest : public ::testing::Test {
 
   int resumptions = 0;
   fakes::TestLoop loop;
-  rpc::MemoryAccounts memory{kShareBytes / 3 * 8, loop, loop, {}};
-  rpc::MemoryAccounts::Charge others{&memory, Account::responses};
+  MemoryAccounts memory{kShareBytes / 3 * 8, loop, loop, {}};
+  MemoryAccounts::Charge others{&memory, Account::responses};
   MemoryWaiter waiter{&memory, Account::responses, Callback<>::to<&MemoryWaiterTest::on_room>(this)};
 };
 
@@ -49,7 +49,7 @@ TEST_F(MemoryWaiterTest, AnOverdueItemOverdrawsOnce) {
 
 TEST_F(MemoryWaiterTest, SmallWritesPassWhileALargeOneExceedsTheShare) {
   memory.set_max_write_bytes(3 * kLargeBytes);
-  rpc::MemoryAccounts::Charge writes(&memory, Account::writes);
+  MemoryAccounts::Charge writes(&memory, Account::writes);
   writes.set(5 * kLargeBytes);
   EXPECT_TRUE(MemoryWaiter::overtakes(memory, Account::writes, 15'000));
   EXPECT_FALSE(MemoryWaiter::overtakes(memory, Account::writes, 16'000));
@@ -93,4 +93,4 @@ TEST_F(MemoryWaiterTest, TheOverdraftHasALimit) {
 }
 
 }  // namespace
-}  // namespace quorate::service
+}  // namespace quorate::admission

@@ -1,11 +1,11 @@
-#include "service/clients/client_usage.h"
+#include "admission/client_usage.h"
 
 #include <algorithm>
 #include <set>
 
 #include "env/address.h"
 
-namespace quorate::service {
+namespace quorate::admission {
 namespace {
 
 constexpr std::size_t kMaxUsageNameBytes = 96;
@@ -111,4 +111,4 @@ UsageReport ClientUsage::report(const UsageTables& watches) {
   return report;
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::admission

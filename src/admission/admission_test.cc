@@ -1,4 +1,4 @@
-#include "service/clients/admission.h"
+#include "admission/admission.h"
 
 #include <algorithm>
 #include <deque>
@@ -9,14 +9,14 @@
 
 #include "simulator/fakes/loop.h"
 
-namespace quorate::service {
+namespace quorate::admission {
 namespace {
 
 using namespace std::chrono_literals;
 
 class AdmissionTest : public ::testing::Test {
  protected:
-  using Account = rpc::MemoryAccounts::Account;
+  using Account = MemoryAccounts::Account;
   using Kind = Admission::Kind;
   static constexpr std::size_t kMemoryBytes = 16U << 20;
   static constexpr std::size_t kWriteBytes = 1U << 20;
@@ -27,8 +27,8 @@ class AdmissionTest : public ::testing::Test {
     Admission::Waiter waiter;
   };
   /// A connection with unread responses.
-  struct Reader final : rpc::MemoryAccounts::Holder {
-    Reader(rpc::MemoryAccounts& memory, std::string the_address)
+  struct Reader final : MemoryAccounts::Holder {
+    Reader(MemoryAccounts& memory, std::string the_address)
         : Holder(&memory), address(std::move(the_address)), unread(&memory, Account::responses) {}
     std::string_view remote() const override { return address; }
     std::size_t kept_bytes() const override { return 0; }
@@ -37,7 +37,7 @@ class AdmissionTest : public ::testing::Test {
     void cut_off() override { ADD_FAILURE() << address; }
 
     std::string address;
-    rpc::MemoryAccounts::Charge unread;
+    MemoryAccounts::Charge unread;
   };
 
   AdmissionTest() { memory.set_max_write_bytes(kWriteBytes); }
@@ -75,7 +75,7 @@ class AdmissionTest : public ::testing::Test {
   }
 
   fakes::TestLoop loop;
-  rpc::MemoryAccounts memory{kMemoryBytes, loop, loop, {}};
+  MemoryAccounts memory{kMemoryBytes, loop, loop, {}};
   Admission admission{loop, loop, &memory};
   std::map<std::uint64_t, Sent> sent;
   std::uint64_t last_number = 0;
@@ -236,12 +236,12 @@ TEST_F(AdmissionTest, LargeRequestsWaitForMemoryAndSmallOnesPass) {
     const auto demand_for = [account](std::uint64_t extra) {
       return account == Account::writes
                  ? Admission::Demand{.cost = 1us, .write_bytes = Admission::kSmallWriteBytes + extra}
-                 : Admission::Demand{.cost = 1us, .response_bytes = rpc::kSmallMessageBytes + extra};
+                 : Admission::Demand{.cost = 1us, .response_bytes = kSmallMessageBytes + extra};
     };
     EXPECT_TRUE(send("a:1", demand_for(100 * kMemoryBytes)).grant) << "one request of any size fits";
     EXPECT_EQ(memory.bytes(account), memory.share_bytes(account));
     EXPECT_TRUE(send("a:1", demand_for(1)).grant) << "it is small enough for the overdraft";
-    rpc::MemoryAccounts::Charge overdrawn(&memory, account);
+    MemoryAccounts::Charge overdrawn(&memory, account);
     overdrawn.set(memory.share_bytes(account));
     const Sent& large = send("a:1", demand_for(1));
     loop.pass(10s);
@@ -256,7 +256,7 @@ TEST_F(AdmissionTest, LargeRequestsWaitForMemoryAndSmallOnesPass) {
 }
 
 TEST_F(AdmissionTest, ARequestThatNeedsBothAccountsTakesEachOnce) {
-  rpc::MemoryAccounts::Charge unread(&memory, Account::responses);
+  MemoryAccounts::Charge unread(&memory, Account::responses);
   unread.set(kMemoryBytes);
   const Sent& both = send("a:1", {.cost = 1us, .write_bytes = kWriteBytes, .response_bytes = 100'000});
   loop.pass(1s);
@@ -270,7 +270,7 @@ TEST_F(AdmissionTest, ARequestThatNeedsBothAccountsTakesEachOnce) {
 
 TEST_F(AdmissionTest, HostsAlternateWhenResponsesWaitForMemory) {
   const Admission::Demand whole_share{.cost = 1us, .response_bytes = kMemoryBytes};
-  rpc::MemoryAccounts::Charge unread(&memory, Account::responses);
+  MemoryAccounts::Charge unread(&memory, Account::responses);
   unread.set(kMemoryBytes);
   Sent& first = send("10.0.0.1:1", whole_share);
   const Sent& second = send("10.0.0.1:2", whole_share);
@@ -288,7 +288,7 @@ TEST_F(AdmissionTest, ASmallRequestThatWasQueuedNeedsNoMemory) {
   send("a:1", {.cost = 1s});
   const Sent& small = send("a:1", {.cost = 1us});
   EXPECT_FALSE(small.grant);
-  rpc::MemoryAccounts::Charge unread(&memory, Account::responses);
+  MemoryAccounts::Charge unread(&memory, Account::responses);
   unread.set(kMemoryBytes);
   complete();
   EXPECT_TRUE(small.grant);
@@ -302,7 +302,7 @@ TEST_F(AdmissionTest, AQueuedRequestTakesNoMemory) {
 }
 
 TEST_F(AdmissionTest, ACancelledWaiterHoldsNothingEvenIfItStillExists) {
-  rpc::MemoryAccounts::Charge unread(&memory, Account::responses);
+  MemoryAccounts::Charge unread(&memory, Account::responses);
   unread.set(kMemoryBytes);
   Sent& for_memory = send("a:1", {.cost = 1s, .write_bytes = kWriteBytes, .response_bytes = 100'000});
   Sent& queued = send("a:1", {.cost = 1s});
@@ -374,4 +374,4 @@ TEST_F(AdmissionTest, MemoryStaysWithinItsSharesAndEveryRequestEndsInRandomRuns)
 }
 
 }  // namespace
-}  // namespace quorate::service
+}  // namespace quorate::admission

@@ -1,4 +1,4 @@
-#include "service/clients/fair_queue.h"
+#include "admission/fair_queue.h"
 
 #include <algorithm>
 #include <array>
@@ -7,10 +7,10 @@
 
 #include <gtest/gtest.h>
 
-#include "service/clients/client_usage.h"
+#include "admission/client_usage.h"
 #include "simulator/fakes/loop.h"
 
-namespace quorate::service {
+namespace quorate::admission {
 namespace {
 
 using namespace std::chrono_literals;
@@ -422,4 +422,4 @@ TEST(ClientUsage, FindsTheHeavyClientAmongManyInBoundedMemory) {
 }
 
 }  // namespace
-}  // namespace quorate::service
+}  // namespace quorate::admission

@@ -25,7 +25,7 @@
 #include "env/overload.h"
 #include "env/timer.h"
 
-namespace quorate::service {
+namespace quorate::admission {
 
 struct FairQueueOptions {
   Duration min_window = std::chrono::milliseconds(8);
@@ -175,4 +175,4 @@ class FairQueue {
   std::deque<std::pair<Instant, Permit>> abandoned_;  ///< with the time of their release; destroyed first
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::admission

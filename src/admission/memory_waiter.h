@@ -18,18 +18,18 @@
 #include <string>
 #include <string_view>
 
+#include "admission/memory/memory_accounts.h"
 #include "base/callback.h"
 #include "env/address.h"
-#include "net/rpc/memory/memory_accounts.h"
 
-namespace quorate::service {
+namespace quorate::admission {
 
 class MemoryWaiter {
  public:
-  using Account = rpc::MemoryAccounts::Account;
+  using Account = MemoryAccounts::Account;
 
   /// If `memory` is null, there is always room. `on_room` may destroy the waiter. `remote` is "host:port".
-  MemoryWaiter(rpc::MemoryAccounts* memory, Account account, Callback<> on_room, std::string_view remote = {})
+  MemoryWaiter(MemoryAccounts* memory, Account account, Callback<> on_room, std::string_view remote = {})
       : memory_(memory),
         account_(account),
         on_room_(on_room),
@@ -45,17 +45,17 @@ class MemoryWaiter {
   [[nodiscard]] bool is_waiting() const { return line_.is_waiting(); }
 
   /// True if an item of this size need not wait in line. It then counts as having overtaken the waiters.
-  [[nodiscard]] static bool overtakes(rpc::MemoryAccounts& memory, Account account, std::size_t bytes);
+  [[nodiscard]] static bool overtakes(MemoryAccounts& memory, Account account, std::size_t bytes);
   /// The bytes that are left of the account's overdraft.
-  [[nodiscard]] static std::size_t overdraft_bytes(const rpc::MemoryAccounts& memory, Account account);
+  [[nodiscard]] static std::size_t overdraft_bytes(const MemoryAccounts& memory, Account account);
 
  private:
-  rpc::MemoryAccounts* const memory_;
+  MemoryAccounts* const memory_;
   const Account account_;
   const Callback<> on_room_;
   const std::string host_;
-  rpc::MemoryAccounts::Waiter line_;
+  MemoryAccounts::Waiter line_;
   bool is_overdue_ = false;
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::admission

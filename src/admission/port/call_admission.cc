@@ -1,19 +1,17 @@
-#include "server/listen/call_admission.h"
+#include "admission/port/call_admission.h"
 
 #include <utility>
 
 #include "base/assert.h"
 #include "env/address.h"
 
-namespace quorate::server {
+namespace quorate::admission {
 namespace {
-
-using service::Admission;
 
 Admission::Client sender_of(const rpc::Call& call) { return {call.peer_common_name(), call.remote()}; }
 
 Admission::Demand step_of(const rpc::Call& call) {
-  return {call.method().client_streams ? Admission::Kind::message : Admission::Kind::call, service::kCostOfRead};
+  return {call.method().client_streams ? Admission::Kind::message : Admission::Kind::call, kCostOfRead};
 }
 
 }  // namespace
@@ -108,10 +106,10 @@ void CallAdmission::on_message(rpc::Call& call, Buffer message) {
     return;
   }
   // Nothing else has checked the memory of a stream's message.
-  if (call.method().client_streams && message.size() > rpc::kSmallMessageBytes && memory_ != nullptr &&
+  if (call.method().client_streams && message.size() > kSmallMessageBytes && memory_ != nullptr &&
       !memory_->may_buffer(message.size(), env::host_of(call.remote()))) {
     on_call_gone(call);
-    call.finish(rpc::Code::resource_exhausted, rpc::kNoMemoryForRequest);
+    call.finish(rpc::Code::resource_exhausted, kNoMemoryForRequest);
     return;
   }
   const auto [waiting, is_new] = waiting_.try_emplace(&call, *this, call, std::move(message));
@@ -166,4 +164,4 @@ void CallAdmission::serve(rpc::Call& call, Buffer message, Grant grant) {
   }
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::admission

@@ -1,4 +1,4 @@
-#include "net/rpc/memory/memory_accounts.h"
+#include "admission/memory/memory_accounts.h"
 
 #include <algorithm>
 #include <map>
@@ -7,7 +7,7 @@
 
 #include "env/address.h"
 
-namespace quorate::rpc {
+namespace quorate::admission {
 namespace {
 
 constexpr Duration kStallCheckInterval = std::chrono::seconds(1);
@@ -386,4 +386,4 @@ void MemoryAccounts::close(Holder& holder, std::size_t held_bytes) {
   holder.cut_off();
 }
 
-}  // namespace quorate::rpc
+}  // namespace quorate::admission

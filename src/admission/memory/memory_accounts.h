@@ -28,7 +28,7 @@
 #include "env/loop.h"
 #include "env/timer.h"
 
-namespace quorate::rpc {
+namespace quorate::admission {
 
 /// A request or response of at most this size never waits for memory. So probes, pings and renewals always pass.
 inline constexpr std::size_t kSmallMessageBytes = 4U << 10;
@@ -193,7 +193,7 @@ class MemoryAccounts {
   [[nodiscard]] bool is_short(Account account) const { return bytes(account) >= share_bytes(account); }
   /// The size at which the account's users wait. For `kept`, the size at which only modest hosts may keep more.
   [[nodiscard]] std::size_t share_bytes(Account account) const;
-  /// The share and the overdraft (service::MemoryWaiter) together. Not for `kept`.
+  /// The share and the overdraft (MemoryWaiter) together. Not for `kept`.
   [[nodiscard]] std::size_t ceiling_bytes(Account account) const;
   [[nodiscard]] std::size_t bytes(Account account) const;
   [[nodiscard]] std::size_t bytes() const;
@@ -252,4 +252,4 @@ class MemoryAccounts {
   std::uint64_t cut_off_count_ = 0;
 };
 
-}  // namespace quorate::rpc
+}  // namespace quorate::admission

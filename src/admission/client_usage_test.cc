@@ -1,8 +1,8 @@
-#include "service/clients/client_usage.h"
+#include "admission/client_usage.h"
 
 #include <gtest/gtest.h>
 
-namespace quorate::service {
+namespace quorate::admission {
 namespace {
 
 TEST(UsageRights, AServiceWithItsOwnRuleIgnoresRoot) {
@@ -19,4 +19,4 @@ TEST(UsageRights, AServiceWithItsOwnRuleIgnoresRoot) {
 }
 
 }  // namespace
-}  // namespace quorate::service
+}  // namespace quorate::admission

@@ -1,4 +1,4 @@
-#include "service/clients/fair_queue.h"
+#include "admission/fair_queue.h"
 
 #include <algorithm>
 #include <array>
@@ -6,7 +6,7 @@
 #include "base/assert.h"
 #include "env/address.h"
 
-namespace quorate::service {
+namespace quorate::admission {
 namespace {
 
 // A generation of a flow's requests lasts this long, plus a multiple of their cost. They linger after the next one.
@@ -339,4 +339,4 @@ void FairQueue::measure_latency(Duration cost) {
   }
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::admission

@@ -1,15 +1,13 @@
-#include "server/listen/port_admission.h"
+#include "admission/port/port_admission.h"
 
 #include <algorithm>
 #include <array>
 #include <utility>
 
-namespace quorate::server {
+namespace quorate::admission {
 namespace {
 
-using service::Admission;
-
-constexpr Admission::Demand kCallDemand{Admission::Kind::call, service::kCostOfRead};
+constexpr Admission::Demand kCallDemand{Admission::Kind::call, kCostOfRead};
 constexpr Admission::Demand kPageDemand{Admission::Kind::page, Admission::kCostOfPage};
 
 /// False for the probes, whose responses are small, and for the JSON gateway, whose calls the API admits.
@@ -82,4 +80,4 @@ void PortAdmission::serve(rpc::HttpRequest request, std::shared_ptr<rpc::HttpRes
   }
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::admission

@@ -10,7 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 
-namespace quorate::rpc {
+namespace quorate::admission {
 
 class ProgressMeter {
  public:
@@ -36,4 +36,4 @@ class ProgressMeter {
   std::array<Sample, 4> samples_{};
 };
 
-}  // namespace quorate::rpc
+}  // namespace quorate::admission

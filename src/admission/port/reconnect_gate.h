@@ -14,7 +14,7 @@
 
 #include "base/time.h"
 
-namespace quorate::server {
+namespace quorate::admission {
 
 class ReconnectGate {
  public:
@@ -50,4 +50,4 @@ class ReconnectGate {
   std::multimap<std::string, Instant, std::less<>> expiries_;  ///< by host
 };
 
-}  // namespace quorate::server
+}  // namespace quorate::admission

@@ -1,20 +1,20 @@
-#include "service/clients/memory_waiter.h"
+#include "admission/memory_waiter.h"
 
 #include <algorithm>
 
-namespace quorate::service {
+namespace quorate::admission {
 namespace {
 
 constexpr std::size_t kSmallItemsPerOverdraft = 64;
 
 }  // namespace
 
-std::size_t MemoryWaiter::overdraft_bytes(const rpc::MemoryAccounts& memory, Account account) {
+std::size_t MemoryWaiter::overdraft_bytes(const MemoryAccounts& memory, Account account) {
   const std::size_t ceiling = memory.ceiling_bytes(account);
   return ceiling - std::clamp(memory.bytes(account), memory.share_bytes(account), ceiling);
 }
 
-bool MemoryWaiter::overtakes(rpc::MemoryAccounts& memory, Account account, std::size_t bytes) {
+bool MemoryWaiter::overtakes(MemoryAccounts& memory, Account account, std::size_t bytes) {
   // Slow clients could refill the overdraft as it drains. The account would then stay short, and the waiters starve.
   const bool may_starve_waiters = memory.overtaken_bytes(account) >= memory.share_bytes(account) / 3;
   if (may_starve_waiters || bytes >= overdraft_bytes(memory, account) / kSmallItemsPerOverdraft) {
@@ -46,4 +46,4 @@ void MemoryWaiter::set_overdue(bool is_overdue) {
   }
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::admission

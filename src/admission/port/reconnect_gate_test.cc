@@ -1,8 +1,8 @@
-#include "server/listen/reconnect_gate.h"
+#include "admission/port/reconnect_gate.h"
 
 #include <gtest/gtest.h>
 
-namespace quorate::server {
+namespace quorate::admission {
 namespace {
 
 TEST(ReconnectGate, FailsOneAttemptOfTheHostForEachConnection) {
@@ -24,4 +24,4 @@ TEST(ReconnectGate, FailsOneAttemptOfTheHostForEachConnection) {
 }
 
 }  // namespace
-}  // namespace quorate::server
+}  // namespace quorate::admission

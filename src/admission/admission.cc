@@ -1,11 +1,11 @@
-#include "service/clients/admission.h"
+#include "admission/admission.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "base/assert.h"
 
-namespace quorate::service {
+namespace quorate::admission {
 namespace {
 
 constexpr Duration kChunkWindow = std::chrono::milliseconds(3);
@@ -30,7 +30,7 @@ constexpr FairQueueOptions with_fixed_window(Duration window) { return {.min_win
 
 }  // namespace
 
-Admission::Admission(env::Loop& loop, const env::Clock& clock, rpc::MemoryAccounts* memory)
+Admission::Admission(env::Loop& loop, const env::Clock& clock, MemoryAccounts* memory)
     : usage(clock),
       loop_(loop),
       clock_(clock),
@@ -104,7 +104,7 @@ bool Admission::has_backlog(const Client& client, Kind kind) {
 std::size_t Admission::bytes_of(const Demand& demand, Account account) const {
   const bool is_write = account == Account::writes;
   const std::uint64_t bytes = is_write ? demand.write_bytes : demand.response_bytes;
-  if (memory_ == nullptr || bytes <= (is_write ? kSmallWriteBytes : rpc::kSmallMessageBytes)) {
+  if (memory_ == nullptr || bytes <= (is_write ? kSmallWriteBytes : kSmallMessageBytes)) {
     return 0;
   }
   // An estimate above the share would look like a flood.
@@ -186,7 +186,7 @@ void Admission::Waiter::take_memory(std::uint64_t) {
   }
 }
 
-bool Admission::Waiter::take(Account account, rpc::MemoryAccounts::Charge& charge) {
+bool Admission::Waiter::take(Account account, MemoryAccounts::Charge& charge) {
   const std::size_t bytes = admission_->bytes_of(demand_, account);
   if (bytes == 0 || charge.bytes() > 0) {
     return true;
@@ -210,4 +210,4 @@ void Admission::Waiter::cancel() {
   }
 }
 
-}  // namespace quorate::service
+}  // namespace quorate::admission

@@ -1,10 +1,10 @@
-#include "server/listen/connection_limit.h"
+#include "admission/port/connection_limit.h"
 
 #include <deque>
 
 #include <gtest/gtest.h>
 
-namespace quorate::server {
+namespace quorate::admission {
 namespace {
 
 class ConnectionLimitTest : public ::testing::Test {
@@ -81,4 +81,4 @@ TEST_F(ConnectionLimitTest, SpareConnectionsBecomeRegularWhenMemoryIsFreeAgain) 
 }
 
 }  // namespace
-}  // namespace quorate::server
+}  // namespace quorate::admission

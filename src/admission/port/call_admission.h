@@ -13,18 +13,17 @@
 #include <map>
 #include <string_view>
 
+#include "admission/admission.h"
 #include "env/clock.h"
 #include "net/rpc/client_memory.h"
 #include "net/rpc/server.h"
-#include "service/clients/admission.h"
 
-namespace quorate::server {
+namespace quorate::admission {
 
 class CallAdmission final : public rpc::Handler {
  public:
   /// `memory` is null only in programs that are not a node.
-  CallAdmission(rpc::Handler& handler, service::Admission& admission, rpc::ClientMemory* memory,
-                const env::Clock& clock);
+  CallAdmission(rpc::Handler& handler, Admission& admission, rpc::ClientMemory* memory, const env::Clock& clock);
   ~CallAdmission() override;
   CallAdmission(const CallAdmission&) = delete;
   CallAdmission& operator=(const CallAdmission&) = delete;
@@ -38,7 +37,7 @@ class CallAdmission final : public rpc::Handler {
   void on_writable(rpc::Call& call) override;
 
  private:
-  using Grant = service::Admission::Grant;
+  using Grant = Admission::Grant;
   class Stream;
 
   struct Waiting {
@@ -50,7 +49,7 @@ class CallAdmission final : public rpc::Handler {
     rpc::Call& call;
     Buffer message;
     rpc::ClientMemory::HandlerCharge charge;
-    service::Admission::Waiter waiter;  ///< does not wait while the handler has paused the stream
+    Admission::Waiter waiter;  ///< does not wait while the handler has paused the stream
   };
 
   /// Null for a call with a single request.
@@ -59,7 +58,7 @@ class CallAdmission final : public rpc::Handler {
   void serve(rpc::Call& call, Buffer message, Grant grant);
 
   rpc::Handler& handler_;
-  service::Admission& admission_;
+  Admission& admission_;
   rpc::ClientMemory* const memory_;
   const env::Clock& clock_;
   std::map<const rpc::Call*, Waiting> waiting_;
@@ -67,4 +66,4 @@ class CallAdmission final : public rpc::Handler {
   std::list<Stream> ended_;  ///< destroyed when the next call begins, because a stream ends inside its own methods
 };
 
-}  // namespace quorate::server
+}  // namespace quorate::admission

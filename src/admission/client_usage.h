@@ -16,7 +16,7 @@
 
 #include "env/clock.h"
 
-namespace quorate::service {
+namespace quorate::admission {
 
 /// The operator call that returns a UsageReport. Its request is a login for the services with their own users.
 inline constexpr std::string_view kUsageCall = "node/usage";
@@ -123,4 +123,4 @@ class ClientUsage {
   std::uint64_t skipped_ = 0;
 };
 
-}  // namespace quorate::service
+}  // namespace quorate::admission

@@ -17,7 +17,7 @@
 #include "base/callback.h"
 #include "base/time.h"
 
-namespace quorate::server {
+namespace quorate::admission {
 
 /// Client and peer ports accept connections only below these descriptor numbers. The rest is for storage.
 struct DescriptorCeilings {
@@ -84,4 +84,4 @@ class ConnectionLimit {
   std::vector<Spare> spares_;  ///< oldest first
 };
 
-}  // namespace quorate::server
+}  // namespace quorate::admission
