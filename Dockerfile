@@ -1,4 +1,4 @@
-# A development environment for macOS and Windows (docs/start/building.md). Mount the checkout at /quorate.
+# A development environment for macOS and Windows (docs/operating/packages.md#macos-and-windows). Mount the checkout at /quorate.
 # The image for production comes from `./dev package image`.
 FROM debian:12
 

@@ -1,4 +1,4 @@
-"""Compares the protocols on the same work, and prints the tables of docs/start/comparison.md.
+"""Compares the protocols on the same work, and prints the results as tables.
 
     ./dev bench protocols [--puts N] [--rounds N]
 

@@ -24,7 +24,9 @@ PATH = re.compile(r"[\w.{},*-]+(/[\w.{},*-]+)*/?")
 FENCE = re.compile(r"^(```|~~~).*?^\1", re.S | re.M)
 HEADING = re.compile(r"^#{1,6} +(.+?) *$", re.M)
 CITATION = re.compile(r"\bdocs/[\w./-]+\.md\b(?:#[\w-]+)?")
-SOURCES = ["*.h", "*.cc", "*.js", "*.py", "packaging/*.y*ml", ":!tools/check_*_test.py"]  # the tests of the checks make up documents
+LITERAL_BREAK = re.compile(r'"\n\s*"')  # between two parts of a string
+SOURCES = ["*.h", "*.cc", "*.js", "*.py", "packaging", "dev", "Dockerfile", "tests/verify", ":!*.md",
+           ":!tools/check_*_test.py"]  # the tests of the checks make up documents
 
 
 def expand(pattern):
@@ -73,11 +75,17 @@ class Documents:
                 for link in LINK.findall(line):
                     self.check_link(f"{name}:{number}", name, link)
         for name in self.sources:
-            for number, line in enumerate((self.root / name).read_text().splitlines(), 1):
-                for citation in CITATION.findall(line):
-                    path, _, anchor = citation.partition("#")
-                    self.check_target(f"{name}:{number}: {citation}", self.root / path, anchor)
+            self.check_citations(name, (self.root / name).read_text())
         return self.violations
+
+    def check_citations(self, name, text):
+        """A string may continue on the next line, also in the middle of a citation."""
+        number = 1
+        for line in LITERAL_BREAK.sub("\0", text).split("\n"):
+            for citation in CITATION.findall(line.replace("\0", "")):
+                path, _, anchor = citation.partition("#")
+                self.check_target(f"{name}:{number}: {citation}", self.root / path, anchor)
+            number += 1 + line.count("\0")
 
     def check_changes(self, text):
         """Each row of the table of changes leads to the place."""

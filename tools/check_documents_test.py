@@ -45,6 +45,10 @@ class CheckDocuments(unittest.TestCase):
         text = "# etcd's `zoo.cfg`, again\n## TLS\n## TLS\n[x](#etcds-zoocfg-again) [y](a.md#tls-1)\n"
         self.assertEqual(violations({"docs/a.md": text, "a.cc": "// See docs/a.md#tls.\n"}), [])
 
+    def test_follows_a_citation_across_the_lines_of_a_string(self):
+        source = 'f("see docs/"\n  "a.md#tls");\nf("see docs/a.md#"\n  "gone");\n'
+        self.assertEqual(violations({"docs/a.md": "## TLS\n", "a.cc": source}), ["a.cc:3: docs/a.md#gone leads to no heading"])
+
     def test_names_an_anchor_without_a_heading(self):
         found = violations({"a.md": "[x](b.md#gone)\n", "b.md": "```sh\n# gone\n```\n"})
         self.assertEqual(found, ["a.md:1: the link b.md#gone leads to no heading"])

@@ -1,4 +1,4 @@
-# Three members on one machine, with the etcd, ZooKeeper and TiKV APIs. See docs/operating/compose.md.
+# Three members on one machine, with the etcd, ZooKeeper and TiKV APIs. See docs/operating/packages.md#docker-compose.
 #   docker compose up -d
 #   docker compose --profile monitoring up -d    # also Prometheus and Grafana
 

@@ -17,7 +17,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.service }} has no leader in {{ $labels.job }}, so writes fail."
-          runbook: docs/operating/operations.md#troubleshooting
+          runbook: docs/operating/troubleshooting.md#messages
 
       - alert: QuorateMemberDown
         expr: up{job=~".*quorate.*"} == 0 and on (job) up == 1
@@ -41,7 +41,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Members of {{ $labels.job }} are not connected. The network is partitioned, or a member has lost its data."
-          runbook: docs/operating/operations.md#troubleshooting
+          runbook: docs/operating/troubleshooting.md#messages
 
       - alert: QuorateMemberRestarting
         expr: changes(process_start_time_seconds{job=~".*quorate.*"}[15m]) >= 5
@@ -80,14 +80,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The disk of {{ $labels.instance }} was rolled back, and its repair is still waiting."
-          runbook: docs/operating/one-history.md#if-no-leader-is-elected
+          runbook: docs/operating/disaster-recovery.md#if-no-leader-is-elected
 
       - alert: QuorateHistoryForked
         expr: quorate_quarantined + quorate_diverged_peers > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has other data than some of its peers."
-          runbook: docs/operating/one-history.md#after-a-fork
+          runbook: docs/operating/disaster-recovery.md#after-a-fork
 
       - alert: QuorateReplicasDiffer
         expr: increase(quorate_replica_mismatches_total[1h]) > 0
@@ -133,14 +133,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The database of {{ $labels.job }} uses more than 80% of its quota."
-          runbook: docs/operating/maintenance.md#space-quota
+          runbook: docs/operating/disk-and-memory.md#space-quota
 
       - alert: QuorateEtcdNoSpace
         expr: max by (job) (etcd_debugging_server_alarms{job=~".*quorate.*", alarm_type="NOSPACE"}) > 0
         labels: {severity: critical}
         annotations:
           summary: "The NOSPACE alarm is active in {{ $labels.job }}, so etcd writes fail."
-          runbook: docs/operating/maintenance.md#space-quota
+          runbook: docs/operating/disk-and-memory.md#space-quota
 
       - alert: QuorateEtcdCorrupt
         expr: max by (job) (etcd_debugging_server_alarms{job=~".*quorate.*", alarm_type="CORRUPT"}) > 0
@@ -157,7 +157,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "More than 5% of the etcd requests to {{ $labels.job }} fail or time out."
-          runbook: docs/operating/operations.md#troubleshooting
+          runbook: docs/operating/troubleshooting.md#messages
 
   - name: quorate-zookeeper
     rules:

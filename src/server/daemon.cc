@@ -57,7 +57,7 @@ std::optional<peer::Divergence> fork_to_give_up(const group::Host& host) {
 
 /// How an operator makes this member's data the cluster's, when a rollback or a fork has left it without a leader.
 std::string advice_to_continue(const MemberOptions& member, const ClusterIdentity& identity) {
-  const std::string guide = ": docs/operating/one-history.md#if-no-leader-is-elected";
+  const std::string guide = ": docs/operating/disaster-recovery.md#if-no-leader-is-elected";
   if (!identity.quorum_sizes.are_majorities()) {
     return "stop all members, back up " + member.name + " with `quorate backup create DIR --data-dir " +
            shell_word(member.data_dir) + " --accept lost-writes`, and restore that" + guide;

@@ -148,7 +148,7 @@ def test_data_survives_a_restart_a_lost_volume_and_down_and_up(images, tmp_path)
         wait_for(lambda: "lost data" in project.log("n3"), SECONDS, "n3 is rejected")
         assert not project.is_healthy("n3")
 
-        # The steps of docs/operating/compose.md#replacing-a-lost-volume
+        # The steps of docs/operating/packages.md#replacing-a-lost-volume
         project.stop("n3")
         shutil.rmtree(tmp_path / "n3")
         for change, is_member in (("member remove n3", False), ("member add n3 http://n3:2380", True)):

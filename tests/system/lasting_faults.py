@@ -1,6 +1,6 @@
 """./dev check lasting-faults: faults that stay, on real processes of Quorate and of etcd. It needs root.
 
-Prints the table of docs/operating/lasting-faults.md. Exit code 1 if Quorate misses a goal.
+Prints a table of the results. Exit code 1 if Quorate misses a goal.
 """
 
 import argparse

@@ -39,7 +39,7 @@ def test_a_member_that_lost_its_directory_is_refused_under_its_old_id(cluster):
     wait_for(lambda: any(node.is_leader() for node in (behind, leader)), 20, "the two that have their disks go on")
     assert Client(behind.endpoint).range(b"x").kvs[0].value == b"acknowledged"
     assert not lost.is_leader() and lost.get("/health")[0] == 503
-    # As its log and docs/operating/membership.md#lost-disk say: remove the member, add a new one.
+    # As its log and docs/operating/membership.md#replacing-a-member say: remove the member, add a new one.
     lost_id = id_of(cluster, lost)
     cluster.nodes.remove(lost)
     etcdctl(cluster, "member", "remove", lost_id)

@@ -224,7 +224,7 @@ int backup_main(std::span<const std::string> arguments) {
   add_writers(app, options);
   add_readers(app, options);
   app.footer(
-      "S3 takes its credentials, region and endpoint from AWS's usual variables: see `docs/operating/s3.md`.\n"
+      "S3 takes its credentials, region and endpoint from AWS's usual variables: see `docs/operating/backups.md#s3`.\n"
       "To create a cluster from a backup, use `quorate restore`.");
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;

@@ -33,7 +33,7 @@ void check_identity(const StoppedDirectory& directory, std::vector<Finding>& fin
                         .headline = quoted(directory) + " is empty",
                         .impact = "no member has started with it. If a member had data there, that data is lost",
                         .advice = "check --data-dir, and that its disk is mounted. For a lost disk see "
-                                  "docs/operating/membership.md#lost-disk"});
+                                  "docs/operating/membership.md#replacing-a-member"});
   } else if (code == ErrorCode::newer_format) {
     findings.push_back({.urgency = Urgency::now,
                         .kind = "newer_version",
@@ -64,7 +64,7 @@ void check_log(const StoppedDirectory& directory, std::vector<Finding>& findings
          .headline = "the log of " + quoted(directory) + " cannot be used: " + directory.log.error().text,
          .impact = "a node will not start with it; writes that it acknowledged may exist only on other members",
          .advice = is_missing ? "mount the disk with the log. If it is lost, replace the member: "
-                                "docs/operating/membership.md#lost-disk"
+                                "docs/operating/membership.md#replacing-a-member"
                               : "replace the member, provided that a majority of the others is intact"});
     return;
   }
@@ -100,7 +100,7 @@ void check_files(const StoppedDirectory& directory, std::vector<Finding>& findin
                         .headline = "the member in " + quoted(directory) + " is quarantined",
                         .impact = "it neither serves nor votes. It may have acknowledged writes that the others lack",
                         .advice = "run `quorate member rejoin --data-dir " + shell_word(directory.path) +
-                                  "`, which keeps the data: docs/operating/one-history.md#after-a-fork"});
+                                  "`, which keeps the data: docs/operating/disaster-recovery.md#after-a-fork"});
   }
   if (!directory.old_records.empty()) {
     findings.push_back({.urgency = Urgency::later,

@@ -172,7 +172,7 @@ Result<ClusterIdentity> identity_of_founder(const StartSettings& settings, std::
   return fail(ErrorCode::foreign,
               "data directory '" + settings.data_dir + "' has no data, but the cluster at " + join(witnesses, ", ") +
                   " knows this member from before: it has lost its data, and would found a second, empty cluster",
-              "put its data directory back, or replace the member: docs/operating/membership.md#lost-disk");
+              "put its data directory back, or replace the member: docs/operating/membership.md#replacing-a-member");
 }
 
 Result<ClusterIdentity> identity_after_search(const StartFacts& facts) {

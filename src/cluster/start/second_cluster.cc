@@ -45,7 +45,7 @@ bool has_twin(const group::MembersReply& reply, const CurrentMembers& current,
 std::string advice_to_rejoin(const StartSettings& settings) {
   return settings.source == MemberSource::server_list
              ? "move the folder `quorate` out of this server's dataDir, and start it with all server.N lines"
-             : "move this directory away, and replace this member: docs/operating/membership.md#lost-disk";
+             : "move this directory away, and replace this member: docs/operating/membership.md#replacing-a-member";
 }
 
 std::unexpected<Error> second_cluster_error(const StartSettings& settings, const std::vector<std::string>& servers) {

@@ -41,7 +41,7 @@ void CorruptionCheck::on_initial_report(const node::ComparisonReport& report) {
   if (report.outcome == ComparisonOutcome::no_majority ||
       (report.is_mismatch() && std::ranges::count(report.differing, node_.identity().self) > 0)) {
     node_.stop_with({ErrorCode::corrupt, "this member's data differs from the other members': " + report.detail +
-                                             "; replace the member (docs/operating/membership.md#lost-disk)"});
+                                             "; replace the member (docs/operating/membership.md#replacing-a-member)"});
   } else if (ready_ && (report.outcome != ComparisonOutcome::running || now() - started_ > kMaxInitialCheckWait)) {
     std::exchange(ready_, {})();
   }

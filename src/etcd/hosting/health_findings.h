@@ -28,7 +28,7 @@ namespace quorate::etcd {
                                 : "the members' data is inconsistent; all members refuse writes",
           .advice = is_no_space
                         ? "compact and delete, or raise the quota, then `etcdctl alarm disarm`: "
-                          "docs/operating/maintenance.md#space-quota"
+                          "docs/operating/disk-and-memory.md#space-quota"
                         : "compare the members with `etcdctl endpoint hashkv`, replace the one that differs, then "
                           "`etcdctl alarm disarm`",
           .resolved_message = alarm + " of member " + member + " is cleared"};

@@ -155,7 +155,7 @@ void add_standby_findings(const store::StandbyState& standby, WallTime now, std:
                         .kind = "standby_differs",
                         .headline = "the standby differs from etcd: " + standby.difference,
                         .impact = "the switch is refused; etcd is not affected",
-                        .advice = "see " + std::string(kGuide) + "#troubleshooting",
+                        .advice = "see docs/etcd/moving-from-etcd.md#messages-of-the-follower",
                         .resolved_message = "the standby equals etcd"});
   }
   if (standby.fence_index != 0 && standby.phase == store::StandbyState::Phase::following) {

@@ -285,7 +285,7 @@ void Diagnoser::add_last_resort(AbsentMembers& absent) const {
     }
   }
   if (absent.absence) {
-    advice += ". Only if " + these + std::string(kIfLost) + "see docs/operating/membership.md#lost-disk";
+    advice += ". Only if " + these + std::string(kIfLost) + "see docs/operating/membership.md#replacing-a-member";
   }
 }
 

@@ -81,7 +81,7 @@ std::optional<Finding> find_newest_disk(const ClusterSummary& summary) {
   });
   const std::string newer = describe_newer_services(summary, *newest);
   const std::string command = newest->advice_to_continue.empty()
-                                  ? "see docs/operating/one-history.md#if-no-leader-is-elected"
+                                  ? "see docs/operating/disaster-recovery.md#if-no-leader-is-elected"
                                   : newest->advice_to_continue;
   return Finding{
       .urgency = Urgency::now,

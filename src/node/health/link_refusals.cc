@@ -11,11 +11,11 @@ using peer::RefusalCode;
 constexpr RefusalCause kRefusalCauses[] = {
     {RefusalCode::other_data_dir, true, "member_lost_data", "has lost its data, so the other members reject it",
      "restore its data directory (is its disk mounted?). If the data is lost, remove the member and add a new one: "
-     "`quorate member remove`, `quorate member add`; see docs/operating/membership.md#lost-disk"},
+     "`quorate member remove`, `quorate member add`; see docs/operating/membership.md#replacing-a-member"},
     {RefusalCode::older_incarnation, true, "member_old_copy",
      "is running twice or has a stale data directory, so the other members reject it",
      "stop the process with the older data. If only the old copy is left, remove the member and add a new one: "
-     "docs/operating/membership.md#lost-disk"},
+     "docs/operating/membership.md#replacing-a-member"},
     {RefusalCode::old_program, true, "member_old_program", "runs an older version than the cluster allows",
      "restart it with the newer binary: docs/operating/upgrades.md"},
     {RefusalCode::wrong_cluster, false, "member_of_other_cluster",

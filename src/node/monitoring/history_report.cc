@@ -39,7 +39,7 @@ health::Finding fork_finding(const NodeAccess& node, NodeId peer, const peer::Di
           .advice =
               "start all members. Once one side has a leader, the other stops serving and keeps its data. If this "
               "finding stays, run `quorate member rejoin --data-dir DIR` on the member whose history you give up: "
-              "docs/operating/one-history.md#after-a-fork",
+              "docs/operating/disaster-recovery.md#after-a-fork",
           .member = peer,
           .is_server_advice = true};
 }

@@ -268,8 +268,9 @@ std::vector<Finding> diagnose_histories(const RangeTable& range_table, const std
          .kind = "transactions_may_be_torn",
          .headline = "after a rollback or a recovery, the transactional ranges may have gone back to different moments",
          .impact = "a transaction may be committed in one range and missing in another",
-         .advice = "restore a backup from `quorate backup`, which has all ranges at one timestamp. Or check your data, "
-                   "and run `quorate range acknowledge-rollback`; see docs/operating/one-history.md#transactions",
+         .advice =
+             "restore a backup from `quorate backup`, which has all ranges at one timestamp. Or check your data, "
+             "and run `quorate range acknowledge-rollback`; see docs/operating/disaster-recovery.md#torn-transactions",
          .resolved_message = "the rollback of the transactional ranges is acknowledged"});
   }
   return findings;

@@ -43,7 +43,7 @@ node::NodeOptions node_options_of(const ServerOptions& server) {
   node.advice_for_quarantine =
       "on its machine, run `quorate member rejoin --data-dir DIR`, which moves its data to DIR/quarantined-1. To read "
       "and save that data, run `quorate serve --force-new-cluster` on it, with other ports: "
-      "docs/operating/one-history.md#after-a-fork";
+      "docs/operating/disaster-recovery.md#after-a-fork";
   const std::string rejoin =
       "quorate member rejoin --data-dir " + shell_word(std::filesystem::absolute(server.member.data_dir).string());
   node.advice_to_rejoin =
@@ -51,7 +51,8 @@ node::NodeOptions node_options_of(const ServerOptions& server) {
       (server.member.members_file.empty()
            ? ""
            : " (with the Helm chart: kubectl exec " + shell_word(server.member.name) + " -- " + rejoin + ")") +
-      ". That moves its data into a subdirectory, where you can read it: docs/operating/one-history.md#after-a-fork";
+      ". That moves its data into a subdirectory, where you can read it: "
+      "docs/operating/disaster-recovery.md#after-a-fork";
   node.advice_for_lost_voter =
       "If a member is lost, run `quorate member remove`; without a majority, `quorate doctor` names the newest disk "
       "and "

@@ -198,7 +198,7 @@ class WalDirectory {
       return fail(ErrorCode::invalid,
                   "data directory '" + data_.string() + "' has its log in '" + place.string() +
                       "', but the log is not there; is its disk mounted? If the log is lost, replace the member: "
-                      "docs/operating/membership.md#lost-disk");
+                      "docs/operating/membership.md#replacing-a-member");
     }
     return {};
   }
