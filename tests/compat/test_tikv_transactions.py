@@ -69,10 +69,19 @@ def write(client, pairs, pessimistic=False):
     transaction.commit()
 
 
+def wait_for_unlock(client, keys):
+    """commit() returns while its secondary keys are still locked. An optimistic transaction waits for them; a pessimistic one fails."""
+    for key in keys:
+        transaction = client.begin(pessimistic=False)
+        transaction.lock_keys([key])
+        transaction.commit()
+
+
 @pytest.mark.parametrize("pessimistic", [False, True])
 def test_python_client(client, pessimistic):
     pairs = {b"python/%c" % letter: b"%c" % letter for letter in b"abmyz"}
     write(client, pairs, pessimistic)
+    wait_for_unlock(client, pairs)
     before = client.snapshot(client.current_timestamp(), pessimistic)
 
     transaction = client.begin(pessimistic=pessimistic)
@@ -82,6 +91,7 @@ def test_python_client(client, pessimistic):
     transaction.delete(b"python/z")
     transaction.put(b"python/a", b"")
     transaction.commit()
+    wait_for_unlock(client, pairs)
 
     after = client.snapshot(client.current_timestamp(), pessimistic)
     assert after.scan(b"python/", b"python0", 10) == [(b"python/a", b""), *sorted(pairs.items())[1:4]]
