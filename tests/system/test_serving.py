@@ -117,6 +117,7 @@ def test_a_follower_with_a_full_disk_sends_its_clients_away_and_returns(tmp_path
 
         filler = fill(disk, 20)
         wait_for(lambda: "disk is full" in says("doctor", f"--endpoints={other.endpoint}"), 60, "the member notices")
+        wait_for(lambda: any("Mode: leader" in ask(node.port, "srvr") for node in cluster.nodes[1:]), 60, "another member leads the tree")
         for _ in range(100):
             patiently(lambda: store.put(b"large", os.urandom(100_000)))
             tree.retry(tree.set, "/", os.urandom(100_000))
