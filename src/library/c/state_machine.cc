@@ -38,14 +38,23 @@ std::string check_command(std::string_view command) {
   return failure_of(submitting_to->check(submitting_to->context, command.data(), command.size(), &io), io).value_or("");
 }
 
+bool can_copy_files(const quorate_state_machine& functions) { return functions.copy_to || functions.freeze_files; }
+
+bool is_only_on_disk(const quorate_state_machine& functions) {
+  const bool uses_streams = functions.save || functions.load || functions.freeze;
+  return functions.committed && can_copy_files(functions) && !uses_streams;
+}
+
+bool is_only_in_memory(const quorate_state_machine& functions) {
+  const bool uses_files = functions.committed || can_copy_files(functions);
+  return functions.save && functions.load && !uses_files;
+}
+
 }  // namespace
 
 v1::Result<void> StateMachine::validate(const quorate_state_machine& functions) {
-  const auto& f = functions;
-  const bool can_copy = f.copy_to || f.freeze_files;
-  const bool has_one_kind = is_on_disk(f) ? f.committed && can_copy && !f.save && !f.load && !f.freeze
-                                          : f.save && f.load && !f.committed && !can_copy;
-  const bool has_required_functions = f.create && f.destroy && f.apply;
+  const bool has_required_functions = functions.create && functions.destroy && functions.apply;
+  const bool has_one_kind = is_on_disk(functions) ? is_only_on_disk(functions) : is_only_in_memory(functions);
   if (has_required_functions && has_one_kind) return {};
   return v1::Error{v1::ErrorCode::refused,
                    "a state machine needs create, destroy and apply, and either save and load, or commit, committed "
