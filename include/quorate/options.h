@@ -81,7 +81,7 @@ struct Options {
   /// The maximum command size; larger commands are rejected. Must not exceed 64 MiB.
   std::size_t max_command_bytes = std::size_t{1} << 20;
   /// An in-memory state machine is saved whenever its log has grown by this many bytes or by the size of the last
-  /// snapshot, whichever is larger.
+  /// snapshot, whichever is larger. An on-disk one commits whenever its log or its files have grown by this many bytes.
   std::uint64_t save_after_bytes = std::uint64_t{64} << 20;
   /// Runs state machines and callbacks on the consensus thread, which saves two context switches per batch of commands.
   /// Enable this only if every state machine function returns within microseconds: a slow function delays all groups

@@ -232,6 +232,7 @@ class ReplicaImpl final : public CoreDriver,
   void on_state_saved() override { node_.owner.on_applied(*this); }
   void on_restore_caught_up() override { receiver_.on_files_caught_up(); }
   [[nodiscard]] std::uint64_t missing_disk_bytes(std::uint64_t stored_bytes, std::uint64_t more_bytes) const override;
+  void note_written(std::uint64_t bytes) override;
   void fit_to_files(std::vector<LogHold>& holds, LogUsage& usage) const;
   void skip_snapshot(std::uint64_t to) { on_snapshot_opened(to, nullptr); }
   void drop_old_files();

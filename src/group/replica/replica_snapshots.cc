@@ -91,6 +91,12 @@ std::uint64_t ReplicaImpl::missing_disk_bytes(std::uint64_t stored_bytes, std::u
   return node_.conditions == nullptr ? 0 : node_.conditions->missing_for_own_copy(stored_bytes, more_bytes);
 }
 
+void ReplicaImpl::note_written(std::uint64_t bytes) {
+  if (node_.conditions != nullptr) {
+    node_.conditions->note_written(bytes);
+  }
+}
+
 /// A short outage must not cost a member on a slow link another snapshot. So the log waits for it as long as its last
 /// snapshot took.
 bool ReplicaImpl::counts_as_connected(NodeId node) const {

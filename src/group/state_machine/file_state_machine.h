@@ -42,6 +42,8 @@ class FileStateMachineOwner {
   /// The free space that the disk lacks for temporary files, of which `stored_bytes` exist and `more_bytes` follow.
   [[nodiscard]] virtual std::uint64_t missing_disk_bytes(std::uint64_t stored_bytes,
                                                          std::uint64_t more_bytes) const = 0;
+  /// Called when the state machine has written about this many bytes, so that the free space is measured in time.
+  virtual void note_written(std::uint64_t bytes) = 0;
 };
 
 class FileStateMachine : public StateMachine {

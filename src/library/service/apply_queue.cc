@@ -1,8 +1,10 @@
 #include "library/service/apply_queue.h"
 
+#include <algorithm>
 #include <tuple>
 #include <utility>
 
+#include "group/conditions/disk_reserve.h"
 #include "group/state_machine/command.h"
 #include "library/state/group_number.h"
 
@@ -13,6 +15,12 @@ namespace {
 constexpr std::size_t kEntryOverheadBytes = 64;
 /// The state machine reports its progress this many times per full queue. So the queue is refilled before it is empty.
 constexpr std::size_t kReportsPerQueue = 4;
+
+/// How much the files of an on-disk state machine may grow between two commits. On a small disk, that is an eighth of
+/// the default reserve.
+std::uint64_t max_growth_bytes(const GroupConfig& config, const env::DiskSpace& disk) {
+  return std::min(config.save_after_bytes, 4 * group::max_file_bytes(disk));
+}
 
 }  // namespace
 
@@ -31,7 +39,8 @@ ApplyQueue::ApplyQueue(const service::GroupContext& context, const GroupConfig& 
       fence_(environment.fence),
       files_(context.group, config.files, environment.files),
       queue_(context.loop, environment.workers, config.applies_on_loop),
-      runner_(context.group, files_, environment.workers, queue_.worker(), *this),
+      runner_(context.group, files_, environment.workers, queue_.worker(), *this,
+              max_growth_bytes(config, environment.files.space(""))),
       snapshots_(context, config, files_, environment.workers, *this, environment.on_snapshot_failure),
       backups_(context, files_, environment.workers, *this,
                [this] { return owner_ == nullptr ? env::Headroom() : engine_context_.replica->headroom(); }),
@@ -194,6 +203,7 @@ group::WorkStatus ApplyQueue::apply(const EntryId& id, const Buffer& command, gr
     return group::WorkStatus::pending;
   }
   work.spend(1);
+  publish_durable_index();
   last_command_ = enqueued_ = id.index;
   const Result<group::Command> decoded = group::decode_command(command.view());
   std::shared_ptr<Replies> replies = decoded ? calls_.on_committed(decoded->header.request) : nullptr;
@@ -277,6 +287,17 @@ void ApplyQueue::open_view(const std::shared_ptr<group::StateView>& view) {
       }
     });
   });
+}
+
+void ApplyQueue::publish_durable_index() {
+  if (is_on_disk_ && owner_ != nullptr) {
+    runner_.set_durable(owner_->writable());
+  }
+}
+
+void ApplyQueue::on_log_durable() {
+  publish_durable_index();
+  schedule();
 }
 
 void ApplyQueue::schedule(std::uint64_t) {
@@ -370,9 +391,16 @@ SavedState ApplyQueue::last_saved() const {
           .is_on_disk = manifest_.is_on_disk || is_on_disk_};
 }
 
+void ApplyQueue::on_files_grown(std::uint64_t bytes) {
+  note_written(bytes);
+  policy_.request_save();
+}
+
 void ApplyQueue::on_state_durable(std::shared_ptr<const SavedState> state) {
   policy_.on_save_finished();
   ++status_.saves;
+  const std::uint64_t kept_bytes = state->is_on_disk ? std::min(status_.saved_bytes, state->size_bytes) : 0;
+  note_written(state->size_bytes - kept_bytes);
   status_.saved_bytes = state->size_bytes;
   const bool advances_manifest =
       state->name.generation == generation_ && state->name.index > manifest_.index && state->name.index <= enqueued_;

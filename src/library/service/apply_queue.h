@@ -91,7 +91,7 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   // group::FileStateMachine
   void set_owner(group::FileStateMachineOwner* owner) override;
   [[nodiscard]] LogIndex saved() const override { return manifest_.index; }
-  void on_log_durable() override { schedule(); }
+  void on_log_durable() override;
   [[nodiscard]] bool admit_entries(std::size_t bytes) override;
   [[nodiscard]] bool is_fenced() const override { return !fence_.is_confirmed(); }
   [[nodiscard]] bool requires_fence(NodeId peer) const override { return fence_.is_required_of(peer); }
@@ -117,6 +117,7 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   // RunnerEvents
   void on_loaded(std::uint64_t size_bytes) override;
   void on_state_durable(std::shared_ptr<const SavedState> state) override;
+  void on_files_grown(std::uint64_t bytes) override;
   void on_state_machine_stopped(const v1::Error& reason, ErrorCode cause, Generation damaged) override;
 
   // StateSource
@@ -126,11 +127,17 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   [[nodiscard]] std::uint64_t missing_disk_bytes(std::uint64_t stored_bytes, std::uint64_t more_bytes) const override {
     return owner_ == nullptr ? 0 : owner_->missing_disk_bytes(stored_bytes, more_bytes);
   }
+  void note_written(std::uint64_t bytes) override {
+    if (owner_ != nullptr) {
+      owner_->note_written(bytes);
+    }
+  }
   void close_view(std::shared_ptr<FileView> view, std::string reason) override;
 
   [[nodiscard]] Status check_files();
   [[nodiscard]] bool makes_copies() const { return is_on_disk_ && !has_frozen_views_; }
   void count(std::size_t bytes);
+  void publish_durable_index();
   [[nodiscard]] bool takes_entries() const;
   /// Schedules advance() for the end of the loop iteration, if apply() is blocked on an entry or a save is due.
   void schedule(std::uint64_t = 0);

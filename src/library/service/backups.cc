@@ -72,9 +72,12 @@ std::size_t Backups::page_bytes() const { return kBlocksPerBackupPage * files_.c
 
 /// The measured free space lags behind the writes, so only the first check counts the bytes that are yet to come.
 Status Backups::check_space(Backup& backup) const {
+  if (!backup.sink->uses_data_disk()) {
+    return {};
+  }
+  source_.note_written(page_bytes());
   const std::uint64_t more_bytes = backup.written_bytes == 0 ? backup.reader->size_bytes() : 0;
-  const std::uint64_t missing =
-      backup.sink->uses_data_disk() ? source_.missing_disk_bytes(backup.written_bytes, more_bytes) : 0;
+  const std::uint64_t missing = source_.missing_disk_bytes(backup.written_bytes, more_bytes);
   backup.written_bytes += page_bytes();
   if (missing == 0) {
     return {};

@@ -16,6 +16,7 @@ using v1::detail::state_machine_type;
 struct Control {
   int open_views = 0;
   bool fails = false;
+  std::uintmax_t max_scratch_bytes = 0;
   v1::Path frozen_path = "text";
 };
 
@@ -53,6 +54,21 @@ struct Freezing : Appender {
     ++control->open_views;
     return {{{control->frozen_path, std::filesystem::file_size(file)}}, [own = control] { --own->open_views; }};
   }
+};
+
+/// Each command takes 500 bytes of a scratch file until the next commit.
+struct Swelling : Freezing {
+  using Freezing::Freezing;
+  std::string apply(v1::Step step, std::string_view command) {
+    std::ofstream(scratch(), std::ios::app) << std::string(500, 'x');
+    control->max_scratch_bytes = std::max(control->max_scratch_bytes, std::filesystem::file_size(scratch()));
+    return Freezing::apply(step, command);
+  }
+  void commit(std::uint64_t up_to) {
+    Freezing::commit(up_to);
+    std::filesystem::remove(scratch());
+  }
+  [[nodiscard]] v1::Path scratch() const { return file.parent_path() / "scratch"; }
 };
 
 struct Copying : Appender {
@@ -150,6 +166,25 @@ TEST_F(StateOnDisk, AViewEndsIfTheFilesGrowTooMuch) {
   ASSERT_FALSE(result);
   EXPECT_TRUE(result.error().text.contains("and the limit is 16000")) << result.error().text;
   EXPECT_TRUE(await(begin_backup(1)));
+}
+
+TEST_F(StateOnDisk, FilesThatGrowAreCommittedBetweenQueuedCommands) {
+  const v1::detail::StateMachineType swelling = state_machine_type<Swelling>(&control);
+  start_all(swelling);
+  const std::uint64_t first = leader();
+  const std::uint64_t late = after(first);
+  process(late).held = {Worker::apply};
+  for (int i = 0; i < 6; ++i) {
+    ASSERT_TRUE(submit(first, "x"));
+  }
+  run(5);
+  process(late).held = {};
+  ASSERT_TRUE(process(late).run_jobs());
+  EXPECT_EQ(control.max_scratch_bytes, 1500U) << "the limit is 1000, and two files are measured after two commands";
+
+  kill(late);  // before its loop has heard of these commits
+  start(late, swelling);
+  EXPECT_EQ(submit(late, "x").value(), "7");
 }
 
 TEST_F(StateOnDisk, AViewWithAPathOutsideTheDirectoryIsRefusedAndReleased) {

@@ -4,7 +4,7 @@
 // A save is due:
 //   - when the entries since the last save exceed GroupConfig::save_after_bytes, and for an in-memory state machine
 //     also the size of that save. So saving a large state never costs more than writing the log;
-//   - for an on-disk state machine, GroupConfig::commit_interval after an entry;
+//   - for an on-disk state machine, GroupConfig::commit_interval after an entry, and when its files have grown;
 //   - on request, for a backup, a concurrent read of a state on disk, or a follower that needs a snapshot.
 // Invariant: one save is in progress at a time. Owned by the apply queue, on the loop.
 

@@ -14,6 +14,9 @@
 namespace quorate::library {
 
 void StateMachineRunner::apply(LogIndex index, ByteView entry, Replies* replies) {
+  if (type_.is_on_disk && !is_stopped_) {
+    commit_if_grown();
+  }
   if (is_stopped_ || index <= reached_.index) {
     return;
   }

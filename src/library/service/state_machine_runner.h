@@ -9,6 +9,8 @@
 //   3. After an exception or an I/O error the state machine is destroyed, and all further jobs do nothing. A failure to
 //      freeze or copy its files is an exception to that: it only fails the view.
 //   4. Its frozen views are released, and its concurrent reads have returned, before it is destroyed.
+//   5. An on-disk state machine whose files have grown by `max_growth_bytes` commits before its next entry, if the log
+//      is durable up to there. A commit that the loop requests would come only after all queued entries.
 // Owned by the group's service. Its functions run on the apply worker, and its events on the loop.
 
 #include <atomic>
@@ -20,6 +22,7 @@
 
 #include "library/service/call_batch.h"
 #include "library/service/concurrent_reads.h"
+#include "library/service/growth_meter.h"
 #include "library/service/log_entry.h"
 #include "library/service/workers.h"
 #include "library/state/commit_journal.h"
@@ -37,6 +40,8 @@ class RunnerEvents {
   /// Called when a saved state is durable. Its index is after the requested one if an on-disk state machine is ahead of
   /// the log's replay.
   virtual void on_state_durable(std::shared_ptr<const SavedState> state) = 0;
+  /// Called when the files of an on-disk state machine have grown by `max_growth_bytes` or more since the last call.
+  virtual void on_files_grown(std::uint64_t bytes) = 0;
   /// Called when the state machine has stopped. `damaged` is the generation whose files are damaged, or none.
   virtual void on_state_machine_stopped(const v1::Error& reason, ErrorCode cause, Generation damaged) = 0;
 };
@@ -49,8 +54,14 @@ struct CommitOptions {
 
 class StateMachineRunner {
  public:
-  StateMachineRunner(GroupId group, GroupFiles& files, Workers& workers, Worker worker, RunnerEvents& events)
-      : group_(group), files_(files), workers_(workers), worker_(worker), events_(events) {}
+  StateMachineRunner(GroupId group, GroupFiles& files, Workers& workers, Worker worker, RunnerEvents& events,
+                     std::uint64_t max_growth_bytes)
+      : group_(group),
+        files_(files),
+        workers_(workers),
+        worker_(worker),
+        events_(events),
+        max_growth_bytes_(max_growth_bytes) {}
   ~StateMachineRunner() { end(); }
   StateMachineRunner(const StateMachineRunner&) = delete;
   StateMachineRunner& operator=(const StateMachineRunner&) = delete;
@@ -73,6 +84,8 @@ class StateMachineRunner {
     destroy_state_machine();
   }
 
+  /// Any thread may call it. The log is durable and committed up to `index`.
+  void set_durable(LogIndex index) { durable_.store(index.value(), std::memory_order_release); }
   /// Any thread may call these three. finished() is the last log entry that the state machine has completed.
   [[nodiscard]] LogIndex finished() const { return LogIndex(finished_.load(std::memory_order_relaxed)); }
   [[nodiscard]] std::uint64_t applied() const { return applied_.load(std::memory_order_relaxed); }
@@ -91,6 +104,11 @@ class StateMachineRunner {
   [[nodiscard]] std::optional<std::string> run_command(ByteView command, std::uint64_t random);
   [[nodiscard]] Status save_in_memory(std::shared_ptr<SavedState> state);
   [[nodiscard]] Status commit_on_disk(std::shared_ptr<SavedState> state, CommitOptions options);
+  [[nodiscard]] Status commit(StateName name);
+  void commit_if_grown();
+  /// Returns the size of the files, from which their growth counts from now on.
+  std::uint64_t measure_files();
+  void stop_after_failed_save(const Error& reason);
   [[nodiscard]] Result<std::shared_ptr<FileView>> make_view();
   void destroy_state_machine();
   void publish();
@@ -101,17 +119,22 @@ class StateMachineRunner {
   Workers& workers_;
   const Worker worker_;
   RunnerEvents& events_;
+  const std::uint64_t max_growth_bytes_;
   v1::detail::StateMachineType type_;
   bool is_stopped_ = true;
   /// Shared with the background job that saves a snapshot, because the snapshot may point into the state machine.
   StateMachinePtr state_machine_;
   Metadata metadata_;
   CommitJournal journal_{files_};
+  bool uses_journal_ = false;  ///< from the last CommitOptions
+  GrowthMeter growth_;
+  std::uint64_t reported_growth_bytes_ = 0;  ///< since the last commit
   const std::shared_ptr<ConcurrentReads> reads_ = std::make_shared<ConcurrentReads>();
   std::vector<std::shared_ptr<FileView>> frozen_views_;
   std::uint64_t copies_ = 0;
   StateName reached_;                  ///< the last log entry that the state machine's state includes
   std::uint64_t committed_index_ = 0;  ///< for an on-disk state machine: the argument of the last commit()
+  std::atomic<std::uint64_t> durable_ = 0;
   std::atomic<std::uint64_t> finished_ = 0;
   std::atomic<std::uint64_t> applied_ = 0;
   std::atomic<std::uint32_t> version_ = 1;

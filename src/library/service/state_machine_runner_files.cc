@@ -113,7 +113,7 @@ Status StateMachineRunner::open_on_disk(StateName from, std::uint64_t& size_byte
   }
   QUORATE_TRY(call_state_machine("the state machine's constructor", [&] { state_machine_ = type_.make(directory); }));
   QUORATE_TRY(call_state_machine("committed", [this] { committed_index_ = state_machine_->committed(); }));
-  size_bytes = real_directory_bytes(directory);
+  size_bytes = measure_files();
   Result<std::optional<Commit>> commit = find_commit(files_, from, committed_index_);
   QUORATE_TRY(commit);
   if (*commit) {
@@ -148,9 +148,13 @@ void StateMachineRunner::save(LogIndex index, CommitOptions options) {
   const Status saved = type_.is_on_disk ? commit_on_disk(std::move(state), options) : save_in_memory(std::move(state));
   metadata_.sessions.forget_changes();
   if (!saved) {
-    std::ignore = files_.remove_unfinished_state(reached_.generation);
-    stop({saved.error().code, "at index " + std::to_string(metadata_.index) + ", " + saved.error().text});
+    stop_after_failed_save(saved.error());
   }
+}
+
+void StateMachineRunner::stop_after_failed_save(const Error& reason) {
+  std::ignore = files_.remove_unfinished_state(reached_.generation);
+  stop({reason.code, "at index " + std::to_string(metadata_.index) + ", " + reason.text});
 }
 
 /// Saves an in-memory state machine to a file. Commands are blocked only during the user's save() or freeze(). The
@@ -189,18 +193,47 @@ Status StateMachineRunner::save_in_memory(std::shared_ptr<SavedState> state) {
   return {};
 }
 
-Status StateMachineRunner::commit_on_disk(std::shared_ptr<SavedState> state, CommitOptions options) {
-  QUORATE_TRY(journal_.write(state->name, metadata_, options.uses_journal));
+Status StateMachineRunner::commit(StateName name) {
+  QUORATE_TRY(journal_.write(name, metadata_, uses_journal_));
+  metadata_.sessions.forget_changes();
   if (std::exchange(committed_index_, metadata_.index) != metadata_.index) {
     QUORATE_TRY(call_state_machine("commit", [this] { state_machine_->commit(committed_index_); }));
   }
+  return {};
+}
+
+std::uint64_t StateMachineRunner::measure_files() {
+  reported_growth_bytes_ = 0;
+  return growth_.restart(files_.state_machine_directory(reached_.generation), committed_index_);
+}
+
+Status StateMachineRunner::commit_on_disk(std::shared_ptr<SavedState> state, CommitOptions options) {
+  uses_journal_ = options.uses_journal;
+  QUORATE_TRY(commit(state->name));
   if (options.needs_view) {
     state->view = make_view();
     state->metadata = encode_metadata(metadata_);
   }
-  state->size_bytes = real_directory_bytes(files_.state_machine_directory(reached_.generation));
+  state->size_bytes = measure_files();
   workers_.post(Worker::loop, [this, state] { events_.on_state_durable(state); });
   return {};
+}
+
+/// No manifest names this commit. A start finds it all the same, like a requested one that a crash has interrupted.
+void StateMachineRunner::commit_if_grown() {
+  const std::uint64_t growth_bytes = growth_.growth_bytes(metadata_.index);
+  if (growth_bytes >= reported_growth_bytes_ + max_growth_bytes_) {
+    const std::uint64_t more_bytes = growth_bytes - std::exchange(reported_growth_bytes_, growth_bytes);
+    workers_.post(Worker::loop, [this, more_bytes] { events_.on_files_grown(more_bytes); });
+  }
+  if (growth_bytes < max_growth_bytes_ || reached_.index.value() > durable_.load(std::memory_order_acquire)) {
+    return;
+  }
+  if (const Status committed = commit(reached_); committed) {
+    measure_files();
+  } else {
+    stop_after_failed_save(committed.error());
+  }
 }
 
 Result<std::shared_ptr<FileView>> StateMachineRunner::make_view() {

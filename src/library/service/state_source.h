@@ -24,9 +24,10 @@ class StateSource {
   /// Saves the state machine's state, after it has applied all entries that are in the job queue now. The callback may
   /// run inside this call.
   virtual void save_soon(SaveCallback on_saved_state) = 0;
-  /// See group::FileStateMachineOwner.
+  /// For these two, see group::FileStateMachineOwner.
   [[nodiscard]] virtual std::uint64_t missing_disk_bytes(std::uint64_t stored_bytes,
                                                          std::uint64_t more_bytes) const = 0;
+  virtual void note_written(std::uint64_t bytes) = 0;
   /// Calls FileView::close() on the right worker.
   virtual void close_view(std::shared_ptr<FileView> view, std::string reason) = 0;
 };

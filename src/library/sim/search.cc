@@ -41,8 +41,15 @@ class JournalOnDisk {
   explicit JournalOnDisk(const v1::Path& directory) : file_(directory / "journal") {
     std::ifstream(file_) >> committed_ >> journal_.text;
   }
-  std::string apply(v1::Step step, std::string_view command) { return journal_.apply(step, command); }
-  void commit(std::uint64_t index) { std::ofstream(file_) << (committed_ = index) << ' ' << journal_.text; }
+  /// Like a database's own log, the file "uncommitted" grows until the next commit.
+  std::string apply(v1::Step step, std::string_view command) {
+    std::ofstream(file_.parent_path() / "uncommitted", std::ios::app) << std::string(100, 'x');
+    return journal_.apply(step, command);
+  }
+  void commit(std::uint64_t index) {
+    std::ofstream(file_) << (committed_ = index) << ' ' << journal_.text;
+    std::filesystem::remove(file_.parent_path() / "uncommitted");
+  }
   [[nodiscard]] std::uint64_t committed() const { return committed_; }
   void copy_to(const v1::Path& directory) const {
     if (std::filesystem::exists(file_)) {

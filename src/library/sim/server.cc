@@ -198,7 +198,7 @@ void Server::set_engine(const env::MemoryStoreBehaviour& behaviour) {
 }
 
 void Server::shrink_disk() {
-  const std::uint64_t state_bytes = real_directory_bytes(state_machine_root_);
+  const std::uint64_t state_bytes = real_directory_size(state_machine_root_).bytes;
   if (state_bytes != 0 && !small_disk_bytes_) {
     disk().behaviour.total_bytes = 16 * state_bytes;  // the reserve is a quarter
     small_disk_bytes_ = 5 * state_bytes + random_.between(0, 2 * state_bytes);
@@ -218,7 +218,7 @@ void Server::enlarge_disk() {
 void Server::measure_disk() {
   if (small_disk_bytes_) {
     disk().behaviour.free_bytes =
-        *small_disk_bytes_ - std::min(*small_disk_bytes_, real_directory_bytes(state_machine_root_));
+        *small_disk_bytes_ - std::min(*small_disk_bytes_, real_directory_size(state_machine_root_).bytes);
   }
 }
 
@@ -229,7 +229,7 @@ bool Server::fails_copy(const v1::Path& copy) {
     stall(cluster_.election_timeout() * static_cast<int>(random_.between(1, 4)));
     return false;
   }
-  const bool fills_disk = small_disk_bytes_ && real_directory_bytes(state_machine_root_) > *small_disk_bytes_;
+  const bool fills_disk = small_disk_bytes_ && real_directory_size(state_machine_root_).bytes > *small_disk_bytes_;
   if (is_bad || (fills_disk && !copy.empty())) {
     trace({"sim.failed_copy"});
     failed_copy_ = copy;

@@ -130,14 +130,15 @@ std::vector<std::filesystem::path> list_real_directory(const std::filesystem::pa
   return paths;
 }
 
-std::uint64_t real_directory_bytes(const std::filesystem::path& path) {
-  std::uint64_t total = 0;
+DirectorySize real_directory_size(const std::filesystem::path& path) {
+  DirectorySize total;
   std::error_code reason;
   for (std::filesystem::recursive_directory_iterator at(path, reason), end; !reason && at != end;
        at.increment(reason)) {
     std::error_code is_no_file;
     const std::uintmax_t bytes = at->file_size(is_no_file);
-    total += is_no_file ? 0 : bytes;
+    total.bytes += is_no_file ? 0 : bytes;
+    ++total.files;
   }
   return total;
 }

@@ -27,8 +27,13 @@ namespace quorate::library {
 [[nodiscard]] Status make_real_directory(const std::filesystem::path& path, const FileConfig& config);
 /// The entries of a directory, as far as it can be read.
 [[nodiscard]] std::vector<std::filesystem::path> list_real_directory(const std::filesystem::path& path);
+
+struct DirectorySize {
+  std::uint64_t bytes = 0;
+  std::uint64_t files = 0;  ///< including directories
+};
 /// The total size of the files below a directory. Files that vanish meanwhile do not count.
-[[nodiscard]] std::uint64_t real_directory_bytes(const std::filesystem::path& path);
+[[nodiscard]] DirectorySize real_directory_size(const std::filesystem::path& path);
 /// False also if one of them does not exist.
 [[nodiscard]] bool are_on_one_disk(const std::filesystem::path& first, const std::filesystem::path& second);
 /// Removes a file, or a directory with its content. Succeeds if the path does not exist.

@@ -16,6 +16,9 @@ from small_disks import small_disks
 from sqlite_members import PROGRAM, Sqlite, leader_first, listed
 
 ROW_BYTES = 100_000
+#: Each member computes the rows, so the log stays small.
+ADD_TWO_MEGABYTES = ("WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 20) "
+                     f"INSERT INTO blobs(data) SELECT randomblob({ROW_BYTES}) FROM n")
 CHECKSUM = "SELECT count(*), sum(unicode(hex(substr(data, 1, 1))) * id) FROM blobs"
 
 
@@ -42,13 +45,10 @@ def cluster_on(tmp_path, directories):
         yield members
 
 
-def fill(members, megabytes):
-    """Each member computes the rows, so the log stays small."""
+def fill(member, megabytes):
     for _ in range(megabytes // 2):
-        members[0].execute("WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 20) "
-                           f"INSERT INTO blobs(data) SELECT randomblob({ROW_BYTES}) FROM n")
-        for member in members:
-            member.query("SELECT 1")  # a commit, which keeps SQLite's own log small
+        member.execute(ADD_TWO_MEGABYTES)
+    member.query("SELECT 1")  # a commit
 
 
 def update(member, megabytes):
@@ -70,7 +70,7 @@ def logged(member, pattern):
 def test_a_database_that_fills_most_of_the_disk_is_sent_and_backed_up_under_writes(tmp_path):
     with small_disks(tmp_path, [200] * 4) as disks, cluster_on(tmp_path, disks) as members:
         leader = members[0]
-        fill(members, 120)
+        fill(leader, 120)
         update(leader, 20)
         counts = []
         with repeating(lambda: counts.append(leader.send("POST", "/execute", "UPDATE blobs SET data = randomblob(100) WHERE id = 11"))):
@@ -89,9 +89,21 @@ def test_a_database_that_fills_most_of_the_disk_is_sent_and_backed_up_under_writ
         assert file.execute("PRAGMA integrity_check").fetchall() == [("ok",)]
 
 
+def test_short_commands_that_write_much_fill_no_disk(tmp_path):
+    with small_disks(tmp_path, [200] * 3) as disks, cluster_on(tmp_path, disks) as members:
+        leader, late, _ = members
+        late.kill()
+        fill(leader, 120)
+        assert late.start(members).query(CHECKSUM) == leader.query(CHECKSUM), "it applies all these commands at once"
+        responses = (leader.send("POST", "/execute", ADD_TWO_MEGABYTES) for _ in range(100))
+        _, refusal = next(response for response in responses if response[0] != 200)
+        assert "disk is full" in refusal and "stopped" not in refusal, refusal
+        assert len({member.query(CHECKSUM) for member in members}) == 1
+
+
 def test_a_backup_to_the_data_disk_leaves_the_reserve_alone(tmp_path):
     with small_disks(tmp_path, [200]) as (disk,), cluster([Sqlite("a", disk, tmp_path)]) as (member,):
-        fill([member], 100)
+        fill(member, 100)
         status, text = member.send("POST", "/backups")
         assert status == 500 and re.search(r"lacks \d+ bytes.*another disk", text), text
         assert [path.name for path in disk.iterdir()] == ["a"]
@@ -101,7 +113,7 @@ def test_a_backup_to_the_data_disk_leaves_the_reserve_alone(tmp_path):
 def test_a_follower_catches_up_from_the_log_if_that_is_smaller_than_the_database(tmp_path):
     with cluster([Sqlite(name, tmp_path) for name in "abc"]) as members:
         leader, late, _ = members
-        fill(members, 100)
+        fill(leader, 100)
         late.kill()
         update(leader, 110)
         leader.query("SELECT 1")
@@ -113,7 +125,7 @@ def test_a_follower_catches_up_from_the_log_if_that_is_smaller_than_the_database
 def test_a_follower_without_room_for_a_snapshot_keeps_its_state_and_both_sides_say_why(tmp_path):
     with small_disks(tmp_path, [200] * 3) as disks, cluster_on(tmp_path, disks) as members:
         leader, late, _ = members
-        fill(members, 120)
+        fill(leader, 120)
         late.query("SELECT 1")
         late.kill()
         update(leader, 60)  # no write fails, so the log has yielded
@@ -268,7 +280,7 @@ def test_three_gigabytes_on_disks_of_four(tmp_path):
         leader = members[0]
         leader.execute("CREATE TABLE counts(id INTEGER PRIMARY KEY, n); WITH n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < 99) "
                        "INSERT INTO counts SELECT i, 0 FROM n")
-        fill(members, 2980)
+        fill(leader, 2980)
         update(leader, 70)
         leader, late, _ = leader_first(members)
         assert leader.metric("quorate_group_saved_bytes") > 2.98e9
