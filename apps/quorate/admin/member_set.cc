@@ -12,11 +12,11 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "cluster/progress.h"
 #include "etcd/rpc.pb.h"
 #include "range/drain.h"
 #include "server/command_line/output.h"
 #include "server/members/demote_call.h"
+#include "terminal/progress.h"
 
 namespace quorate {
 namespace {

@@ -9,13 +9,13 @@
 
 #include "base/text.h"
 #include "cluster/client.h"
-#include "cluster/progress.h"
 #include "cluster/zookeeper_login.h"
 #include "codec/field_list.h"
 #include "dev/status_output.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
 #include "server/members/compare_calls.h"
+#include "terminal/progress.h"
 
 namespace quorate {
 namespace {

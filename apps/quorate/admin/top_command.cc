@@ -21,6 +21,7 @@
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
 #include "service/operator_call.h"
+#include "terminal/table.h"
 
 namespace quorate {
 namespace {

@@ -14,10 +14,10 @@
 #include "backup/read_ahead.h"
 #include "backup/repository.h"
 #include "base/text.h"
-#include "cluster/progress.h"
 #include "codec/sha256.h"
 #include "env/posix/entropy.h"
-#include "range/client.h"
+#include "terminal/interruption.h"
+#include "terminal/progress.h"
 
 namespace quorate::backup_cli {
 namespace {
@@ -156,7 +156,7 @@ class BucketStore final : public backup::ObjectStore {
       }
       const bool is_transient = !result && result.error().code == ErrorCode::io;
       const bool has_time = attempts < kMinBucketAttempts || std::chrono::steady_clock::now() < deadline;
-      if (!is_transient || !has_time || range_cli::is_interrupted()) {
+      if (!is_transient || !has_time || is_interrupted()) {
         is_down_ = is_transient;
         return result;
       }

@@ -13,10 +13,10 @@
 #include "cluster/zookeeper_login.h"
 #include "data/member_flags.h"
 #include "dev/status_output.h"
-#include "range/client.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
 #include "server/config/flag_values.h"
+#include "terminal/interruption.h"
 #include "zookeeper/tree/path.h"
 
 namespace quorate::backup_cli {
@@ -197,7 +197,7 @@ int run_on_repository(const std::string& command, Run run, Options& options) {
   ::umask(0077);
   std::setvbuf(stdout, nullptr, _IOLBF, 0);
   std::signal(SIGPIPE, SIG_IGN);  // scratch directories must be deleted
-  range_cli::catch_interruptions();
+  catch_interruptions();
   if (run == restore_member && is_old_backup(options.repository)) {
     const Status restored = restore_old_backup(options);
     return restored ? 0 : print_error(command, restored.error().text);

@@ -15,6 +15,7 @@
 #include "cluster/status.h"
 #include "env/posix/entropy.h"
 #include "server/command_line/output.h"
+#include "terminal/interruption.h"
 
 namespace quorate::backup_cli {
 namespace {
@@ -44,7 +45,7 @@ class ProcessEnvironment final : public backup::Environment {
   Instant now() const override { return Instant(std::chrono::steady_clock::now().time_since_epoch()); }
   std::int64_t wall_ms() const override { return now_ms(); }
   void sleep(Duration time) override { std::this_thread::sleep_for(time); }
-  bool is_interrupted() const override { return range_cli::is_interrupted(); }
+  bool is_interrupted() const override { return quorate::is_interrupted(); }
   std::uint32_t random() override { return static_cast<std::uint32_t>(posix::SystemEntropy().next()); }
 
   Result<backup::Discovery> discover(const std::vector<std::string>& endpoints) override {

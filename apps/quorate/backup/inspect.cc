@@ -15,6 +15,7 @@
 #include "cluster/status.h"
 #include "codec/json.h"
 #include "server/command_line/output.h"
+#include "terminal/table.h"
 
 namespace quorate::backup_cli {
 namespace {

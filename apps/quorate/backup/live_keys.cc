@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "cluster/progress.h"
 #include "etcd/rpc.pb.h"
-#include "range/client.h"
+#include "terminal/interruption.h"
+#include "terminal/progress.h"
 #include "zookeeper/migration/ensemble_client.h"
 #include "zookeeper/tree/jute.h"
 #include "zookeeper/tree/tree.h"
@@ -143,7 +143,7 @@ class Znodes final : public LiveKeys {
     const std::size_t steps_at_once = 1 + kRequestBytes / (2 * child.size() + kStepBytesWithoutPaths);
     Progress progress;
     while (steps > 0) {
-      if (range_cli::is_interrupted()) {
+      if (is_interrupted()) {
         return fail(ErrorCode::io, "interrupted");
       }
       progress.report("advancing the sequence counter of " + path + ": " + std::to_string(steps) + " steps left");

@@ -3,14 +3,14 @@
 #include <condition_variable>
 #include <future>
 
-#include "range/client.h"
+#include "terminal/interruption.h"
 
 namespace quorate::backup_cli {
 
 void LogThread::run(const std::stop_token& stop) {
   std::condition_variable_any pause;
   std::future<void> reported;
-  while (!job_.state().has_gap && !range_cli::is_interrupted()) {
+  while (!job_.state().has_gap && !is_interrupted()) {
     members_.add_members_of(latest_());
     if (stop.stop_requested()) {
       job_.last_round();

@@ -12,14 +12,14 @@
 
 #include "backup/catalog.h"
 #include "base/text.h"
-#include "cluster/progress.h"
 #include "cluster/status.h"
 #include "codec/crc32c.h"
 #include "codec/reader.h"
 #include "codec/sha256.h"
 #include "codec/writer.h"
 #include "env/posix/input/text_file.h"
-#include "range/client.h"
+#include "terminal/interruption.h"
+#include "terminal/progress.h"
 
 namespace quorate::backup_cli {
 namespace {
@@ -173,7 +173,7 @@ class Repository final : public backup::ObjectStore {
     if (const std::scoped_lock lock(mutex_); bytes > 0) {
       progress_.report("transferred " + size_text(transferred_ += bytes));
     }
-    return range_cli::is_interrupted() ? fail(ErrorCode::io, "interrupted") : Status();
+    return is_interrupted() ? fail(ErrorCode::io, "interrupted") : Status();
   }
 
   const StorePointer base_;

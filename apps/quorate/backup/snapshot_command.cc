@@ -15,10 +15,10 @@
 #include "etcd/files/backup/file_cursor.h"
 #include "etcd/files/restore.h"
 #include "etcd/files/snapshot_file.h"
-#include "range/client.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
 #include "server/members/identity.h"
+#include "terminal/interruption.h"
 
 namespace quorate {
 namespace {
@@ -79,14 +79,14 @@ void print_left_out(std::vector<std::string> services) {
 }
 
 Status save_from_directories(const SnapshotOptions& options) {
-  range_cli::catch_interruptions();  // the scratch directory must be deleted
+  catch_interruptions();  // the scratch directory must be deleted
   const backup_cli::Service store = *backup_cli::find_service(backup_cli::kEtcd);
   backup_cli::StoppedState state(options.accepts_lost_writes);
   QUORATE_TRY(state.open(options.data_dirs));
   const Result<backup_cli::StoppedState::Rebuilt> rebuilt = state.rebuild(store);
   QUORATE_TRY(rebuilt);
   etcd::backup::FileCursor chunks(state.scan(store), state.scan(store));
-  const Result<etcd::SnapshotStatus> status = save_snapshot(options.file, chunks, range_cli::is_interrupted);
+  const Result<etcd::SnapshotStatus> status = save_snapshot(options.file, chunks, is_interrupted);
   QUORATE_TRY(status);
   print_summary(options.file, *status, rebuilt->has_all_writes);
   print_left_out(backup_cli::services_in(state.groups()));

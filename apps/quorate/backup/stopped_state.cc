@@ -7,8 +7,8 @@
 #include "cluster/status.h"
 #include "consensus/protocols/protocols.h"
 #include "env/posix/entropy.h"
-#include "range/client.h"
 #include "server/command_line/output.h"
+#include "terminal/interruption.h"
 #include "zookeeper/config/consensus_protocol.h"
 
 namespace quorate::backup_cli {
@@ -97,7 +97,7 @@ Result<StoppedState::Rebuilt> StoppedState::rebuild(const Service& service) {
   QUORATE_TRY(saved);
   std::size_t unwritten_bytes = 0;
   const auto apply = [&](const wal::LogEntry& entry) -> Status {
-    if (range_cli::is_interrupted()) {
+    if (is_interrupted()) {
       return fail(ErrorCode::io, "interrupted");
     }
     const auto kind = static_cast<consensus::EntryKind>(entry.kind);

@@ -8,9 +8,9 @@
 #include "backup/scratch_engine.h"
 #include "base/utc_text.h"
 #include "codec/json.h"
-#include "range/client.h"
 #include "ranges/admin/key_text.h"
 #include "server/command_line/output.h"
+#include "terminal/interruption.h"
 
 namespace quorate::backup_cli {
 namespace {
@@ -215,8 +215,7 @@ Status undo_changes(backup::ObjectStore& store, const Options& options) {
   backup::Undo undo(*live, options.undo);
   UndoReport report;
   const auto undo_change = [&](const Change& change) -> Status {
-    const Result<backup::UndoAction> action =
-        range_cli::is_interrupted() ? fail(ErrorCode::io, "interrupted") : undo.undo(change);
+    const Result<backup::UndoAction> action = is_interrupted() ? fail(ErrorCode::io, "interrupted") : undo.undo(change);
     const std::string key = ranges::key_text(change.key);
     if (!action && action.error().code == ErrorCode::io) {
       return fail(ErrorCode::io, key + ": " + action.error().text + ". It is safe to repeat the command");

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <tuple>
 
-#include "base/quoting.h"
 #include "base/text.h"
 #include "codec/json.h"
 #include "node/health/brief_report.h"
 #include "node/health/cluster_summary.h"
+#include "terminal/table.h"
 
 namespace quorate {
 namespace {
@@ -155,25 +155,6 @@ std::string describe_members(const MembershipView& view) {
     }
   }
   return table_of(std::move(rows));
-}
-
-std::string table_of(std::vector<std::vector<std::string>> rows) {
-  std::vector<std::size_t> widths(rows[0].size(), 0);
-  for (auto& row : rows) {
-    for (std::size_t i = 0; i < row.size(); ++i) {
-      row[i] = terminal_text(row[i]);
-      widths[i] = std::max(widths[i], row[i].size());
-    }
-  }
-  std::string text;
-  for (auto& row : rows) {
-    for (std::size_t i = 0; i + 1 < row.size(); ++i) {
-      row[i].resize(widths[i] + 2, ' ');
-      text += row[i];
-    }
-    text += row.back() + "\n";
-  }
-  return text;
 }
 
 std::string describe_quorum(const MembershipView& view, const std::vector<std::uint64_t>& voters) {

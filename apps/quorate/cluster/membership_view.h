@@ -52,8 +52,6 @@ struct MembershipView {
 /// The member's replication state for display: "up to date", "12 entries behind", "unreachable" or "never started".
 /// Returns "-" if the state is unknown.
 [[nodiscard]] std::string state_of(const MembershipView& view, const v1::MemberDescription& member);
-/// Formats a table. Each column is as wide as its widest cell. The first row is the header.
-[[nodiscard]] std::string table_of(std::vector<std::vector<std::string>> rows);
 /// A table of all members. Includes their ZooKeeper roles only if these differ from their cluster roles.
 [[nodiscard]] std::string describe_members(const MembershipView& view);
 /// Describes a quorum of `voters`: "any 2 of n1, n2, n3", or "any 3 (phase 1) and any 1 (phase 2) of n1, n2, n3".

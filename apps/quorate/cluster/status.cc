@@ -13,6 +13,7 @@
 #include "node/health/service_findings.h"
 #include "node/health/version_hold.h"
 #include "server/config/flag_values.h"
+#include "terminal/table.h"
 
 namespace quorate {
 namespace {

@@ -7,6 +7,7 @@
 #include "codec/json.h"
 #include "ranges/admin/messages.h"
 #include "service/operator_call.h"
+#include "terminal/table.h"
 
 namespace quorate {
 namespace {

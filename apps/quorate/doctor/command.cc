@@ -15,7 +15,6 @@
 #include "base/text.h"
 #include "cluster/diagnosis.h"
 #include "cluster/finding.h"
-#include "cluster/progress.h"
 #include "cluster/status.h"
 #include "codec/json.h"
 #include "dev/cluster.h"
@@ -24,6 +23,7 @@
 #include "node/health/version_hold.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
+#include "terminal/progress.h"
 
 namespace quorate {
 namespace {

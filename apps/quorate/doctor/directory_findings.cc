@@ -8,6 +8,7 @@
 #include "node/health/evaluation.h"
 #include "node/health/trends.h"
 #include "server/command_line/output.h"
+#include "terminal/table.h"
 
 namespace quorate {
 namespace {

@@ -1,8 +1,6 @@
 #include "range/client.h"
 
 #include <algorithm>
-#include <atomic>
-#include <csignal>
 #include <cstdio>
 #include <thread>
 #include <utility>
@@ -17,13 +15,6 @@ namespace {
 /// The timeout of a call must cover the server's request timeout plus the call's own timeout.
 constexpr CallLimits kRangeLimits{.call_timeout_ms = 15'000, .allows_large_responses = true};
 constexpr auto kLongestPause = std::chrono::milliseconds(250);
-
-std::atomic<bool> g_is_range_command_interrupted = false;
-
-void note_interruption(int signal) {
-  g_is_range_command_interrupted = true;
-  std::signal(signal, SIG_DFL);
-}
 
 template <class Response>
 Status take_response(std::optional<Response> decoded, Response& response) {
@@ -268,15 +259,5 @@ std::string RangeClient::names_of(const std::vector<NodeId>& nodes) const {
   std::ranges::sort(names);
   return join(names, ",");
 }
-
-void catch_interruptions() {
-  for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
-    if (std::signal(signal, note_interruption) == SIG_IGN) {
-      std::signal(signal, SIG_IGN);  // keep ignoring a signal that was ignored, as under nohup
-    }
-  }
-}
-
-bool is_interrupted() { return g_is_range_command_interrupted; }
 
 }  // namespace quorate::range_cli

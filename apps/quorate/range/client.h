@@ -16,8 +16,9 @@
 #include <vector>
 
 #include "cluster/client.h"
-#include "cluster/progress.h"
 #include "ranges/admin/messages.h"
+#include "terminal/interruption.h"
+#include "terminal/progress.h"
 
 namespace quorate::range_cli {
 
@@ -90,10 +91,5 @@ class RangeClient {
   ranges::KeySpaceKind kind_ = ranges::KeySpaceKind::raw;
   std::array<ranges::NodeList, ranges::kKeySpaceKinds.size()> nodes_;  ///< indexed by KeySpaceKind
 };
-
-/// From now on SIGINT, SIGTERM and SIGHUP make RangeClient::repeat() fail, so that the command can clean up. A second
-/// signal of the same kind terminates the process.
-void catch_interruptions();
-[[nodiscard]] bool is_interrupted();
 
 }  // namespace quorate::range_cli

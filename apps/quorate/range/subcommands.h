@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "range/client.h"
+#include "terminal/table.h"
 
 namespace quorate::range_cli {
 

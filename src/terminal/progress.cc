@@ -1,4 +1,4 @@
-#include "cluster/progress.h"
+#include "terminal/progress.h"
 
 #include <algorithm>
 #include <cstdio>
