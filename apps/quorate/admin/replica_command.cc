@@ -21,7 +21,7 @@ namespace quorate {
 namespace {
 
 constexpr std::string_view kCompareCommand = "quorate replica compare";
-constexpr CallLimits kCompareLimits{.call_timeout_ms = 60'000};
+constexpr client::CallLimits kCompareLimits{.call_timeout_ms = 60'000};
 
 class ReplicaComparer {
  public:

@@ -101,8 +101,8 @@ std::optional<ListingPage> parse_listing(std::string_view xml, std::string_view 
   return page;
 }
 
-Result<std::string> aws_call(const HttpCall& call) {
-  Result<HttpResult> result = http_call(call);
+Result<std::string> aws_call(const client::HttpCall& call) {
+  Result<client::HttpResult> result = client::http_call(call);
   const std::string what = call.method + " " + call.url.substr(0, call.url.find('?'));
   if (!result) {
     return std::unexpected(result.error().with_context(what));

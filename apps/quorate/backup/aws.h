@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/http_client.h"
+#include "net/client/http/http_client.h"
 
 namespace quorate::backup_cli {
 
@@ -32,6 +32,6 @@ struct ListingPage {
 [[nodiscard]] std::optional<ListingPage> parse_listing(std::string_view xml, std::string_view prefix);
 
 /// Makes one attempt, and returns the body. The error codes are those of backup::bucket_error_of().
-[[nodiscard]] Result<std::string> aws_call(const HttpCall& call);
+[[nodiscard]] Result<std::string> aws_call(const client::HttpCall& call);
 
 }  // namespace quorate::backup_cli

@@ -30,14 +30,14 @@ Result<std::string> read_token_file(const char* variable) {
   return std::string(lines.front().text);
 }
 
-Result<AwsKeys> checked_keys(AwsKeys keys, const HttpCall& call) {
+Result<AwsKeys> checked_keys(AwsKeys keys, const client::HttpCall& call) {
   if (keys.id.empty() || keys.secret.empty() || !fits_in_header(keys.id + keys.token)) {
     return fail(ErrorCode::io, call.url + " sent no valid credentials");
   }
   return keys;
 }
 
-Result<AwsKeys> fetch_json_keys(const HttpCall& call) {
+Result<AwsKeys> fetch_json_keys(const client::HttpCall& call) {
   const Result<std::string> body = aws_call(call);
   QUORATE_TRY(body);
   google::protobuf::Struct object;
@@ -58,10 +58,10 @@ Result<AwsKeys> keys_of_web_identity() {
   QUORATE_TRY(token);
   const std::string role = variable_or("AWS_ROLE_ARN");  // MinIO may take the policy from the token instead
   const std::string form = "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleSessionName=" +
-                           percent_encoded(variable_or("AWS_ROLE_SESSION_NAME", "quorate-backup")) +
-                           (role.empty() ? "" : "&RoleArn=" + percent_encoded(role)) +
-                           "&WebIdentityToken=" + percent_encoded(*token);
-  const HttpCall call{
+                           client::percent_encoded(variable_or("AWS_ROLE_SESSION_NAME", "quorate-backup")) +
+                           (role.empty() ? "" : "&RoleArn=" + client::percent_encoded(role)) +
+                           "&WebIdentityToken=" + client::percent_encoded(*token);
+  const client::HttpCall call{
       .method = "POST",
       .url = variable_or("AWS_ENDPOINT_URL_STS", variable_or("AWS_ENDPOINT_URL", "https://" + aws_host_of("sts"))),
       .body = form,
@@ -87,8 +87,8 @@ std::string container_url() {
 
 Result<AwsKeys> keys_of_container() {
   constexpr const char* kTokenFile = "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE";
-  HttpCall call{.url = container_url(), .ca_file = variable_or("AWS_CA_BUNDLE")};
-  call.bypasses_proxy = is_local_agent(host_in_url(call.url));
+  client::HttpCall call{.url = container_url(), .ca_file = variable_or("AWS_CA_BUNDLE")};
+  call.bypasses_proxy = is_local_agent(client::host_in_url(call.url));
   if (!call.bypasses_proxy && !call.url.starts_with("https://")) {
     return fail(ErrorCode::invalid,
                 "the container endpoint needs https, unless it is on loopback or an agent of ECS or EKS");
@@ -114,9 +114,9 @@ Result<AwsKeys> keys_of_instance() {
                                               .body = "",
                                               .bypasses_proxy = true});
   QUORATE_TRY(token);
-  HttpCall call{.url = endpoint + "/latest/meta-data/iam/security-credentials/",
-                .headers = {"X-aws-ec2-metadata-token: " + token->substr(0, token->find_first_of("\r\n"))},
-                .bypasses_proxy = true};
+  client::HttpCall call{.url = endpoint + "/latest/meta-data/iam/security-credentials/",
+                        .headers = {"X-aws-ec2-metadata-token: " + token->substr(0, token->find_first_of("\r\n"))},
+                        .bypasses_proxy = true};
   const Result<std::string> role = aws_call(call);
   QUORATE_TRY(role);
   call.url += trim(*role, kSpaceAroundToken);

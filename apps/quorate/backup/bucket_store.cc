@@ -48,12 +48,12 @@ std::string checksum_header_of(ByteView bytes) {
 /// Asks for the page after `previous`. libcurl 7 signs the parameters as they are, so they must be in alphabetical
 /// order.
 std::string listing_query(const std::string& prefix, const ListingPage& previous) {
-  const std::string last = "prefix=" + percent_encoded(prefix);
+  const std::string last = "prefix=" + client::percent_encoded(prefix);
   if (!previous.next_token.empty()) {
-    return "?continuation-token=" + percent_encoded(previous.next_token) + "&delimiter=%2F&list-type=2&" + last;
+    return "?continuation-token=" + client::percent_encoded(previous.next_token) + "&delimiter=%2F&list-type=2&" + last;
   }
   if (!previous.next_marker.empty()) {
-    return "?delimiter=%2F&marker=" + percent_encoded(previous.next_marker) + "&" + last;
+    return "?delimiter=%2F&marker=" + client::percent_encoded(previous.next_marker) + "&" + last;
   }
   return "?delimiter=%2F&list-type=2&" + last;
 }
@@ -61,7 +61,8 @@ std::string listing_query(const std::string& prefix, const ListingPage& previous
 class BucketStore final : public backup::ObjectStore {
  public:
   /// `bucket` has what all requests share. `prefix` is empty, or ends with a slash.
-  BucketStore(HttpCall bucket, std::string prefix, AwsCredentials::Source source, std::chrono::seconds retry_timeout)
+  BucketStore(client::HttpCall bucket, std::string prefix, AwsCredentials::Source source,
+              std::chrono::seconds retry_timeout)
       : bucket_(std::move(bucket)), prefix_(std::move(prefix)), retry_timeout_(retry_timeout), credentials_(source) {}
 
   Status put_object(const std::string& name, ByteView bytes) override {
@@ -74,7 +75,7 @@ class BucketStore final : public backup::ObjectStore {
       return ObjectStore::read_objects(std::move(names));
     }
     const auto fetch = [this](const std::string& name, std::size_t max_bytes) {
-      HttpCall call = request("GET", prefix_ + name, {});
+      client::HttpCall call = request("GET", prefix_ + name, {});
       call.max_response_bytes = max_bytes;
       return attempt(std::move(call));
     };
@@ -115,9 +116,9 @@ class BucketStore final : public backup::ObjectStore {
   }
 
  private:
-  [[nodiscard]] HttpCall request(const std::string& method, const std::string& path,
-                                 std::optional<ByteView> body) const {
-    HttpCall call = bucket_;
+  [[nodiscard]] client::HttpCall request(const std::string& method, const std::string& path,
+                                         std::optional<ByteView> body) const {
+    client::HttpCall call = bucket_;
     call.method = method;
     call.url += path;
     call.max_response_bytes = path.starts_with('?') ? kMaxPageBytes : kMaxObjectBytes;
@@ -129,7 +130,7 @@ class BucketStore final : public backup::ObjectStore {
     return call;
   }
 
-  Result<std::string> attempt(HttpCall call) {
+  Result<std::string> attempt(client::HttpCall call) {
     const Result<AwsKeys> keys = credentials_.keys();
     QUORATE_TRY(keys);
     call.aws_credentials = keys->id + ":" + keys->secret;
@@ -145,7 +146,7 @@ class BucketStore final : public backup::ObjectStore {
 
   /// All requests are idempotent, so even one without a response can be repeated.
   Result<std::string> send(const std::string& method, const std::string& path, std::optional<ByteView> body = {}) {
-    const HttpCall call = request(method, path, body);
+    const client::HttpCall call = request(method, path, body);
     const auto deadline = std::chrono::steady_clock::now() + (is_down_ ? std::chrono::seconds() : retry_timeout_);
     Progress progress;
     bool was_refused = false;
@@ -165,7 +166,7 @@ class BucketStore final : public backup::ObjectStore {
     }
   }
 
-  const HttpCall bucket_;
+  const client::HttpCall bucket_;
   const std::string prefix_;
   const std::chrono::seconds retry_timeout_;
   AwsCredentials credentials_;
@@ -177,7 +178,7 @@ class BucketStore final : public backup::ObjectStore {
 
 Result<StorePointer> open_bucket(std::string_view bucket_and_prefix, std::chrono::seconds retry_timeout) {
   const std::vector<std::string_view> words = split_items(bucket_and_prefix, '/');
-  if (words.empty() || percent_encoded(join(words, "")).contains('%')) {
+  if (words.empty() || client::percent_encoded(join(words, "")).contains('%')) {
     return fail(ErrorCode::invalid, "s3://BUCKET/PREFIX needs a bucket, and may have only letters, digits and -._~/");
   }
   // libcurl resolves these in a path, so objects would be stored under other names than those that are listed.
@@ -191,7 +192,7 @@ Result<StorePointer> open_bucket(std::string_view bucket_and_prefix, std::chrono
   // AWS has no certificate for the host name of a bucket with a dot.
   const std::string endpoint =
       variable_or("AWS_ENDPOINT_URL_S3", variable_or("AWS_ENDPOINT_URL", bucket.contains('.') ? "https://" + aws : ""));
-  HttpCall call{
+  client::HttpCall call{
       .url = endpoint.empty() ? "https://" + bucket + "." + aws : std::string(trim(endpoint, "/")) + "/" + bucket + "/",
       .headers = {"Content-Type: application/octet-stream"},
       .timeout_ms = kBucketTimeoutMs,

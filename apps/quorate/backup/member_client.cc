@@ -10,7 +10,7 @@
 namespace quorate::backup_cli {
 namespace {
 
-constexpr CallLimits kMemberLimits{
+constexpr client::CallLimits kMemberLimits{
     .connect_timeout_ms = 3000, .call_timeout_ms = 10'000, .allows_large_responses = true};
 
 /// The order in which members are tried. Followers come first, so that a backup does not slow down the leader.

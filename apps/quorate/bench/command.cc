@@ -16,11 +16,11 @@
 
 #include "base/text.h"
 #include "bench/put_report.h"
-#include "cluster/http_client.h"
-#include "cluster/node_connection.h"
 #include "consensus/protocols/protocols.h"
 #include "dev/cluster.h"
 #include "etcd/rpc.pb.h"
+#include "net/client/http/http_client.h"
+#include "net/client/node_connection.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
 
@@ -103,7 +103,7 @@ class OwnCluster {
 Result<std::vector<StageStats>> read_stages(const std::vector<client::Endpoint>& endpoints) {
   std::vector<StageStats> all;
   for (const client::Endpoint& endpoint : endpoints) {
-    const std::optional<HttpResult> response = http_get(endpoint, "/metrics", kTimeoutMs);
+    const std::optional<client::HttpResult> response = client::http_get(endpoint, "/metrics", kTimeoutMs);
     if (!response || response->status != 200) {
       const Result<client::Socket> socket = client::connect_to(endpoint, kTimeoutMs);
       return fail(ErrorCode::io, socket ? endpoint.text() + " does not serve Quorate's /metrics" : socket.error().text);
@@ -127,7 +127,7 @@ sigset_t interrupting_signals() {
 }
 
 /// Sends `count` puts with random keys under `prefix`, one at a time, and returns the latency of each.
-Result<std::vector<Duration>> put_all(NodeConnection& leader, const std::string& prefix, std::uint64_t count,
+Result<std::vector<Duration>> put_all(client::NodeConnection& leader, const std::string& prefix, std::uint64_t count,
                                       std::size_t value_bytes, std::mt19937_64& random) {
   etcdserverpb::PutRequest request;
   request.set_value(std::string(value_bytes, 'v'));
@@ -147,7 +147,7 @@ Result<std::vector<Duration>> put_all(NodeConnection& leader, const std::string&
 }
 
 /// `prefix` must end with a slash.
-Status delete_bench_keys(NodeConnection& node, const std::string& prefix) {
+Status delete_bench_keys(client::NodeConnection& node, const std::string& prefix) {
   etcdserverpb::DeleteRangeRequest request;
   request.set_key(prefix);
   request.set_range_end(prefix.substr(0, prefix.size() - 1) + char{'/' + 1});
@@ -157,7 +157,7 @@ Status delete_bench_keys(NodeConnection& node, const std::string& prefix) {
 
 /// Returns the report.
 Result<std::string> time_puts(const BenchOptions& options, const std::vector<client::Endpoint>& endpoints,
-                              std::size_t leader, NodeConnection& connection, const std::string& prefix) {
+                              std::size_t leader, client::NodeConnection& connection, const std::string& prefix) {
   std::mt19937_64 random(1);
   QUORATE_TRY(put_all(connection, prefix, options.warm_up, options.value_bytes, random));
   const Result<std::vector<StageStats>> before = read_stages(endpoints);
@@ -180,7 +180,7 @@ Status measure(const BenchOptions& options, const std::vector<client::Endpoint>&
     return fail(ErrorCode::io, "none of the endpoints is the leader: list all members in --endpoints");
   }
   const auto leader = static_cast<std::size_t>(leads - roles->begin());
-  NodeConnection connection(endpoints[leader], {.connect_timeout_ms = kTimeoutMs});
+  client::NodeConnection connection(endpoints[leader], {.connect_timeout_ms = kTimeoutMs});
   const std::string prefix = std::string(kBenchPrefix) + hex(std::random_device()()) + "/";
   QUORATE_TRY(delete_bench_keys(connection, prefix));  // write nothing that we could not delete
   // put_all() takes signals between two puts. A handler would abandon a put, which could then follow the deletion.
@@ -190,7 +190,7 @@ Status measure(const BenchOptions& options, const std::vector<client::Endpoint>&
   const Result<std::string> report = time_puts(options, endpoints, leader, connection, prefix);
   Status deleted = delete_bench_keys(connection, prefix);
   for (auto other = endpoints.begin(); !deleted && other != endpoints.end(); ++other) {
-    NodeConnection fallback(*other, {.connect_timeout_ms = kTimeoutMs});
+    client::NodeConnection fallback(*other, {.connect_timeout_ms = kTimeoutMs});
     deleted = delete_bench_keys(fallback, prefix);
   }
   if (deleted) {

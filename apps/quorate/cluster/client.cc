@@ -195,7 +195,7 @@ std::unexpected<Error> busy_unless_denied(const Error& error) {
   return fail(ErrorCode::busy, error.text);
 }
 
-ClusterClient::ClusterClient(std::string_view endpoints, client::Security security, CallLimits limits)
+ClusterClient::ClusterClient(std::string_view endpoints, client::Security security, client::CallLimits limits)
     : security_(std::move(security)), limits_(limits) {
   for (const std::string_view endpoint : split_items(endpoints)) {
     security_.insecure_transport = security_.insecure_transport && !endpoint.starts_with("https://");
@@ -293,8 +293,8 @@ Result<std::string> ClusterClient::change(std::string_view path, const std::stri
     if (denial && !endpoint.starts_with("unix:")) {
       continue;
     }
-    Result<NodeConnection> connection =
-        NodeConnection::open(endpoint, security_, {.connect_timeout_ms = kChangeTimeoutMs});
+    Result<client::NodeConnection> connection =
+        client::NodeConnection::open(endpoint, security_, {.connect_timeout_ms = kChangeTimeoutMs});
     if (connection) {
       response = connection->call(path, request);
       if (!response && client::may_take_effect(response.error())) {
@@ -315,7 +315,7 @@ Result<std::string> ClusterClient::change(std::string_view path, const std::stri
 
 Result<std::string> ClusterClient::call(const std::string& endpoint, std::string_view path, std::string_view request) {
   if (!connections_.contains(endpoint)) {
-    Result<NodeConnection> connection = NodeConnection::open(endpoint, security_, limits_);
+    Result<client::NodeConnection> connection = client::NodeConnection::open(endpoint, security_, limits_);
     QUORATE_TRY(connection);
     connections_.emplace(endpoint, std::move(*connection));
   }

@@ -10,7 +10,7 @@
 
 #include "base/result.h"
 #include "cluster/membership_view.h"
-#include "cluster/node_connection.h"
+#include "net/client/node_connection.h"
 #include "net/client/security.h"
 
 namespace quorate {
@@ -26,9 +26,9 @@ struct NodeResponse {
 class ClusterClient {
  public:
   /// `endpoints`: comma-separated "host:port". If any starts with https://, all use TLS.
-  ClusterClient(std::string_view endpoints, client::Security security, CallLimits limits);
+  ClusterClient(std::string_view endpoints, client::Security security, client::CallLimits limits);
   explicit ClusterClient(std::string_view endpoints, client::Security security = {}, int timeout_ms = 5000)
-      : ClusterClient(endpoints, std::move(security), CallLimits{.connect_timeout_ms = timeout_ms}) {}
+      : ClusterClient(endpoints, std::move(security), client::CallLimits{.connect_timeout_ms = timeout_ms}) {}
   /// The copy has its own connections. Another thread may be in other.call() meanwhile.
   ClusterClient(const ClusterClient& other)
       : endpoints_(other.endpoints_), security_(other.security_), limits_(other.limits_) {}
@@ -69,9 +69,9 @@ class ClusterClient {
 
   std::vector<std::string> endpoints_;
   client::Security security_;
-  CallLimits limits_;
-  std::string announcing_command_;                     ///< empty: waits are not announced
-  std::map<std::string, NodeConnection> connections_;  ///< by endpoint
+  client::CallLimits limits_;
+  std::string announcing_command_;                             ///< empty: waits are not announced
+  std::map<std::string, client::NodeConnection> connections_;  ///< by endpoint
 };
 
 /// Converts a failure of ClusterClient::call() for a command that retries after ErrorCode::busy. Any failure may be

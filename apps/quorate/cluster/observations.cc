@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "base/text.h"
-#include "cluster/http_client.h"
 #include "cluster/wrong_port.h"
 #include "etcd/service/standby_calls.h"
+#include "net/client/http/http_client.h"
 
 namespace quorate {
 namespace {
@@ -32,8 +32,8 @@ void probe_client_port(const ClusterClient& cluster, const NodeResponse& respons
     probe.certificate_validity = probe_certificate_validity(*port);
     return;
   }
-  const std::optional<HttpResult> metrics =
-      http_get(*port, metrics_target(response.view->told_by_leader), cluster.timeout_ms());
+  const std::optional<client::HttpResult> metrics =
+      client::http_get(*port, metrics_target(response.view->told_by_leader), cluster.timeout_ms());
   if (metrics && metrics->status == 200) {
     probe.metrics = metrics->body;
   }

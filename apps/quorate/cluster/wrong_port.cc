@@ -8,7 +8,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
-#include "cluster/http_client.h"
+#include "net/client/http/http_client.h"
 #include "net/client/tcp_connect.h"
 #include "net/peer/framing/frame.h"
 #include "net/peer/handshake.h"
@@ -51,7 +51,7 @@ bool is_peer_port(const client::Endpoint& endpoint) {
 bool is_zookeeper_port(const client::Endpoint& endpoint) { return probe_port(endpoint, "srvr").contains("eeper "); }
 
 bool is_tikv_port(const client::Endpoint& endpoint) {
-  const std::optional<HttpResult> response = http_get(endpoint, "/pd/api/v1/regions", kProbeTimeoutMs);
+  const std::optional<client::HttpResult> response = client::http_get(endpoint, "/pd/api/v1/regions", kProbeTimeoutMs);
   return response && response->status == 200;
 }
 

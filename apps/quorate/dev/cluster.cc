@@ -7,12 +7,12 @@
 #include <string_view>
 
 #include "base/text.h"
-#include "cluster/http_client.h"
 #include "consensus/protocols/protocols.h"
 #include "dev/process.h"
 #include "env/posix/address.h"
 #include "env/posix/data_directory.h"
 #include "env/posix/port_owner.h"
+#include "net/client/http/http_client.h"
 #include "server/command_line/executable_path.h"
 
 namespace quorate::dev {
@@ -294,7 +294,8 @@ bool Cluster::was_removed(const NodePlan& node) const {
 
 std::optional<std::string> Cluster::metrics_of_leader() const {
   for (const NodePlan& node : nodes()) {
-    const auto metrics = running_pid(node) == 0 ? std::nullopt : http_get(node.endpoint(), "/metrics", kHttpTimeoutMs);
+    const auto metrics =
+        running_pid(node) == 0 ? std::nullopt : client::http_get(node.endpoint(), "/metrics", kHttpTimeoutMs);
     if (metrics && metrics->body.contains(kLeadsMetric)) {
       return metrics->body;
     }
@@ -336,7 +337,7 @@ NodeState Cluster::state(const NodePlan& node) const {
     state.was_removed = was_removed(node);
     return state;
   }
-  const auto metrics = http_get(node.endpoint(), "/metrics", kHttpTimeoutMs);
+  const auto metrics = client::http_get(node.endpoint(), "/metrics", kHttpTimeoutMs);
   state.is_reachable = metrics.has_value();
   if (!state.is_reachable) {
     state.listens = client::connect_to(node.endpoint(), kHttpTimeoutMs).has_value();
@@ -344,7 +345,7 @@ NodeState Cluster::state(const NodePlan& node) const {
   }
   state.is_leader = metrics->body.contains(kLeadsMetric);
   state.is_learner = metrics->body.contains("\netcd_server_is_learner 1");
-  const auto health = http_get(node.endpoint(), "/health", kHttpTimeoutMs);
+  const auto health = client::http_get(node.endpoint(), "/health", kHttpTimeoutMs);
   state.ready = health && health->status == 200;
   return state;
 }
@@ -354,11 +355,11 @@ server::DevFaults Cluster::faults(const NodePlan& node) const {
 }
 
 bool Cluster::is_reachable(const NodePlan& node) const {
-  return http_get(node.endpoint(), "/metrics", kHttpTimeoutMs).has_value();
+  return client::http_get(node.endpoint(), "/metrics", kHttpTimeoutMs).has_value();
 }
 
 bool Cluster::is_ready(const NodePlan& node, int timeout_ms) const {
-  const auto checks = http_get(node.endpoint(), "/readyz?exclude=non_learner", timeout_ms);
+  const auto checks = client::http_get(node.endpoint(), "/readyz?exclude=non_learner", timeout_ms);
   return checks && checks->status == 200;
 }
 

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "base/text.h"
-#include "cluster/http_client.h"
 #include "etcd/rpc.pb.h"
 #include "follow/poster.h"
+#include "net/client/http/http_client.h"
 
 namespace quorate::follow {
 namespace {
@@ -132,8 +132,8 @@ Status ClusterConnection::connect() {
   if (skips_login_) {
     target.login = nullptr;
   }
-  NodeConnection connection(std::move(target),
-                            {.connect_timeout_ms = kConnectTimeoutMs, .call_timeout_ms = kCallTimeoutMs});
+  client::NodeConnection connection(std::move(target),
+                                    {.connect_timeout_ms = kConnectTimeoutMs, .call_timeout_ms = kCallTimeoutMs});
   if (const Status connected = connection.connect(); !connected) {
     return fail(ErrorCode::io, connected.error().without_advice());  // the advice names a flag of other commands
   }
@@ -204,13 +204,13 @@ Result<EtcdSetup> EtcdClient::setup() {
   if (setup.needs_tls) {
     client::Endpoint anonymous = endpoint();
     anonymous.security = std::make_shared<client::Security>(client::Security{.skip_verify = true});
-    setup.needs_client_certificate = !http_get(anonymous, "/version", kCallTimeoutMs);
+    setup.needs_client_certificate = !client::http_get(anonymous, "/version", kCallTimeoutMs);
   }
   for (const client::Endpoint& member : connection_.endpoints()) {  // each has its own flags
     const auto get = [&](const std::string& path) {
-      return http_get(member, path, kProbeTimeoutMs).value_or(HttpResult());
+      return client::http_get(member, path, kProbeTimeoutMs).value_or(client::HttpResult());
     };
-    const HttpResult keys = get("/v2/keys/");
+    const client::HttpResult keys = get("/v2/keys/");
     setup.may_have_v2_keys = setup.may_have_v2_keys || keys.status == 401 || keys.body.contains("\"nodes\"");
     const std::string variables = get("/debug/vars").body;
     // Every etcd serves its variables. Only with them does a 404 mean that the v2 API is off.
@@ -312,7 +312,7 @@ Etcd::Process EtcdClient::probe(const std::string& peer_url) {
   if (!endpoint) {
     return Process::unknown;
   }
-  if (http_get(*endpoint, "/version", kConnectTimeoutMs)) {
+  if (client::http_get(*endpoint, "/version", kConnectTimeoutMs)) {
     return Process::running;
   }
   if (const Result<client::Socket> socket = connect_without_tls(*endpoint); !socket) {
@@ -320,7 +320,7 @@ Etcd::Process EtcdClient::probe(const std::string& peer_url) {
   }
   // A member that accepts connections may be busy or paused. Only it gets the long timeout, because waiting for a
   // machine that is off would delay the switch.
-  return http_get(*endpoint, "/version", kProbeTimeoutMs) ? Process::running : Process::silent;
+  return client::http_get(*endpoint, "/version", kProbeTimeoutMs) ? Process::running : Process::silent;
 }
 
 // ---- the standby

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/node_connection.h"
 #include "etcd/follow/interfaces.h"
+#include "net/client/node_connection.h"
 
 namespace quorate::follow {
 
@@ -48,7 +48,7 @@ class ClusterConnection {
   std::size_t current_ = 0;
   std::uint64_t cluster_ = 0;  ///< 0: any
   bool skips_login_ = false;
-  std::optional<NodeConnection> node_;  ///< to endpoint(), whose cluster was checked
+  std::optional<client::NodeConnection> node_;  ///< to endpoint(), whose cluster was checked
 };
 
 class EtcdClient final : public Etcd {

@@ -175,15 +175,15 @@ void PeerPort::read_streams(std::uint64_t member) {
   std::unique_lock lock(mutex_);
   for (; members_.contains(member); lock.lock()) {
     const std::string urls = members_[member].urls;
-    HttpCall request{.url = "/raft/stream/message/" + hex(id_),
-                     .headers = peer_headers(cluster_, id_, leader_version_),
-                     .timeout_ms = kStreamTimeoutMs,
-                     .max_response_bytes = 2 * kMaxMessageBytes};
+    client::HttpCall request{.url = "/raft/stream/message/" + hex(id_),
+                             .headers = peer_headers(cluster_, id_, leader_version_),
+                             .timeout_ms = kStreamTimeoutMs,
+                             .max_response_bytes = 2 * kMaxMessageBytes};
     request.headers.push_back("X-Raft-To: " + hex(member));
     lock.unlock();
     for (const client::Endpoint& endpoint : peer_endpoints(urls, security_)) {
       request.member = endpoint;
-      HttpClient http;
+      client::HttpClient http;
       http.stream(request, [&](std::string& bytes) {
         const std::string version = http.header("X-Server-Version");
         return !version.empty() && take_messages(bytes, member, version);

@@ -28,12 +28,12 @@ bool Poster::post(const std::string& urls, std::vector<std::string> headers, con
   std::vector<client::Endpoint> endpoints = peer_endpoints(urls, security_);
   std::ranges::rotate(endpoints, std::ranges::find(endpoints, working_endpoint_, &client::Endpoint::text));
   for (const client::Endpoint& endpoint : endpoints) {
-    const Result<HttpResult> response = http_.send({.method = "POST",
-                                                    .url = "/raft",
-                                                    .headers = headers,
-                                                    .body = message,
-                                                    .timeout_ms = kPostTimeoutMs,
-                                                    .member = endpoint});
+    const Result<client::HttpResult> response = http_.send({.method = "POST",
+                                                            .url = "/raft",
+                                                            .headers = headers,
+                                                            .body = message,
+                                                            .timeout_ms = kPostTimeoutMs,
+                                                            .member = endpoint});
     if (http_.has_connected()) {
       const bool has_arrived = response && response->status == 204;
       working_endpoint_ = has_arrived ? endpoint.text() : "";

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/http_client.h"
+#include "net/client/http/http_client.h"
 
 namespace quorate::follow {
 
@@ -24,7 +24,7 @@ class Poster {
 
  private:
   const client::Security& security_;
-  HttpClient http_;
+  client::HttpClient http_;
   std::string working_endpoint_;
 };
 

@@ -13,7 +13,7 @@ namespace quorate::range_cli {
 namespace {
 
 /// The timeout of a call must cover the server's request timeout plus the call's own timeout.
-constexpr CallLimits kRangeLimits{.call_timeout_ms = 15'000, .allows_large_responses = true};
+constexpr client::CallLimits kRangeLimits{.call_timeout_ms = 15'000, .allows_large_responses = true};
 constexpr auto kLongestPause = std::chrono::milliseconds(250);
 
 template <class Response>

@@ -4,16 +4,16 @@
 #include <vector>
 
 #include "base/text.h"
-#include "cluster/node_connection.h"
 #include "codec/json.h"
 #include "etcd/rpc.pb.h"
+#include "net/client/node_connection.h"
 
 namespace quorate {
 namespace {
 
 constexpr std::string_view kRange = "/etcdserverpb.KV/Range";
 
-Result<etcdserverpb::RangeResponse> fetch_range(NodeConnection& connection, const std::string& key,
+Result<etcdserverpb::RangeResponse> fetch_range(client::NodeConnection& connection, const std::string& key,
                                                 std::int64_t revision, etcdserverpb::RangeRequest request = {}) {
   request.set_key(key);
   request.set_revision(revision);
@@ -95,7 +95,8 @@ std::string listed_names_as_json(const std::vector<ListedName>& names, std::int6
 }  // namespace
 
 Result<std::string> KeyReader::list(const KeyList& wanted) const {
-  Result<NodeConnection> connection = NodeConnection::open(endpoint_, security_, {.connect_timeout_ms = timeout_ms_});
+  Result<client::NodeConnection> connection =
+      client::NodeConnection::open(endpoint_, security_, {.connect_timeout_ms = timeout_ms_});
   QUORATE_TRY(connection);
   std::string begin = std::max({wanted.prefix, wanted.from, std::string(1, '\0')});
   etcdserverpb::RangeRequest page;
@@ -119,7 +120,8 @@ Result<std::string> KeyReader::list(const KeyList& wanted) const {
 }
 
 Result<std::string> KeyReader::history(const std::string& key, std::int64_t revision) const {
-  Result<NodeConnection> connection = NodeConnection::open(endpoint_, security_, {.connect_timeout_ms = timeout_ms_});
+  Result<client::NodeConnection> connection =
+      client::NodeConnection::open(endpoint_, security_, {.connect_timeout_ms = timeout_ms_});
   QUORATE_TRY(connection);
   std::vector<std::string> versions;
   std::string ended;

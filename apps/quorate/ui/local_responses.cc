@@ -3,9 +3,9 @@
 #include <vector>
 
 #include "base/text.h"
-#include "cluster/http_client.h"
 #include "cluster/membership_view.h"
 #include "codec/json.h"
+#include "net/client/http/http_client.h"
 
 namespace quorate {
 
@@ -35,7 +35,7 @@ ui::ApiResponse query_member_api(const std::string& endpoint, const client::Secu
                                  const ui::ApiRequest& api_request) {
   std::string path = "/ui/data/" + api_request.name;
   for (const auto& [name, value] : api_request.parameters) {
-    path += (path.contains('?') ? "&" : "?") + name + "=" + percent_encoded(value);
+    path += (path.contains('?') ? "&" : "?") + name + "=" + client::percent_encoded(value);
   }
   const std::string token =
       api_request.token.empty() && security.login != nullptr ? security.login->token() : api_request.token;
@@ -44,7 +44,8 @@ ui::ApiResponse query_member_api(const std::string& endpoint, const client::Secu
     headers.push_back("Authorization: Bearer " + token);
   }
   const Result<client::Endpoint> member = client::Endpoint::parse(endpoint, security);
-  const std::optional<HttpResult> response = member ? http_get(*member, path, timeout_ms, headers) : std::nullopt;
+  const std::optional<client::HttpResult> response =
+      member ? client::http_get(*member, path, timeout_ms, headers) : std::nullopt;
   if (response && response->status == 200) {
     return {.json = response->body};
   }

@@ -14,7 +14,7 @@
 #include "base/result.h"
 #include "net/client/rpc_client.h"
 
-namespace quorate {
+namespace quorate::client {
 
 struct CallLimits {
   int connect_timeout_ms = 5000;
@@ -25,9 +25,9 @@ struct CallLimits {
 class NodeConnection {
  public:
   /// Does not connect yet.
-  NodeConnection(client::Endpoint endpoint, CallLimits limits) : endpoint_(std::move(endpoint)), limits_(limits) {}
+  NodeConnection(Endpoint endpoint, CallLimits limits) : endpoint_(std::move(endpoint)), limits_(limits) {}
   /// Parses `endpoint` and connects to it.
-  [[nodiscard]] static Result<NodeConnection> open(std::string_view endpoint, const client::Security& security,
+  [[nodiscard]] static Result<NodeConnection> open(std::string_view endpoint, const Security& security,
                                                    CallLimits limits);
 
   /// Connects, unless the connection is open. If this fails, no request was sent.
@@ -37,9 +37,9 @@ class NodeConnection {
   void set_call_timeout(int timeout_ms) { limits_.call_timeout_ms = timeout_ms; }
 
  private:
-  client::Endpoint endpoint_;
+  Endpoint endpoint_;
   CallLimits limits_;
-  std::unique_ptr<client::RpcClient> client_;  ///< null while the connection is closed
+  std::unique_ptr<RpcClient> client_;  ///< null while the connection is closed
 };
 
-}  // namespace quorate
+}  // namespace quorate::client

@@ -11,7 +11,7 @@
 #include "base/result.h"
 #include "net/client/tcp_connect.h"
 
-namespace quorate {
+namespace quorate::client {
 
 struct HttpCall {
   std::string method = "GET";
@@ -23,7 +23,7 @@ struct HttpCall {
   std::string ca_file{};  ///< without `member`; empty: the system's CAs
   /// A call to a member has only a path as its `url`, and ends within `timeout_ms`. It ignores the proxy variables, and
   /// verifies the certificate as a gRPC call does.
-  std::optional<client::Endpoint> member{};
+  std::optional<Endpoint> member{};
   std::string aws_scope{};        ///< "REGION:SERVICE", to sign the request
   std::string aws_credentials{};  ///< "KEY-ID:SECRET"
   bool bypasses_proxy = false;
@@ -59,10 +59,10 @@ class HttpClient {
 /// HttpClient::send(), with one client for each thread.
 [[nodiscard]] Result<HttpResult> http_call(const HttpCall& call);
 /// Fetches a page of a member. Returns nullopt if it does not respond within `timeout_ms`.
-[[nodiscard]] std::optional<HttpResult> http_get(const client::Endpoint& endpoint, const std::string& path,
-                                                 int timeout_ms, std::vector<std::string> headers = {});
+[[nodiscard]] std::optional<HttpResult> http_get(const Endpoint& endpoint, const std::string& path, int timeout_ms,
+                                                 std::vector<std::string> headers = {});
 [[nodiscard]] std::string percent_encoded(std::string_view text);
 /// The host to which a call would connect; empty if the URL is malformed.
 [[nodiscard]] std::string host_in_url(const std::string& url);
 
-}  // namespace quorate
+}  // namespace quorate::client

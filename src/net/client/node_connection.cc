@@ -1,10 +1,9 @@
-#include "cluster/node_connection.h"
+#include "net/client/node_connection.h"
 
-namespace quorate {
+namespace quorate::client {
 
-Result<NodeConnection> NodeConnection::open(std::string_view endpoint, const client::Security& security,
-                                            CallLimits limits) {
-  Result<client::Endpoint> parsed = client::Endpoint::parse(endpoint, security);
+Result<NodeConnection> NodeConnection::open(std::string_view endpoint, const Security& security, CallLimits limits) {
+  Result<Endpoint> parsed = Endpoint::parse(endpoint, security);
   QUORATE_TRY(parsed);
   NodeConnection connection(std::move(*parsed), limits);
   QUORATE_TRY(connection.connect());
@@ -15,9 +14,9 @@ Status NodeConnection::connect() {
   if (client_ != nullptr) {
     return {};
   }
-  Result<client::Socket> socket = client::connect_to(endpoint_, limits_.connect_timeout_ms);
+  Result<Socket> socket = connect_to(endpoint_, limits_.connect_timeout_ms);
   QUORATE_TRY(socket);
-  client_ = std::make_unique<client::RpcClient>(std::move(*socket), endpoint_);
+  client_ = std::make_unique<RpcClient>(std::move(*socket), endpoint_);
   if (limits_.allows_large_responses) {
     client_->allow_large_messages();
   }
@@ -39,4 +38,4 @@ Result<std::string> NodeConnection::call(std::string_view path, std::string_view
   return response;
 }
 
-}  // namespace quorate
+}  // namespace quorate::client

@@ -1,4 +1,4 @@
-#include "cluster/http_client.h"
+#include "net/client/http/http_client.h"
 
 #include <array>
 #include <chrono>
@@ -10,7 +10,7 @@
 #include "base/assert.h"
 #include "net/tls/system_authorities.h"
 
-namespace quorate {
+namespace quorate::client {
 namespace {
 
 /// True for the failures of the network, the server or this machine's resources: libcurl-errors(3). All others, also
@@ -51,7 +51,7 @@ struct HttpClient::Transfer {
   bool set(CURLoption option, auto value) { return curl_easy_setopt(curl.get(), option, value) == CURLE_OK; }
   void set_text(CURLoption option, const std::string& text) { set(option, text.empty() ? nullptr : text.c_str()); }
   void prepare(const HttpCall& next);
-  void prepare_for_member(const client::Endpoint& member);
+  void prepare_for_member(const Endpoint& member);
   /// Empty: the host's CAs. libcurl's own default is a path of the machine that it was built on.
   void trust_only(const std::string& ca_file) {
     const tls::SystemAuthorities trusted =
@@ -72,10 +72,9 @@ struct HttpClient::Transfer {
   }
 
   static CURLcode on_tls(CURL*, void* context, void* self) {
-    const client::Endpoint& member = *static_cast<Transfer*>(self)->call.member;
-    return client::configure_tls(*static_cast<SSL_CTX*>(context), *member.security, member.host)
-               ? CURLE_OK
-               : CURLE_SSL_CERTPROBLEM;
+    const Endpoint& member = *static_cast<Transfer*>(self)->call.member;
+    return configure_tls(*static_cast<SSL_CTX*>(context), *member.security, member.host) ? CURLE_OK
+                                                                                         : CURLE_SSL_CERTPROBLEM;
   }
   static int on_connected(void* self, char*, char*, int, int) {
     static_cast<Transfer*>(self)->has_connected = true;
@@ -130,7 +129,7 @@ void HttpClient::Transfer::prepare(const HttpCall& next) {
   set_text(CURLOPT_PROXY_CAPATH, system.directories);
 }
 
-void HttpClient::Transfer::prepare_for_member(const client::Endpoint& member) {
+void HttpClient::Transfer::prepare_for_member(const Endpoint& member) {
   set_text(CURLOPT_URL, (member.security ? "https://" : "http://") + member.authority() + call.url);
   set_text(CURLOPT_UNIX_SOCKET_PATH, member.socket_path);
   set(CURLOPT_NOPROXY, "*");
@@ -217,7 +216,7 @@ Result<HttpResult> http_call(const HttpCall& call) {
   return http.send(call);
 }
 
-std::optional<HttpResult> http_get(const client::Endpoint& endpoint, const std::string& path, int timeout_ms,
+std::optional<HttpResult> http_get(const Endpoint& endpoint, const std::string& path, int timeout_ms,
                                    std::vector<std::string> headers) {
   Result<HttpResult> result =
       HttpClient().send({.url = path, .headers = std::move(headers), .timeout_ms = timeout_ms, .member = endpoint});
@@ -240,4 +239,4 @@ std::string host_in_url(const std::string& url) {
   return owned ? owned.get() : "";
 }
 
-}  // namespace quorate
+}  // namespace quorate::client
