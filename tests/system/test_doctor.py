@@ -1,4 +1,4 @@
-"""`quorate doctor` finds what is wrong with real members, and nothing else. apps/quorate/doctor/doctor_test.cc has all its findings."""
+"""`quorate doctor` finds what is wrong with real members, and nothing else. src/doctor/doctor_test.cc has all its findings."""
 
 import concurrent.futures
 import json

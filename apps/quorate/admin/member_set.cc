@@ -108,7 +108,7 @@ MemberIds MemberSetter::wanted_voters() const {
   MemberIds voters = listed_;
   std::ranges::stable_sort(voters, std::greater(),
                            [this](std::uint64_t id) { return std::pair(view_.votes(id), is_reachable(id)); });
-  while (voters.size() > kMaxAdvisedVoters && !view_.votes(voters.back())) {
+  while (voters.size() > doctor::kMaxAdvisedVoters && !view_.votes(voters.back())) {
     voters.pop_back();
   }
   std::ranges::sort(voters);
@@ -146,7 +146,7 @@ Status MemberSetter::check_counts() const {
                       "majority)");
     }
   }
-  const std::size_t chosen = view_.members.size() >= kMaxAdvisedVoters ? kMaxAdvisedVoters : 3;
+  const std::size_t chosen = view_.members.size() >= doctor::kMaxAdvisedVoters ? doctor::kMaxAdvisedVoters : 3;
   if (ranges_ && options_.keeps_others && voters.size() < chosen && view_.members.size() >= chosen) {
     return fail(ErrorCode::invalid, "a cluster with ranges and " + std::to_string(view_.members.size()) +
                                         " members keeps at least " + std::to_string(chosen) + " voters");

@@ -7,6 +7,8 @@
 #include <CLI/CLI.hpp>
 
 #include "cluster/client.h"
+#include "cluster/probes.h"
+#include "cluster/product_findings.h"
 #include "cluster/status.h"
 #include "dev/status_output.h"
 #include "server/command_line/command_line.h"
@@ -32,7 +34,7 @@ int status_command(std::span<const std::string> arguments) {
   }
   ClusterClient cluster(endpoints, security, timeout * 1000);
   cluster.announce_waits(kStatusCommand);
-  const ClusterObservations observed = observe_cluster(cluster, cluster.query_all());
+  const doctor::ClusterObservations observed = observe_cluster(cluster, cluster.query_all());
   if (best_view(observed.responses) == nullptr) {
     const Error error = explain_missing_view(observed.responses);
     if (format != "json") {
@@ -41,7 +43,7 @@ int status_command(std::span<const std::string> arguments) {
     print_data(failed_status_as_json(error));
     return 1;
   }
-  const ClusterDiagnosis diagnosis = diagnose_cluster(observed);
+  const doctor::ClusterDiagnosis diagnosis = doctor::diagnose_cluster(observed, kProductFindings);
   const ServiceProtocols protocols = fetch_protocols(cluster, observed.responses);
   if (format == "json") {
     print_data(status_as_json(observed, diagnosis, protocols));

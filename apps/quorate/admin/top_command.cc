@@ -108,7 +108,7 @@ std::vector<NodeResponse> distinct_members(const std::vector<NodeResponse>& resp
   std::vector<NodeResponse> members;
   for (const NodeResponse& response : responses) {
     const auto is_local_elsewhere = [&response](const v1::MemberDescription& member) {
-      return !can_be_queried(member) && is_endpoint_of(member, response.endpoint);
+      return !doctor::can_be_queried(member) && doctor::is_endpoint_of(member, response.endpoint);
     };
     const bool is_needed = response.view ? response_of(members, response.view->node.id()) == nullptr
                                          : view == nullptr || std::ranges::none_of(view->members, is_local_elsewhere);
@@ -129,7 +129,7 @@ std::string describe_coverage(const std::vector<NodeResponse>& responses) {
   for (const v1::MemberDescription& member : view->members) {
     if (response_of(responses, member.id()) != nullptr) {
       covered.push_back(view->label(member.id()));
-    } else if (!can_be_queried(member)) {
+    } else if (!doctor::can_be_queried(member)) {
       others.push_back(view->label(member.id()));
     }
   }

@@ -53,7 +53,7 @@ Result<MemberClient> MemberClient::discover(const Options& options, const std::s
   // A given endpoint may be a load balancer, through which reports would not reach each member.
   const MembershipView* const view = best_view(responses);
   for (const v1::MemberDescription& member : view != nullptr ? view->members : std::vector<v1::MemberDescription>()) {
-    if (!can_be_queried(member)) {
+    if (!doctor::can_be_queried(member)) {
       continue;
     }
     cluster.advertised.push_back(endpoint_of_url(member.client_urls(0)));

@@ -47,7 +47,7 @@ LogIndex examine(SnapshotSource& source) {
     source.has_all_writes = std::unexpected(description.error());
     return {};
   }
-  const std::optional<MembershipView> view = description ? read_membership_view(*description) : std::nullopt;
+  const std::optional<MembershipView> view = description ? doctor::read_membership_view(*description) : std::nullopt;
   if (!view) {
     source.has_all_writes = read_linearizably(*source.connection);
     return {};

@@ -4,15 +4,15 @@
 #include <cstdio>
 #include <numeric>
 
-#include "cluster/metrics_text.h"
+#include "doctor/metrics_text.h"
 
 namespace quorate {
 namespace {
 
 StageStats::Sum sum_of(std::string_view metrics, std::string_view stage) {
   const std::string label = "{stage=\"" + std::string(stage) + "\"}";
-  return {value_of_metric(metrics, "quorate_put_stage_seconds_count" + label).value_or(0),
-          value_of_metric(metrics, "quorate_put_stage_seconds_sum" + label).value_or(0)};
+  return {doctor::value_of_metric(metrics, "quorate_put_stage_seconds_count" + label).value_or(0),
+          doctor::value_of_metric(metrics, "quorate_put_stage_seconds_sum" + label).value_or(0)};
 }
 
 /// The mean, in microseconds, of the durations recorded between the samples `before` and `after`.
@@ -35,7 +35,7 @@ std::string line(const char* name, double us, const char* where) {
 }  // namespace
 
 StageStats StageStats::parse(std::string_view metrics) {
-  return {.is_leader = value_of_metric(metrics, "etcd_server_is_leader") == 1,
+  return {.is_leader = doctor::value_of_metric(metrics, "etcd_server_is_leader") == 1,
           .receive = sum_of(metrics, "receive"),
           .sync = sum_of(metrics, "sync"),
           .replication = sum_of(metrics, "replication"),

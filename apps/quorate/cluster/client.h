@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "cluster/membership_view.h"
+#include "doctor/node_response.h"
 #include "net/client/node_connection.h"
 #include "net/client/security.h"
 
@@ -17,11 +17,9 @@ namespace quorate {
 
 inline constexpr std::string_view kDescribeMethod = "/quorate.v1.Membership/Describe";
 
-struct NodeResponse {
-  std::string endpoint;  ///< host:port
-  Result<MembershipView> view;
-  bool has_timed_out = false;
-};
+using doctor::endpoint_of_url;
+using doctor::MembershipView;
+using doctor::NodeResponse;
 
 class ClusterClient {
  public:
@@ -77,23 +75,5 @@ class ClusterClient {
 /// Converts a failure of ClusterClient::call() for a command that retries after ErrorCode::busy. Any failure may be
 /// temporary or limited to one member, except for missing rights.
 [[nodiscard]] std::unexpected<Error> busy_unless_denied(const Error& error);
-
-/// Returns the leader's view or, if the leader did not respond, the view of the most up-to-date node. Returns null if
-/// no node responded.
-[[nodiscard]] const MembershipView* best_view(const std::vector<NodeResponse>& responses);
-/// Why there is no view, and what to do about it.
-[[nodiscard]] Error explain_missing_view(const std::vector<NodeResponse>& responses);
-
-/// The response from the member with the given id, or null if it did not respond.
-[[nodiscard]] const NodeResponse* response_of(const std::vector<NodeResponse>& responses, std::uint64_t member);
-/// The member's response, or else the failure at one of its client URLs. Null if there is neither.
-[[nodiscard]] const NodeResponse* result_of(const std::vector<NodeResponse>& responses,
-                                            const v1::MemberDescription& member);
-[[nodiscard]] bool is_endpoint_of(const v1::MemberDescription& member, const std::string& endpoint);
-/// False if the member has no client URL that another machine could use. Such a member is not expected to respond.
-[[nodiscard]] bool can_be_queried(const v1::MemberDescription& member);
-
-/// Converts a client URL to an endpoint: "host:port" or "unix:PATH".
-[[nodiscard]] std::string endpoint_of_url(const std::string& url);
 
 }  // namespace quorate

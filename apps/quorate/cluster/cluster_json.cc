@@ -3,10 +3,11 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "cluster/diagnosis.h"
 #include "cluster/finding.h"
+#include "cluster/product_findings.h"
 #include "codec/json.h"
-#include "node/health/version_hold.h"
+#include "doctor/cluster_diagnosis.h"
+#include "doctor/version_hold.h"
 
 namespace quorate {
 namespace {
@@ -89,8 +90,8 @@ std::string message_as_json(const v1::SentMessage& message) {
 std::string cluster_as_json(const std::vector<NodeResponse>& responses) {
   const MembershipView& view = *best_view(responses);
   std::vector<std::string> members;
-  const ClusterObservations observed{.responses = responses};
-  const ClusterDiagnosis diagnosis = diagnose_cluster(observed);
+  const doctor::ClusterObservations observed{.responses = responses};
+  const doctor::ClusterDiagnosis diagnosis = doctor::diagnose_cluster(observed, kProductFindings);
   for (const v1::MemberDescription& member : view.members) {
     const NodeResponse* response = response_of(responses, member.id());
     members.push_back(member_as_json(view, member, response, state_of_member(observed, diagnosis, view, member)));
@@ -107,7 +108,7 @@ std::string cluster_as_json(const std::vector<NodeResponse>& responses) {
       .text("leader_cause", reported.leader_cause())
       .number("term", view.node.term())
       .number("commit", view.commit)
-      .text("version_summary", health::describe_cluster_version(diagnosis.summary, view.node.cluster_version()))
+      .text("version_summary", doctor::describe_cluster_version(diagnosis.summary, view.node.cluster_version()))
       .add("services", services_as_json(diagnosis.summary))
       .add("problems", problems_as_json(diagnosis.problems))
       .add("members", json::list(members))

@@ -58,7 +58,7 @@ std::string problems_as_json(const std::vector<Problem>& problems) {
   });
 }
 
-void add_diagnosis(const health::Diagnosis& diagnosis, json::Object& out) {
+void add_diagnosis(const doctor::Diagnosis& diagnosis, json::Object& out) {
   out.add("findings", problems_as_json(diagnosis.problems))
       .add("tolerated_failures", diagnosis.tolerated_failures ? std::to_string(*diagnosis.tolerated_failures) : "null")
       .text("tolerance", diagnosis.tolerance_text());

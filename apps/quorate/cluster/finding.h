@@ -1,16 +1,16 @@
 #pragma once
-// Formats the problems of a diagnosis (node/health/diagnosis.h). No I/O.
+// Formats the problems of a diagnosis (doctor/diagnosis.h). No I/O.
 
 #include <string>
 #include <vector>
 
 #include "codec/json.h"
-#include "node/health/diagnosis.h"
+#include "doctor/diagnosis.h"
 
 namespace quorate {
 
+using doctor::Problem;
 using health::Finding;
-using health::Problem;
 using health::Urgency;
 
 /// A numbered list. Each problem has lines for its cause, its first consequences, its impact and its action.
@@ -18,6 +18,6 @@ using health::Urgency;
 /// A JSON array.
 [[nodiscard]] std::string problems_as_json(const std::vector<Problem>& problems);
 /// Adds the fields "findings", "tolerated_failures" and "tolerance".
-void add_diagnosis(const health::Diagnosis& diagnosis, json::Object& out);
+void add_diagnosis(const doctor::Diagnosis& diagnosis, json::Object& out);
 
 }  // namespace quorate

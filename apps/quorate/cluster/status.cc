@@ -10,8 +10,8 @@
 #include "cluster/cluster_json.h"
 #include "cluster/finding.h"
 #include "codec/json.h"
+#include "doctor/version_hold.h"
 #include "node/health/service_findings.h"
-#include "node/health/version_hold.h"
 #include "server/config/flag_values.h"
 #include "terminal/table.h"
 
@@ -24,7 +24,8 @@ struct MemberStatus {
   std::string state;
 };
 
-std::vector<MemberStatus> status_of_members(const ClusterObservations& observed, const ClusterDiagnosis& diagnosis) {
+std::vector<MemberStatus> status_of_members(const doctor::ClusterObservations& observed,
+                                            const doctor::ClusterDiagnosis& diagnosis) {
   const MembershipView& view = *best_view(observed.responses);
   std::vector<MemberStatus> members;
   for (const v1::MemberDescription& member : view.members) {
@@ -95,7 +96,8 @@ std::string describe_memory(const health::ClusterSummary& summary) {
 
 /// The members that get a row. A large cluster has none for healthy learners, and for the members of a zone that is
 /// down.
-std::vector<MemberStatus> listed_members(const ClusterObservations& observed, const ClusterDiagnosis& diagnosis) {
+std::vector<MemberStatus> listed_members(const doctor::ClusterObservations& observed,
+                                         const doctor::ClusterDiagnosis& diagnosis) {
   std::vector<MemberStatus> listed = status_of_members(observed, diagnosis);
   if (listed.size() > kMaxListedMembers) {
     const MembershipView& view = *best_view(observed.responses);
@@ -114,7 +116,7 @@ std::vector<MemberStatus> listed_members(const ClusterObservations& observed, co
 }
 
 /// Warnings get only a line each, so that they do not hide the verdict.
-std::string describe_verdict(const ClusterDiagnosis& diagnosis) {
+std::string describe_verdict(const doctor::ClusterDiagnosis& diagnosis) {
   std::string text;
   std::vector<Problem> faults;
   for (const Problem& problem : diagnosis.problems) {
@@ -179,7 +181,7 @@ std::string describe_backups(const health::ClusterSummary& summary) {
   return ages.empty() ? "" : "last restorable point: " + join(ages, ", ") + "\n";
 }
 
-std::string describe_status(const ClusterObservations& observed, const ClusterDiagnosis& diagnosis,
+std::string describe_status(const doctor::ClusterObservations& observed, const doctor::ClusterDiagnosis& diagnosis,
                             const ServiceProtocols& protocols) {
   const MembershipView& view = *best_view(observed.responses);
   const health::ClusterSummary& summary = diagnosis.summary;
@@ -205,7 +207,7 @@ std::string describe_status(const ClusterObservations& observed, const ClusterDi
     text += "learners not shown: " + std::to_string(others) + "; see `quorate member list`, or use --json\n";
   }
   text += "\n" + describe_zones(observed.ranges.zones, summary) + describe_services(summary, protocols) + "\n";
-  text += health::describe_cluster_version(summary, view.node.cluster_version()) + "\n";
+  text += doctor::describe_cluster_version(summary, view.node.cluster_version()) + "\n";
   text += describe_memory(summary) + describe_lost_quorums(summary) + describe_backups(summary);
   text += describe_verdict(diagnosis);
   for (const std::string& gap : summary.gaps()) {
@@ -214,11 +216,11 @@ std::string describe_status(const ClusterObservations& observed, const ClusterDi
   return text;
 }
 
-std::string status_as_json(const ClusterObservations& observed, const ClusterDiagnosis& diagnosis,
+std::string status_as_json(const doctor::ClusterObservations& observed, const doctor::ClusterDiagnosis& diagnosis,
                            const ServiceProtocols& protocols) {
   const MembershipView& view = *best_view(observed.responses);
   const health::ClusterSummary& summary = diagnosis.summary;
-  const health::VersionHold hold = health::find_version_hold(summary, view.node.cluster_version());
+  const doctor::VersionHold hold = doctor::find_version_hold(summary, view.node.cluster_version());
   json::Object protocol_of;
   for (const auto& [service, protocol] : protocols) {
     protocol_of.text(service, protocol);

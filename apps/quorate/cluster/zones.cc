@@ -16,25 +16,21 @@ bool is_cluster_voter(const health::ClusterSummary& summary, NodeId member) {
   return summary.services().front().report->membership.is_voter(member);
 }
 
-std::size_t count_voters_in(const Zone& zone, const health::ClusterSummary& summary) {
+std::size_t count_voters_in(const doctor::Zone& zone, const health::ClusterSummary& summary) {
   return static_cast<std::size_t>(
       std::ranges::count_if(zone.members, [&](NodeId member) { return is_cluster_voter(summary, member); }));
 }
 
 }  // namespace
 
-std::size_t Zone::count_up(const health::ClusterSummary& summary) const {
-  return static_cast<std::size_t>(std::ranges::count_if(members, [&](NodeId member) { return summary.is_up(member); }));
-}
-
-RangeLayout fetch_range_layout(const ClusterClient& cluster, const std::vector<NodeResponse>& members) {
-  RangeLayout layout;
+doctor::RangeLayout fetch_range_layout(const ClusterClient& cluster, const std::vector<NodeResponse>& members) {
+  doctor::RangeLayout layout;
   for (const std::string& response : call_key_spaces(cluster, members, service::kInspectMethod, ranges::kNodesCall)) {
     const ranges::NodeList list = ranges::decode_node_list(response).value_or(ranges::NodeList());
-    health::PlacedGroups& key_space = layout.key_spaces.emplace_back();
+    doctor::PlacedGroups& key_space = layout.key_spaces.emplace_back();
     key_space.replicas = list.replicas;
     for (const ranges::NodeTotals& one : list.nodes) {
-      Zone& zone = layout.zones[one.node.zone];
+      doctor::Zone& zone = layout.zones[one.node.zone];
       zone.members.insert(one.node.id);
       zone.replicas += one.replicas;
       zone.leaders += one.leaders;
@@ -47,7 +43,7 @@ RangeLayout fetch_range_layout(const ClusterClient& cluster, const std::vector<N
   return layout;
 }
 
-std::string describe_zones(const Zones& zones, const health::ClusterSummary& summary) {
+std::string describe_zones(const doctor::Zones& zones, const health::ClusterSummary& summary) {
   std::vector<std::vector<std::string>> rows = {{"ZONE", "MEMBERS UP", "VOTERS", "REPLICAS", "LEADERS"}};
   for (const auto& [name, zone] : zones) {
     rows.push_back({name, std::to_string(zone.count_up(summary)) + " of " + std::to_string(zone.members.size()),
@@ -57,7 +53,7 @@ std::string describe_zones(const Zones& zones, const health::ClusterSummary& sum
   return zones.empty() ? "" : table_of(std::move(rows)) + "\n";
 }
 
-std::string zones_as_json(const Zones& zones, const health::ClusterSummary& summary) {
+std::string zones_as_json(const doctor::Zones& zones, const health::ClusterSummary& summary) {
   std::vector<std::string> all;
   for (const auto& [name, zone] : zones) {
     all.push_back(json::Object()

@@ -13,14 +13,16 @@
 #include <CLI/CLI.hpp>
 
 #include "base/text.h"
-#include "cluster/diagnosis.h"
 #include "cluster/finding.h"
+#include "cluster/probes.h"
+#include "cluster/product_findings.h"
 #include "cluster/status.h"
 #include "codec/json.h"
 #include "dev/cluster.h"
 #include "dev/status_output.h"
+#include "doctor/cluster_diagnosis.h"
 #include "doctor/directory_findings.h"
-#include "node/health/version_hold.h"
+#include "doctor/version_hold.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
 #include "terminal/progress.h"
@@ -42,7 +44,7 @@ struct DoctorOptions {
 
 struct DoctorReport {
   std::string heading;  ///< a table of the directories; empty for a running cluster
-  health::Diagnosis diagnosis;
+  doctor::Diagnosis diagnosis;
   bool is_of_running_cluster = false;
   std::string details;
   std::vector<std::string> failures;  ///< of requests
@@ -81,8 +83,8 @@ DoctorReport examine_stopped(const DoctorOptions& options) {
       report.failures.push_back(found.error().text);
     }
   }
-  report.heading = describe_directories(directories);
-  for (Finding& finding : examine_directories(directories)) {
+  report.heading = doctor::describe_directories(directories);
+  for (Finding& finding : doctor::examine_directories(directories)) {
     report.diagnosis.problems.push_back({.cause = std::move(finding)});
   }
   return report;
@@ -97,7 +99,8 @@ bool may_be_starting(const std::vector<NodeResponse>& responses) {
            kind == "member_without_leader";
   };
   return best_view(responses) != nullptr &&
-         std::ranges::any_of(diagnose_cluster({.responses = responses}).problems, is_usual_at_start);
+         std::ranges::any_of(doctor::diagnose_cluster({.responses = responses}, kProductFindings).problems,
+                             is_usual_at_start);
 }
 
 std::vector<NodeResponse> query_started_members(ClusterClient& cluster) {
@@ -115,7 +118,7 @@ std::vector<NodeResponse> query_started_members(ClusterClient& cluster) {
 DoctorReport examine_running(const DoctorOptions& options) {
   ClusterClient cluster(options.endpoints, options.security, options.timeout * 1000);
   cluster.announce_waits(kDoctor);
-  const ClusterObservations observed = observe_cluster(cluster, query_started_members(cluster));
+  const doctor::ClusterObservations observed = observe_cluster(cluster, query_started_members(cluster));
   DoctorReport report;
   const MembershipView* const view = best_view(observed.responses);
   if (view == nullptr) {
@@ -126,15 +129,15 @@ DoctorReport examine_running(const DoctorOptions& options) {
                        (may_be_stopped ? ". If all members are stopped, check their data: --data-dir DIRECTORY" : "")};
     return report;
   }
-  const ClusterDiagnosis diagnosis = diagnose_cluster(observed);
+  const doctor::ClusterDiagnosis diagnosis = doctor::diagnose_cluster(observed, kProductFindings);
   const health::ClusterSummary& summary = diagnosis.summary;
-  report.diagnosis = static_cast<const health::Diagnosis&>(diagnosis);
+  report.diagnosis = static_cast<const doctor::Diagnosis&>(diagnosis);
   report.is_of_running_cluster = true;
   const std::string tables = (view->node.tree().empty() ? "" : describe_members(*view) + "\n") +
                              describe_zones(observed.ranges.zones, summary);
   report.details = tables.empty() ? "" : "\n" + tables;
-  if (const Version version = view->node.cluster_version(); health::find_version_hold(summary, version).limit != 0) {
-    report.details += health::describe_cluster_version(summary, version) + "\n";
+  if (const Version version = view->node.cluster_version(); doctor::find_version_hold(summary, version).limit != 0) {
+    report.details += doctor::describe_cluster_version(summary, version) + "\n";
   }
   report.details += describe_backups(summary);
   report.checked = summary.scope();

@@ -68,7 +68,7 @@ Status RangeClient::fetch_key_spaces(std::optional<ranges::KeySpaceKind> wanted)
 
 void RangeClient::learn_endpoints() {
   const Result<std::string> response = cluster_.call(current_endpoint(), kDescribeMethod, "");
-  const std::optional<MembershipView> view = response ? read_membership_view(*response) : std::nullopt;
+  const std::optional<MembershipView> view = response ? doctor::read_membership_view(*response) : std::nullopt;
   if (!view) {
     return;  // the given endpoints still work
   }

@@ -9,9 +9,11 @@
 #include "admin/top_command.h"
 #include "base/text.h"
 #include "cluster/cluster_json.h"
-#include "cluster/diagnosis.h"
 #include "cluster/finding.h"
+#include "cluster/probes.h"
+#include "cluster/product_findings.h"
 #include "codec/json.h"
+#include "doctor/cluster_diagnosis.h"
 #include "etcd/rpc.pb.h"
 #include "net/client/rpc_client.h"
 #include "ranges/admin/messages.h"
@@ -68,12 +70,12 @@ ui::ApiResponse respond_to_login(const ApiHandlerConfig& source, const ui::ApiRe
 }
 
 ui::ApiResponse find_problems(ClusterClient& cluster) {
-  const ClusterObservations observed = observe_cluster(cluster, cluster.query_all());
+  const doctor::ClusterObservations observed = observe_cluster(cluster, cluster.query_all());
   const MembershipView* const view = best_view(observed.responses);
   if (view == nullptr) {
     return failure(observed.responses.front().view.error());
   }
-  const ClusterDiagnosis diagnosis = diagnose_cluster(observed);
+  const doctor::ClusterDiagnosis diagnosis = doctor::diagnose_cluster(observed, kProductFindings);
   json::Object out;
   add_diagnosis(diagnosis, out);
   return {.json = out.text("leader", view->leader == 0 ? "" : view->label(view->leader))

@@ -3,8 +3,8 @@
 #include <vector>
 
 #include "base/text.h"
-#include "cluster/membership_view.h"
 #include "codec/json.h"
+#include "doctor/membership_view.h"
 #include "net/client/http/http_client.h"
 
 namespace quorate {

@@ -2,15 +2,14 @@
 
 #include <algorithm>
 
+#include "base/name_list.h"
 #include "base/quoting.h"
 #include "base/text.h"
-#include "cluster/membership_view.h"
 #include "node/health/evaluation.h"
 #include "node/health/trends.h"
-#include "server/command_line/output.h"
 #include "terminal/table.h"
 
-namespace quorate {
+namespace quorate::doctor {
 namespace {
 
 using server::StoppedDirectory;
@@ -188,4 +187,4 @@ std::string describe_directories(const std::vector<StoppedDirectory>& directorie
   return rows.size() == 1 ? "" : table_of(std::move(rows));
 }
 
-}  // namespace quorate
+}  // namespace quorate::doctor

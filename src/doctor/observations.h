@@ -1,19 +1,37 @@
 #pragma once
-// Collects all that the diagnosis of a running cluster needs. It decides nothing: see diagnosis.h.
-//
-// Blocking. The bytes grow in proportion to the members, and the probes change nothing.
+// All that the diagnosis of a running cluster needs: see cluster_diagnosis.h. The commands collect it.
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
-#include "cluster/client.h"
-#include "cluster/zones.h"
+#include "doctor/diagnosis.h"
+#include "doctor/node_response.h"
 
-namespace quorate {
+namespace quorate::doctor {
+
+struct Zone {
+  std::set<NodeId> members;
+  std::uint64_t replicas = 0;  ///< of all key spaces, like `leaders`
+  std::uint64_t leaders = 0;
+
+  [[nodiscard]] std::size_t count_up(const health::ClusterSummary& summary) const {
+    return static_cast<std::size_t>(
+        std::ranges::count_if(members, [&](NodeId member) { return summary.is_up(member); }));
+  }
+};
+/// By name. Members without --range-zone are in none.
+using Zones = std::map<std::string, Zone>;
+
+struct RangeLayout {
+  Zones zones{};
+  std::vector<PlacedGroups> key_spaces{};  ///< only with their replica counts and holders
+};
 
 /// The results of additional requests to one member, beyond its Describe response.
 struct MemberProbe {
@@ -33,7 +51,4 @@ struct ClusterObservations {
   std::vector<std::string> running_etcd_urls{};  ///< where the etcd that this cluster has replaced accepts connections
 };
 
-/// Adds the results of the probes to `responses`, which are from cluster.query_all().
-[[nodiscard]] ClusterObservations observe_cluster(const ClusterClient& cluster, std::vector<NodeResponse> responses);
-
-}  // namespace quorate
+}  // namespace quorate::doctor

@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
-#include "cluster/finding.h"
+#include "doctor/health_rules.h"
 #include "server/data/stopped_directory.h"
 
-namespace quorate {
+namespace quorate::doctor {
 
 /// Checks each data directory, and compares them with each other. Returns the problems found, most urgent first.
 [[nodiscard]] std::vector<Finding> examine_directories(const std::vector<server::StoppedDirectory>& directories);
@@ -15,4 +15,4 @@ namespace quorate {
 /// A table with each directory's member and last log entry.
 [[nodiscard]] std::string describe_directories(const std::vector<server::StoppedDirectory>& directories);
 
-}  // namespace quorate
+}  // namespace quorate::doctor

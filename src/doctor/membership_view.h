@@ -13,7 +13,7 @@
 #include "node/health/report.h"
 #include "quorate/membership.pb.h"
 
-namespace quorate {
+namespace quorate::doctor {
 
 /// More voters make writes slower, and a cluster with ranges chooses no more by itself.
 inline constexpr std::size_t kMaxAdvisedVoters = 5;
@@ -62,4 +62,4 @@ struct MembershipView {
 /// A JSON list of all members.
 [[nodiscard]] std::string members_as_json(const MembershipView& view);
 
-}  // namespace quorate
+}  // namespace quorate::doctor

@@ -1,4 +1,4 @@
-#include "node/health/election_findings.h"
+#include "doctor/election_findings.h"
 
 #include <algorithm>
 #include <functional>
@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "node/health/election_log.h"
 
-namespace quorate::health {
+namespace quorate::doctor {
 namespace {
 
 constexpr std::size_t kManyElections = 3;
@@ -123,4 +123,4 @@ void evaluate_elections(const ClusterSummary& summary, std::vector<Finding>& fin
   }
 }
 
-}  // namespace quorate::health
+}  // namespace quorate::doctor

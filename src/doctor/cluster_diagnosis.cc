@@ -1,28 +1,26 @@
-#include "cluster/diagnosis.h"
+#include "doctor/cluster_diagnosis.h"
 
 #include <algorithm>
 #include <string>
 #include <utility>
 
 #include "base/name_list.h"
-#include "cluster/warnings.h"
-#include "etcd/hosting/health_findings.h"
-#include "ranges/admin/blocker_text.h"
+#include "doctor/warnings.h"
 
-namespace quorate {
+namespace quorate::doctor {
 namespace {
 
 /// Builds a health report for a node that did not send one, because it is still catching up.
 /// The report covers only the etcd API.
-health::NodeReport partial_report(const MembershipView& view) {
-  health::ServiceReport etcd = etcd::etcd_health(view.node.revision());
+health::NodeReport partial_report(const MembershipView& view, const ProductFindings& products) {
+  health::ServiceReport etcd = products.report_at(view.node.revision());
   etcd.first_group = GroupId(1);
   etcd.leader = NodeId(view.leader);
   etcd.term = Term(view.node.term());
   etcd.commit = LogIndex(view.commit);
   etcd.quorum_sizes = view.quorum_sizes;
   for (const v1::Alarm& alarm : view.node.alarms()) {
-    etcd.alarms.push_back(etcd::etcd_alarm(alarm.name() == "NOSPACE", view.label(alarm.member())));
+    etcd.alarms.push_back(products.alarm_of(alarm.name() == "NOSPACE", view.label(alarm.member())));
   }
   health::NodeReport report{.self = NodeId(view.node.id()),
                             .name = view.label(view.node.id()),
@@ -64,7 +62,8 @@ bool are_duplicate_members(const MembershipView& one, const MembershipView& othe
 }
 
 /// Returns one report for each member that responded. The report from `view` comes first.
-std::vector<health::NodeReport> reports_of(const MembershipView& view, const std::vector<NodeResponse>& responses) {
+std::vector<health::NodeReport> reports_of(const MembershipView& view, const std::vector<NodeResponse>& responses,
+                                           const ProductFindings& products) {
   std::vector<health::NodeReport> reports;
   for (const bool is_best : {true, false}) {
     for (const NodeResponse& response : responses) {
@@ -77,7 +76,7 @@ std::vector<health::NodeReport> reports_of(const MembershipView& view, const std
       if (is_reported || is_foreign(view, *response.view)) {
         continue;
       }
-      reports.push_back(response.view->health ? *response.view->health : partial_report(*response.view));
+      reports.push_back(response.view->health ? *response.view->health : partial_report(*response.view, products));
       reports.back().endpoint = response.endpoint;
       if (response.view->members.empty()) {
         reports.back().name = view.label(response.view->node.id());
@@ -119,14 +118,14 @@ health::QueryResult query_result_of(const v1::MemberDescription& member, const C
   return query;
 }
 
-std::vector<health::PlacedGroups> placed_ranges(const RangeLayout& layout, const health::ClusterSummary& summary) {
+std::vector<PlacedGroups> placed_ranges(const RangeLayout& layout, const health::ClusterSummary& summary) {
   const auto lacks_replicas = [](const health::ServiceSummary& service) {
     return std::ranges::any_of(service.report->alarms, [](const Finding& alarm) {
       return alarm.kind == "ranges_few_replicas" || alarm.kind == "ranges_no_majority";
     });
   };
-  std::vector<health::PlacedGroups> all = layout.key_spaces;
-  for (health::PlacedGroups& groups : all) {
+  std::vector<PlacedGroups> all = layout.key_spaces;
+  for (PlacedGroups& groups : all) {
     groups.lacks_replicas = std::ranges::any_of(summary.services(), lacks_replicas);
     groups.symptoms = {"ranges_no_majority", "ranges_no_leader", "ranges_lost_child", "ranges_few_replicas",
                        "node_dead"};
@@ -199,12 +198,12 @@ void check_endpoint(const MembershipView& view, const health::ClusterSummary& su
 
 }  // namespace
 
-ClusterDiagnosis diagnose_cluster(const ClusterObservations& observed) {
+ClusterDiagnosis diagnose_cluster(const ClusterObservations& observed, const ProductFindings& products) {
   const MembershipView& view = *best_view(observed.responses);
-  health::ClusterSummary summary(reports_of(view, observed.responses));
-  health::Evidence evidence{.placed = placed_ranges(observed.ranges, summary),
-                            .warnings = find_warnings(observed, summary),
-                            .warning_kinds = {std::string(ranges::kBlockedFinding)}};
+  health::ClusterSummary summary(reports_of(view, observed.responses, products));
+  Evidence evidence{.placed = placed_ranges(observed.ranges, summary),
+                    .warnings = find_warnings(observed, summary),
+                    .warning_kinds = {std::string(products.warning_kind)}};
   for (const v1::MemberDescription& member : view.members) {
     evidence.query_results[NodeId(member.id())] = query_result_of(member, observed);
   }
@@ -214,7 +213,7 @@ ClusterDiagnosis diagnose_cluster(const ClusterObservations& observed) {
   for (const NodeResponse& response : observed.responses) {
     check_endpoint(view, summary, observed.responses, response, evidence.faults);
   }
-  return {health::diagnose(summary, evidence), std::move(summary)};
+  return {diagnose(summary, evidence), std::move(summary)};
 }
 
 std::string state_of_member(const ClusterObservations& observed, const ClusterDiagnosis& diagnosis,
@@ -240,4 +239,4 @@ std::string state_of_member(const ClusterObservations& observed, const ClusterDi
   return role == "voter" && view.needs_leader() ? "follower" : role;
 }
 
-}  // namespace quorate
+}  // namespace quorate::doctor

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-namespace quorate {
+namespace quorate::doctor {
 
 /// Returns the value of `series`, such as `up{To="1"}`, in the Prometheus text `metrics`; nullopt if it is missing.
 [[nodiscard]] std::optional<double> value_of_metric(std::string_view metrics, const std::string& series);
@@ -14,4 +14,4 @@ namespace quorate {
 [[nodiscard]] double count_up_to(std::string_view metrics, const std::string& name, const std::string& labels,
                                  double bound);
 
-}  // namespace quorate
+}  // namespace quorate::doctor

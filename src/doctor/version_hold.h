@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "node/health/cluster_summary.h"
+#include "doctor/health_rules.h"
 
-namespace quorate::health {
+namespace quorate::doctor {
 
 struct VersionHold {
   Version limit = 0;              ///< the lowest limit that the cluster version has not passed; 0: there is none
@@ -19,4 +19,4 @@ struct VersionHold {
 [[nodiscard]] std::string describe_cluster_version(const ClusterSummary& summary, Version cluster_version);
 void evaluate_version_hold(const ClusterSummary& summary, Version cluster_version, std::vector<Finding>& findings);
 
-}  // namespace quorate::health
+}  // namespace quorate::doctor

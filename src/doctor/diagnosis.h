@@ -14,11 +14,10 @@
 #include <string>
 #include <vector>
 
+#include "doctor/health_rules.h"
 #include "node/health/absence.h"
-#include "node/health/cluster_summary.h"
-#include "node/health/finding.h"
 
-namespace quorate::health {
+namespace quorate::doctor {
 
 /// Groups that have replicas on only some of the members. The report of their service does not describe them.
 struct PlacedGroups {
@@ -58,4 +57,4 @@ struct Diagnosis {
 
 [[nodiscard]] Diagnosis diagnose(const ClusterSummary& summary, const Evidence& evidence);
 
-}  // namespace quorate::health
+}  // namespace quorate::doctor

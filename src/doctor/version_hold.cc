@@ -1,8 +1,8 @@
-#include "node/health/version_hold.h"
+#include "doctor/version_hold.h"
 
 #include "base/release.h"
 
-namespace quorate::health {
+namespace quorate::doctor {
 namespace {
 
 std::vector<NodeId> members_with_passed_limit(const ClusterSummary& summary, Version cluster_version) {
@@ -81,4 +81,4 @@ void evaluate_version_hold(const ClusterSummary& summary, Version cluster_versio
   }
 }
 
-}  // namespace quorate::health
+}  // namespace quorate::doctor

@@ -1,10 +1,10 @@
-#include "node/health/election_findings.h"
+#include "doctor/election_findings.h"
 
 #include <gtest/gtest.h>
 
 #include "node/health/reports_for_test.h"
 
-namespace quorate::health {
+namespace quorate::doctor {
 namespace {
 
 class ElectionFindingsTest : public ::testing::Test {
@@ -67,4 +67,4 @@ TEST_F(ElectionFindingsTest, a_cause_of_a_later_version_is_not_named) {
 }
 
 }  // namespace
-}  // namespace quorate::health
+}  // namespace quorate::doctor

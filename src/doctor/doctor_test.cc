@@ -4,15 +4,16 @@
 
 #include <gtest/gtest.h>
 
-#include "cluster/diagnosis.h"
-#include "cluster/finding.h"
-#include "cluster/status.h"
+#include "doctor/cluster_diagnosis.h"
 #include "doctor/directory_findings.h"
+#include "doctor/observations_for_test.h"
+#include "etcd/hosting/health_findings.h"
 
-namespace quorate {
+namespace quorate::doctor {
 namespace {
 
-constexpr std::uint64_t kGibibyte = 1ULL << 30;
+constexpr ProductFindings kEtcdFindings{
+    .report_at = etcd::etcd_health, .alarm_of = etcd::etcd_alarm, .warning_kind = "blocked_"};
 
 /// "kind, kind": all findings, the most urgent first.
 std::string kinds_of(const std::vector<Finding>& findings) {
@@ -25,81 +26,8 @@ std::string kinds_of(const std::vector<Finding>& findings) {
   return kinds;
 }
 
-/// A cluster in the zones a, b and c, of which c is down. n1 to n5 vote, and n1 leads.
-ClusterObservations observe_lost_zone(std::uint64_t size) {
-  ClusterObservations observed;
-  MembershipView view{.leader = 1, .voters = {1, 2, 3, 4, 5}};
-  for (std::uint64_t id = 1; id <= size; ++id) {
-    v1::MemberDescription& member = view.members.emplace_back();
-    member.set_id(id);
-    member.set_name("n" + std::to_string(id));
-    member.add_client_urls("http://n" + std::to_string(id));
-    member.set_unreachable(id % 3 == 0);
-    observed.ranges.zones[std::string(1, "cab"[id % 3])].members.emplace(id);
-  }
-  std::vector<NodeResponse>& responses = observed.responses;
-  for (std::uint64_t id = 1; id <= size; ++id) {
-    view.node.set_id(id);
-    view.told_by_leader = id == 1;
-    responses.push_back({"n" + std::to_string(id), view});
-    if (id % 3 == 0) {
-      responses.back().view = fail(ErrorCode::io, "gone");
-    }
-  }
-  return observed;
-}
-
-TEST(LargeCluster, status_has_one_problem_and_one_row_for_a_zone_that_is_down) {
-  const ClusterObservations observed = observe_lost_zone(129);
-  const ClusterDiagnosis diagnosis = diagnose_cluster(observed);
-  ASSERT_EQ(diagnosis.problems.size(), 1U);
-  EXPECT_EQ(diagnosis.problems[0].cause.headline, "zone c is unreachable, with all its 43 members");
-  EXPECT_TRUE(diagnosis.problems[0].cause.impact.starts_with("4 of 5 members reachable"));
-  const std::string text = describe_status(observed, diagnosis, {});
-  EXPECT_TRUE(text.contains("\nc     0 of 43 ") && text.contains("learners not shown: 124")) << text;
-  EXPECT_LT(text.size(), 1700U) << text;
-}
-
-/// Three healthy members; n1 is the leader. Like the previous version, they respond without a health report.
 class ClusterDoctorTest : public ::testing::Test {
  protected:
-  ClusterDoctorTest() {
-    for (std::uint64_t id = 1; id <= 3; ++id) {
-      const std::string host = "10.0.0." + std::to_string(id);
-      MembershipView view;
-      view.leader = 1;
-      view.commit = 100;
-      view.told_by_leader = id == 1;
-      view.voters = {1, 2, 3};
-      for (std::uint64_t other = 1; other <= 3; ++other) {
-        const std::string other_host = "10.0.0." + std::to_string(other);
-        v1::MemberDescription& member = view.members.emplace_back();
-        member.set_id(other);
-        member.set_name("n" + std::to_string(other));
-        member.add_peer_urls("http://" + other_host + ":2380");
-        member.add_client_urls("http://" + other_host + ":2379");
-        member.set_match(100);
-      }
-      view.node.set_id(id);
-      view.node.set_version("1.0.0");
-      view.node.set_term(4);
-      view.node.set_revision(50 + static_cast<std::int64_t>(id));
-      view.node.set_database_bytes(kGibibyte);
-      view.node.set_quota_bytes(2 * kGibibyte);
-      view.node.set_disk_free_bytes(50 * kGibibyte);
-      view.node.set_disk_bytes(100 * kGibibyte);
-      observed_.responses.push_back({host + ":2379", view});
-      observed_.probes[id].peer_url_error = "";
-      observed_.probes[id].metrics =
-          "\nprocess_open_fds 50\nprocess_max_fds 1024\n"
-          "quorate_election_timeout_seconds 1\nquorate_heartbeat_interval_seconds 0.1\n"
-          "quorate_log_damaged_places 0\nquorate_groups_in_repair 0\n"
-          "etcd_network_peer_received_failures_total{From=\"2\"} 0\n"
-          "etcd_network_peer_round_trip_time_seconds_count{To=\"2\"} 100\n"
-          "etcd_network_peer_round_trip_time_seconds_sum{To=\"2\"} 0.1\n";
-    }
-  }
-
   MembershipView& view(std::uint64_t id) { return *observed_.responses[id - 1].view; }
   void set_metric(std::uint64_t id, const std::string& series, const std::string& value) {
     std::string& text = observed_.probes[id].metrics;
@@ -130,18 +58,18 @@ class ClusterDoctorTest : public ::testing::Test {
   /// Each cause, followed by its consequences.
   std::vector<Finding> examine() {
     std::vector<Finding> findings;
-    for (const Problem& problem : diagnose_cluster(observed_).problems) {
+    for (const Problem& problem : diagnose_cluster(observed_, kEtcdFindings).problems) {
       findings.push_back(problem.cause);
       findings.insert(findings.end(), problem.consequences.begin(), problem.consequences.end());
     }
     return findings;
   }
   std::string state(std::uint64_t id) {
-    return state_of_member(observed_, diagnose_cluster(observed_), view(1), view(1).members[id - 1]);
+    return state_of_member(observed_, diagnose_cluster(observed_, kEtcdFindings), view(1), view(1).members[id - 1]);
   }
   std::string kinds() { return kinds_of(examine()); }
 
-  ClusterObservations observed_;
+  ClusterObservations observed_ = healthy_observations();
 };
 
 TEST_F(ClusterDoctorTest, a_healthy_cluster_has_no_findings) { EXPECT_EQ(kinds(), ""); }
@@ -200,7 +128,7 @@ TEST_F(ClusterDoctorTest, members_with_unix_sockets_on_other_machines_are_no_pro
 }
 
 TEST_F(ClusterDoctorTest, a_removed_member_that_still_runs_is_no_other_cluster) {
-  view(1).health = diagnose_cluster(observed_).summary.reports().front();
+  view(1).health = diagnose_cluster(observed_, kEtcdFindings).summary.reports().front();
   observed_.responses.push_back({"10.0.0.9:2379", view(1)});
   observed_.responses.back().view->told_by_leader = false;
   observed_.responses.back().view->node.set_id(9);
@@ -208,7 +136,7 @@ TEST_F(ClusterDoctorTest, a_removed_member_that_still_runs_is_no_other_cluster) 
 }
 
 TEST_F(ClusterDoctorTest, two_processes_that_respond_as_one_member) {
-  view(1).health = diagnose_cluster(observed_).summary.reports().front();
+  view(1).health = diagnose_cluster(observed_, kEtcdFindings).summary.reports().front();
   observed_.responses.push_back({"10.0.0.9:2379", view(1)});
   EXPECT_EQ(kinds(), "") << "two addresses of one process";
   observed_.responses.back().view->health->process = 2;
@@ -249,8 +177,6 @@ TEST_F(ClusterDoctorTest, a_member_without_connections_is_named_and_not_its_peer
   view(3).members[1].set_unreachable(true);
   EXPECT_EQ(kinds(), "member_partitioned");
   EXPECT_EQ(state(3), "partitioned");
-  const std::string text = describe_status(observed_, diagnose_cluster(observed_), {});
-  EXPECT_TRUE(text.contains("n1      2 of 3 members reachable") && text.contains("one more failure")) << text;
   observed_.probes[3].peer_certificate_validity = std::chrono::seconds(-1);
   EXPECT_EQ(kinds(), "peer_certificate_expired");
 }
@@ -331,13 +257,13 @@ TEST_F(ClusterDoctorTest, few_file_descriptors) {
 }
 
 TEST_F(ClusterDoctorTest, repeated_elections_and_a_saturated_link_are_found_but_are_healthy) {
-  view(1).health = diagnose_cluster(observed_).summary.reports().front();
+  view(1).health = diagnose_cluster(observed_, kEtcdFindings).summary.reports().front();
   for (const std::uint64_t term : {1U, 2U, 3U}) {
     view(1).health->services[0].elections.push_back({Term(term), NodeId(2), health::ElectionCause::link_silent});
   }
   view(1).health->peers[0].saturated_percent = 90;
   EXPECT_EQ(kinds(), "repeated_elections, link_saturated");
-  EXPECT_TRUE(diagnose_cluster(observed_).is_healthy());
+  EXPECT_TRUE(diagnose_cluster(observed_, kEtcdFindings).is_healthy());
 }
 
 TEST_F(ClusterDoctorTest, a_network_that_is_slow_for_the_election_timeout) {
@@ -391,12 +317,12 @@ TEST_F(ClusterDoctorTest, the_endpoint_of_a_member_with_another_token_is_no_seco
   foreign.members[2].set_id(77);
   lose(3);
   observed_.responses[2].view = foreign;
-  const health::NodeReport report = diagnose_cluster(observed_).summary.reports().front();
-  ASSERT_EQ(diagnose_cluster(observed_).problems.size(), 2U) << "no refusal shows that this node is n3";
+  const health::NodeReport report = diagnose_cluster(observed_, kEtcdFindings).summary.reports().front();
+  ASSERT_EQ(diagnose_cluster(observed_, kEtcdFindings).problems.size(), 2U) << "no refusal shows that this node is n3";
   view(1).health = report;
   view(1).health->peers[1].link_error.refusal = peer::RefusalCode::wrong_cluster;
   EXPECT_EQ(kinds(), "member_of_other_cluster, foreign_endpoint");
-  EXPECT_EQ(diagnose_cluster(observed_).problems.size(), 1U);
+  EXPECT_EQ(diagnose_cluster(observed_, kEtcdFindings).problems.size(), 1U);
 }
 
 TEST_F(ClusterDoctorTest, a_removed_member_with_a_weight_in_zookeepers_tree) {
@@ -485,4 +411,4 @@ TEST_F(DirectoryDoctorTest, directories_that_do_not_fit_together) {
 }
 
 }  // namespace
-}  // namespace quorate
+}  // namespace quorate::doctor

@@ -4,13 +4,12 @@
 
 #include <vector>
 
-#include "cluster/finding.h"
-#include "cluster/observations.h"
-#include "node/health/cluster_summary.h"
+#include "doctor/health_rules.h"
+#include "doctor/observations.h"
 
-namespace quorate {
+namespace quorate::doctor {
 
 [[nodiscard]] std::vector<Finding> find_warnings(const ClusterObservations& observed,
                                                  const health::ClusterSummary& summary);
 
-}  // namespace quorate
+}  // namespace quorate::doctor

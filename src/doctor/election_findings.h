@@ -6,10 +6,10 @@
 
 #include <vector>
 
-#include "node/health/cluster_summary.h"
+#include "doctor/health_rules.h"
 
-namespace quorate::health {
+namespace quorate::doctor {
 
 void evaluate_elections(const ClusterSummary& summary, std::vector<Finding>& findings);
 
-}  // namespace quorate::health
+}  // namespace quorate::doctor

@@ -1,8 +1,8 @@
-#include "cluster/metrics_text.h"
+#include "doctor/metrics_text.h"
 
 #include <cstdlib>
 
-namespace quorate {
+namespace quorate::doctor {
 namespace {
 
 double leading_number(std::string_view text) {
@@ -32,4 +32,4 @@ double count_up_to(std::string_view metrics, const std::string& name, const std:
   return count;
 }
 
-}  // namespace quorate
+}  // namespace quorate::doctor

@@ -1,11 +1,11 @@
-#include "node/health/host_findings.h"
+#include "doctor/host_findings.h"
 
 #include <algorithm>
 #include <set>
 
 #include "base/text.h"
 
-namespace quorate::health {
+namespace quorate::doctor {
 namespace {
 
 void evaluate_host(const ClusterSummary& summary, const std::string& host, std::vector<Finding>& findings) {
@@ -40,4 +40,4 @@ void evaluate_hosts(const ClusterSummary& summary, std::vector<Finding>& finding
   }
 }
 
-}  // namespace quorate::health
+}  // namespace quorate::doctor

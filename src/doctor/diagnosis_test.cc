@@ -1,13 +1,13 @@
 // Each test breaks a healthy cluster, and checks the cause, its consequences and the action.
 
-#include "node/health/diagnosis.h"
+#include "doctor/diagnosis.h"
 
 #include <gtest/gtest.h>
 
 #include "base/text.h"
 #include "node/health/reports_for_test.h"
 
-namespace quorate::health {
+namespace quorate::doctor {
 namespace {
 
 class DiagnosisTest : public ::testing::Test {
@@ -278,4 +278,4 @@ TEST_F(DiagnosisTest, warnings_leave_the_cluster_healthy) {
 }
 
 }  // namespace
-}  // namespace quorate::health
+}  // namespace quorate::doctor

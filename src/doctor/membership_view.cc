@@ -1,4 +1,4 @@
-#include "cluster/membership_view.h"
+#include "doctor/membership_view.h"
 
 #include <algorithm>
 #include <tuple>
@@ -9,7 +9,7 @@
 #include "node/health/cluster_summary.h"
 #include "terminal/table.h"
 
-namespace quorate {
+namespace quorate::doctor {
 namespace {
 
 template <class Item, template <class> class Repeated>
@@ -195,4 +195,4 @@ std::string members_as_json(const MembershipView& view) {
   return json::list(members);
 }
 
-}  // namespace quorate
+}  // namespace quorate::doctor

@@ -1,4 +1,4 @@
-#include "cluster/warnings.h"
+#include "doctor/warnings.h"
 
 #include <algorithm>
 #include <cstdio>
@@ -6,17 +6,17 @@
 #include <set>
 #include <utility>
 
+#include "base/name_list.h"
 #include "base/quoting.h"
 #include "base/text.h"
-#include "cluster/metrics_text.h"
+#include "doctor/election_findings.h"
+#include "doctor/host_findings.h"
+#include "doctor/metrics_text.h"
+#include "doctor/version_hold.h"
 #include "env/address.h"
 #include "node/health/bottleneck_findings.h"
-#include "node/health/election_findings.h"
-#include "node/health/host_findings.h"
-#include "node/health/version_hold.h"
-#include "server/command_line/output.h"
 
-namespace quorate {
+namespace quorate::doctor {
 namespace {
 
 constexpr double kFullShare = 0.8;          // a quota or limit is nearly full at this fraction
@@ -40,9 +40,9 @@ class ClusterChecker {
   ClusterChecker(const ClusterObservations& observed, const MembershipView& view) : observed_(observed), view_(view) {}
 
   [[nodiscard]] std::vector<Finding> run(const health::ClusterSummary& summary) {
-    health::evaluate_version_hold(summary, view_.node.cluster_version(), findings_);
-    health::evaluate_hosts(summary, findings_);
-    health::evaluate_elections(summary, findings_);
+    evaluate_version_hold(summary, view_.node.cluster_version(), findings_);
+    evaluate_hosts(summary, findings_);
+    evaluate_elections(summary, findings_);
     health::evaluate_bottlenecks(summary, findings_);
     check_peer_urls();
     check_client_urls();
@@ -376,4 +376,4 @@ std::vector<Finding> find_warnings(const ClusterObservations& observed, const he
   return ClusterChecker(observed, *best_view(observed.responses)).run(summary);
 }
 
-}  // namespace quorate
+}  // namespace quorate::doctor

@@ -1,11 +1,11 @@
-#include "node/health/host_findings.h"
+#include "doctor/host_findings.h"
 
 #include <gtest/gtest.h>
 
 #include "base/text.h"
 #include "node/health/reports_for_test.h"
 
-namespace quorate::health {
+namespace quorate::doctor {
 namespace {
 
 /// The members 1 to `voters` vote. The others of the first three are learners.
@@ -41,4 +41,4 @@ TEST(HostFindings, MinoritiesLearnersAndUnknownHostsAreNotReported) {
 }
 
 }  // namespace
-}  // namespace quorate::health
+}  // namespace quorate::doctor

@@ -1,4 +1,4 @@
-#include "cluster/observations.h"
+#include "cluster/probes.h"
 
 #include <algorithm>
 #include <future>
@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "cluster/wrong_port.h"
+#include "cluster/zones.h"
 #include "etcd/service/standby_calls.h"
 #include "net/client/http/http_client.h"
 
@@ -23,7 +24,7 @@ std::string metrics_target(bool is_leader) {
          (is_leader ? ",etcd_network_peer_round_trip_time_seconds" : "");
 }
 
-void probe_client_port(const ClusterClient& cluster, const NodeResponse& response, MemberProbe& probe) {
+void probe_client_port(const ClusterClient& cluster, const NodeResponse& response, doctor::MemberProbe& probe) {
   const Result<client::Endpoint> port = client::Endpoint::parse(response.endpoint, cluster.security());
   if (!port) {
     return;
@@ -58,9 +59,9 @@ std::string probe_peer_urls(const v1::MemberDescription& member) {
 }
 
 /// `response`: from the member, or its failure. Null if the member was not queried.
-MemberProbe probe_member(const ClusterClient& cluster, const v1::MemberDescription& member,
-                         const NodeResponse* response) {
-  MemberProbe probe;
+doctor::MemberProbe probe_member(const ClusterClient& cluster, const v1::MemberDescription& member,
+                                 const NodeResponse* response) {
+  doctor::MemberProbe probe;
   if (response != nullptr) {
     probe_client_port(cluster, *response, probe);
   }
@@ -97,13 +98,13 @@ std::vector<std::string> find_replaced_etcd(const ClusterClient& cluster, const 
 
 }  // namespace
 
-ClusterObservations observe_cluster(const ClusterClient& cluster, std::vector<NodeResponse> responses) {
-  ClusterObservations observed{.responses = std::move(responses)};
+doctor::ClusterObservations observe_cluster(const ClusterClient& cluster, std::vector<NodeResponse> responses) {
+  doctor::ClusterObservations observed{.responses = std::move(responses)};
   const MembershipView* const view = best_view(observed.responses);
   if (view == nullptr) {
     return observed;
   }
-  std::vector<std::pair<std::uint64_t, std::future<MemberProbe>>> probes;
+  std::vector<std::pair<std::uint64_t, std::future<doctor::MemberProbe>>> probes;
   for (const v1::MemberDescription& member : view->members) {
     const NodeResponse* const response = result_of(observed.responses, member);
     if (response == nullptr || !response->has_timed_out) {

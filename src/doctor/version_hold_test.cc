@@ -1,4 +1,4 @@
-#include "node/health/version_hold.h"
+#include "doctor/version_hold.h"
 
 #include <array>
 
@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "node/health/reports_for_test.h"
 
-namespace quorate::health {
+namespace quorate::doctor {
 namespace {
 
 TEST(VersionHoldTest, NamesTheMembersAndTheLimitsThatDoNotProtect) {
@@ -48,4 +48,4 @@ TEST(VersionHoldTest, NamesTheMembersAndTheLimitsThatDoNotProtect) {
 }
 
 }  // namespace
-}  // namespace quorate::health
+}  // namespace quorate::doctor

@@ -1,4 +1,4 @@
-#include "node/health/diagnosis.h"
+#include "doctor/diagnosis.h"
 
 #include <algorithm>
 #include <array>
@@ -13,7 +13,7 @@
 #include "node/health/member_findings.h"
 #include "node/health/service_findings.h"
 
-namespace quorate::health {
+namespace quorate::doctor {
 namespace {
 
 using namespace std::string_view_literals;
@@ -352,4 +352,4 @@ Diagnosis diagnose(const ClusterSummary& summary, const Evidence& evidence) {
   return Diagnoser(summary, evidence).run();
 }
 
-}  // namespace quorate::health
+}  // namespace quorate::doctor
