@@ -3,7 +3,6 @@
 #include <cstdio>
 #include <optional>
 #include <string_view>
-#include <utility>
 
 #include <CLI/CLI.hpp>
 
@@ -24,32 +23,13 @@ struct RegisterOptions {
   std::string value;
 };
 
-/// True if a node may have started Paxos for the request that failed with `error`.
-bool may_have_started(const Error& error) {
-  return error.code == ErrorCode::refused || error.code == ErrorCode::no_response;
-}
-
-/// Sends the request to one endpoint after the other, until one succeeds. The error of a node that is down does not
-/// hide that of a node that got the request.
-template <class Request>
-auto ask_any_node(const RegisterOptions& options, Request request) {
-  decltype(request(write_once::RegisterClient({}))) result = fail(ErrorCode::invalid, "no endpoint given");
-  for (const std::string_view endpoint : split_items(options.endpoints)) {
-    auto next = request(write_once::RegisterClient({std::string(endpoint)}));
-    if (next) {
-      return next;
-    }
-    if (!may_have_started(result.error())) {
-      result = std::move(next);
-    }
-  }
-  return result;
+write_once::RegisterClient client_of(const RegisterOptions& options) {
+  return write_once::RegisterClient(copies_of(split_items(options.endpoints)));
 }
 
 int propose(const RegisterOptions& options) {
-  const Result<write_once::Decision> decision =
-      ask_any_node(options, [&](write_once::RegisterClient node) { return node.propose(options.key, options.value); });
-  if (!decision && may_have_started(decision.error())) {
+  const Result<write_once::Decision> decision = client_of(options).propose(options.key, options.value);
+  if (!decision && client::may_have_started(decision.error())) {
     return print_error(kRegisterCommand,
                        "the outcome is unknown: " + decision.error().text + ". Repeat the command to settle it");
   }
@@ -66,8 +46,7 @@ int propose(const RegisterOptions& options) {
 }
 
 int learn(const RegisterOptions& options) {
-  const Result<std::optional<std::string>> value =
-      ask_any_node(options, [&](write_once::RegisterClient node) { return node.learn(options.key); });
+  const Result<std::optional<std::string>> value = client_of(options).learn(options.key);
   if (!value) {
     return print_error(kRegisterCommand, value.error().text);
   }

@@ -15,7 +15,6 @@
 namespace quorate {
 namespace {
 
-constexpr int kChangeTimeoutMs = 10'000;
 /// A frozen member delays a command only this long, unless its response may matter.
 constexpr int kFirstTimeoutMs = 1500;
 constexpr auto kMaxResponseAge = std::chrono::seconds(1);
@@ -85,28 +84,26 @@ std::vector<NodeResponse> query_in_parallel(const std::vector<std::string>& endp
   return responses;
 }
 
+std::vector<std::string> endpoints_in(std::string_view urls) {
+  std::vector<std::string> endpoints;
+  for (const std::string_view url : split_items(urls)) {
+    endpoints.push_back(endpoint_of_url(std::string(url)));
+  }
+  return endpoints;
+}
+
+client::Security security_for_urls(std::string_view urls, client::Security security) {
+  for (const std::string_view url : split_items(urls)) {
+    security.insecure_transport = security.insecure_transport && !url.starts_with("https://");
+  }
+  return security;
+}
+
 }  // namespace
 
-std::unexpected<Error> busy_unless_denied(const Error& error) {
-  if (error.lacks_rights()) {
-    return fail(error.code, error.text);
-  }
-  return fail(ErrorCode::busy, error.text);
-}
-
-ClusterClient::ClusterClient(std::string_view endpoints, client::Security security, client::CallLimits limits)
-    : security_(std::move(security)), limits_(limits) {
-  for (const std::string_view endpoint : split_items(endpoints)) {
-    security_.insecure_transport = security_.insecure_transport && !endpoint.starts_with("https://");
-    endpoints_.push_back(endpoint_of_url(std::string(endpoint)));
-  }
-}
-
-void ClusterClient::add_endpoint(const std::string& endpoint) {
-  if (std::ranges::count(endpoints_, endpoint) == 0) {
-    endpoints_.push_back(endpoint);
-  }
-}
+ClusterClient::ClusterClient(std::string_view endpoints, const client::Security& security, client::CallLimits limits)
+    : FailoverClient(endpoints_in(endpoints), security_for_urls(endpoints, security), limits),
+      security_(security_for_urls(endpoints, security)) {}
 
 std::vector<NodeResponse> ClusterClient::query_all(const v1::DescribeRequest& wanted) {
   std::vector<NodeResponse> responses = query_once(wanted, std::min(timeout_ms(), kFirstTimeoutMs));
@@ -124,7 +121,7 @@ std::vector<NodeResponse> ClusterClient::query_all(const v1::DescribeRequest& wa
 
 std::vector<NodeResponse> ClusterClient::query_once(const v1::DescribeRequest& wanted, int timeout_ms) const {
   const auto began = std::chrono::steady_clock::now();
-  std::vector<NodeResponse> responses = query_in_parallel(endpoints_, security_, timeout_ms, wanted, {});
+  std::vector<NodeResponse> responses = query_in_parallel(endpoints(), security_, timeout_ms, wanted, {});
   // Probe for a wrong port only if the queries failed quickly. After a timeout, the node may be frozen, and the probes
   // would time out too.
   if (best_view(responses) == nullptr && std::ranges::none_of(responses, &NodeResponse::has_timed_out)) {
@@ -138,14 +135,14 @@ std::vector<NodeResponse> ClusterClient::query_once(const v1::DescribeRequest& w
   if (std::chrono::steady_clock::now() - began > kMaxResponseAge) {
     // A frozen node delayed us, so query again: the early responses are stale, and may name that node as the leader.
     std::vector<NodeResponse*> stale;
-    std::vector<std::string> endpoints;
+    std::vector<std::string> responders;
     for (NodeResponse& response : responses) {
       if (response.view) {
         stale.push_back(&response);
-        endpoints.push_back(response.endpoint);
+        responders.push_back(response.endpoint);
       }
     }
-    std::vector<NodeResponse> fresh = query_in_parallel(endpoints, security_, timeout_ms, wanted, responses);
+    std::vector<NodeResponse> fresh = query_in_parallel(responders, security_, timeout_ms, wanted, responses);
     for (std::size_t i = 0; i < stale.size(); ++i) {
       *stale[i] = std::move(fresh[i]);
     }
@@ -170,55 +167,14 @@ Result<MembershipView> ClusterClient::fetch_view() {
   std::ranges::stable_partition(responses, [&result](const NodeResponse& response) {
     return response.view && response.view->node.id() != 0 && response.view->node.id() == result.leader;
   });
-  endpoints_.clear();
-  for (const NodeResponse& response : responses) {
-    endpoints_.push_back(response.endpoint);
-  }
+  std::vector<std::string> leader_first;
+  std::ranges::transform(responses, std::back_inserter(leader_first), &NodeResponse::endpoint);
+  set_endpoints(std::move(leader_first));
   return result;
 }
 
 Result<std::string> ClusterClient::inspect(const std::string& request) {
-  Result<std::string> response = fail(ErrorCode::invalid, "--endpoints is empty");
-  for (auto endpoint = endpoints_.begin(); !response && endpoint != endpoints_.end(); ++endpoint) {
-    response = client::call_node(*endpoint, service::kInspectMethod, request, timeout_ms(), security_);
-  }
-  return response;
-}
-
-Result<std::string> ClusterClient::change(std::string_view path, const std::string& request) {
-  Result<std::string> response = fail(ErrorCode::io, "no endpoint given");
-  std::optional<Error> denial;
-  for (const std::string& endpoint : endpoints_) {
-    if (denial && !endpoint.starts_with("unix:")) {
-      continue;
-    }
-    Result<client::NodeConnection> connection =
-        client::NodeConnection::open(endpoint, security_, {.connect_timeout_ms = kChangeTimeoutMs});
-    if (connection) {
-      response = connection->call(path, request);
-      if (!response && client::may_take_effect(response.error())) {
-        return std::unexpected(response.error()
-                                   .with_context("the outcome is unknown")
-                                   .with_advice("the change may still take effect, so check before you repeat it"));
-      }
-      if (response || response.error().code != ErrorCode::permission_denied) {
-        return response;
-      }
-      denial = response.error();
-    } else {
-      response = std::unexpected(connection.error());
-    }
-  }
-  return denial ? std::unexpected(*denial) : response;
-}
-
-Result<std::string> ClusterClient::call(const std::string& endpoint, std::string_view path, std::string_view request) {
-  if (!connections_.contains(endpoint)) {
-    Result<client::NodeConnection> connection = client::NodeConnection::open(endpoint, security_, limits_);
-    QUORATE_TRY(connection);
-    connections_.emplace(endpoint, std::move(*connection));
-  }
-  return connections_.at(endpoint).call(path, request);
+  return call_any(service::kInspectMethod, request);
 }
 
 }  // namespace quorate

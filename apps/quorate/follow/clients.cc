@@ -1,6 +1,8 @@
 #include "follow/clients.h"
 
+#include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <thread>
 #include <utility>
 
@@ -18,6 +20,7 @@ constexpr int kConnectTimeoutMs = 1000;
 constexpr int kProbeTimeoutMs = 5000;
 constexpr int kCallTimeoutMs = 10'000;
 constexpr int kSlowCallTimeoutMs = 300'000;
+constexpr client::CallLimits kFollowLimits{.connect_timeout_ms = kConnectTimeoutMs, .call_timeout_ms = kCallTimeoutMs};
 
 template <class Response>
 Result<Response> call(ClusterConnection& connection, const std::string& method,
@@ -125,15 +128,26 @@ std::unexpected<Error> as_temporary(const Error& error) {
   return error.is_io() ? std::unexpected(error) : fail(ErrorCode::io, error.text);
 }
 
+std::vector<std::string> texts_of(const std::vector<client::Endpoint>& endpoints) {
+  std::vector<std::string> texts;
+  std::ranges::transform(endpoints, std::back_inserter(texts), &client::Endpoint::text);
+  return texts;
+}
+
 }  // namespace
 
-Status ClusterConnection::connect() {
+ClusterConnection::ClusterConnection(std::vector<client::Endpoint> endpoints)
+    : endpoints_(std::move(endpoints)),
+      client_(
+          texts_of(endpoints_), [this](const std::string&, const client::CallLimits&) { return connect(); },
+          kFollowLimits) {}
+
+Result<client::FailoverClient::Connection> ClusterConnection::connect() const {
   client::Endpoint target = endpoint();
   if (skips_login_) {
     target.login = nullptr;
   }
-  client::NodeConnection connection(std::move(target),
-                                    {.connect_timeout_ms = kConnectTimeoutMs, .call_timeout_ms = kCallTimeoutMs});
+  client::NodeConnection connection(std::move(target), kFollowLimits);
   if (const Status connected = connection.connect(); !connected) {
     return fail(ErrorCode::io, connected.error().without_advice());  // the advice names a flag of other commands
   }
@@ -145,24 +159,13 @@ Status ClusterConnection::connect() {
       return fail(ErrorCode::io, endpoint().text() + " does not belong to the etcd cluster " + hex(cluster_));
     }
   }
-  node_ = std::move(connection);
-  return {};
+  return client::as_connection(std::move(connection));
 }
 
 Result<std::string> ClusterConnection::call(std::string_view path, std::string_view request, bool is_slow) {
-  for (std::size_t tried = 1; !node_; ++tried) {
-    if (const Status connected = connect(); !connected) {
-      use_next_endpoint();
-      if (tried == endpoints_.size()) {
-        skips_login_ = false;
-        return as_temporary(connected.error());
-      }
-    }
-  }
-  node_->set_call_timeout(is_slow ? kSlowCallTimeoutMs : kCallTimeoutMs);
-  Result<std::string> response = node_->call(path, request);
+  client_.set_call_timeout(is_slow ? kSlowCallTimeoutMs : kCallTimeoutMs);
+  Result<std::string> response = client_.call_reachable(path, request);
   if (!response) {
-    use_next_endpoint();
     skips_login_ = false;
     return as_temporary(response.error());
   }

@@ -3,52 +3,50 @@
 //
 // Blocking. Each object is used by one thread.
 
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "etcd/follow/interfaces.h"
-#include "net/client/node_connection.h"
+#include "net/client/failover_client.h"
 
 namespace quorate::follow {
 
 using namespace etcd::follow;  // NOLINT(google-build-using-namespace): this folder is the I/O of that one
 
-/// Keeps a connection to one of a cluster's endpoints, and moves to the next after a failure.
+/// The client with failover, with a check of the cluster's id on each new connection.
 class ClusterConnection {
  public:
-  explicit ClusterConnection(std::vector<client::Endpoint> endpoints) : endpoints_(std::move(endpoints)) {}
+  explicit ClusterConnection(std::vector<client::Endpoint> endpoints);
+  ClusterConnection(const ClusterConnection&) = delete;
+  ClusterConnection& operator=(const ClusterConnection&) = delete;
 
   /// From now on, each new connection must lead to this cluster.
   void expect_cluster(std::uint64_t cluster) {
     cluster_ = cluster;
-    node_.reset();
+    client_.disconnect_all();
   }
   /// Saves the attempts to log in, which need a quorum even if authentication is disabled. It lasts until a call fails.
   void skip_login() {
     skips_login_ = true;
-    node_.reset();
+    client_.disconnect_all();
   }
-  void use_next_endpoint() {
-    node_.reset();
-    current_ = (current_ + 1) % endpoints_.size();
-  }
+  void use_next_endpoint() { client_.use_next(); }
   [[nodiscard]] std::uint64_t cluster() const { return cluster_; }
   [[nodiscard]] const std::vector<client::Endpoint>& endpoints() const { return endpoints_; }
   /// A slow call, such as HashKV, has a timeout of minutes instead of seconds.
   [[nodiscard]] Result<std::string> call(std::string_view path, std::string_view request, bool is_slow = false);
   /// The endpoint of the last call, if that succeeded.
-  [[nodiscard]] const client::Endpoint& endpoint() const { return endpoints_[current_]; }
+  [[nodiscard]] const client::Endpoint& endpoint() const { return endpoints_[client_.position()]; }
 
  private:
-  [[nodiscard]] Status connect();
+  /// Connects to endpoint().
+  [[nodiscard]] Result<client::FailoverClient::Connection> connect() const;
 
   std::vector<client::Endpoint> endpoints_;
-  std::size_t current_ = 0;
   std::uint64_t cluster_ = 0;  ///< 0: any
   bool skips_login_ = false;
-  std::optional<client::NodeConnection> node_;  ///< to endpoint(), whose cluster was checked
+  client::FailoverClient client_;  ///< has `endpoints_`, in the same order
 };
 
 class EtcdClient final : public Etcd {

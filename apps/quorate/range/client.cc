@@ -14,7 +14,6 @@ namespace {
 
 /// The timeout of a call must cover the server's request timeout plus the call's own timeout.
 constexpr client::CallLimits kRangeLimits{.call_timeout_ms = 15'000, .allows_large_responses = true};
-constexpr auto kLongestPause = std::chrono::milliseconds(250);
 
 template <class Response>
 Status take_response(std::optional<Response> decoded, Response& response) {
@@ -27,8 +26,8 @@ Status take_response(std::optional<Response> decoded, Response& response) {
 
 }  // namespace
 
-RangeClient::RangeClient(std::string_view endpoints, client::Security security, std::chrono::seconds timeout)
-    : cluster_(endpoints, std::move(security), kRangeLimits), timeout_(timeout) {}
+RangeClient::RangeClient(std::string_view endpoints, const client::Security& security, std::chrono::seconds timeout)
+    : cluster_(endpoints, security, kRangeLimits), timeout_(timeout) {}
 
 Status RangeClient::connect(std::optional<ranges::KeySpaceKind> wanted) {
   std::vector<std::string> reasons;
@@ -67,7 +66,7 @@ Status RangeClient::fetch_key_spaces(std::optional<ranges::KeySpaceKind> wanted)
 }
 
 void RangeClient::learn_endpoints() {
-  const Result<std::string> response = cluster_.call(current_endpoint(), kDescribeMethod, "");
+  const Result<std::string> response = cluster_.call(cluster_.current(), kDescribeMethod, "");
   const std::optional<MembershipView> view = response ? doctor::read_membership_view(*response) : std::nullopt;
   if (!view) {
     return;  // the given endpoints still work
@@ -80,25 +79,16 @@ void RangeClient::learn_endpoints() {
   }
 }
 
-void RangeClient::choose_next_endpoint() {
-  cluster_.disconnect(current_endpoint());
-  current_ = (current_ + 1) % cluster_.endpoints().size();
-}
-
 Result<std::string> RangeClient::call_this_member(Access access, std::string_view name, std::string_view request) {
   const std::string_view method = access == Access::root ? service::kCommandMethod : service::kInspectMethod;
-  const Result<std::string> sent = cluster_.call(
-      current_endpoint(), method, service::encode_operator_request(ranges::call_name(kind_, name), request));
-  if (!sent) {
-    choose_next_endpoint();
-    return busy_unless_denied(sent.error());
-  }
-  return service::decode_operator_response(*sent);
+  const Result<std::string> sent =
+      cluster_.call_current(method, service::encode_operator_request(ranges::call_name(kind_, name), request));
+  return sent ? service::decode_operator_response(*sent) : busy_unless_denied(sent.error());
 }
 
 std::unexpected<Error> RangeClient::leave_member_without(std::optional<ranges::KeySpaceKind> kind) {
-  const std::string endpoint = current_endpoint();
-  choose_next_endpoint();
+  const std::string endpoint = cluster_.current();
+  cluster_.use_next();
   const std::string what = kind ? std::string(ranges::adjective_of(*kind)) + " key space" : "ranges";
   const std::string flag =
       kind ? std::string(ranges::listen_flag(*kind)) : join(ranges::kKeySpaceKinds, " or ", ranges::listen_flag);
@@ -115,11 +105,11 @@ Result<std::string> RangeClient::call(Access access, std::string_view name, std:
 
 Result<std::string> RangeClient::call_node(NodeId node, std::string_view name, std::string_view request) {
   for (std::size_t tried = 0; tried < cluster_.endpoints().size(); ++tried) {
-    const std::size_t before = current_;
+    const std::size_t before = cluster_.position();
     Result<std::string> response = call_this_member(Access::root, name, request);
     if (!response && response.error().code == ErrorCode::foreign) {
-      choose_next_endpoint();
-    } else if (current_ == before || response || response.error().code != ErrorCode::busy) {
+      cluster_.use_next();
+    } else if (cluster_.position() == before || response || response.error().code != ErrorCode::busy) {
       return response;
     }
   }
@@ -127,10 +117,9 @@ Result<std::string> RangeClient::call_node(NodeId node, std::string_view name, s
 }
 
 Status RangeClient::repeat(const std::function<Status()>& attempt) const {
-  // The timeout starts at the first failure, because one attempt may take long.
-  std::optional<std::chrono::steady_clock::time_point> deadline;
+  client::RetrySchedule schedule(timeout_);
   Progress progress;
-  for (auto pause = std::chrono::milliseconds(10);; pause = std::min(2 * pause, kLongestPause)) {
+  while (true) {
     if (is_interrupted()) {
       return fail(ErrorCode::io, "interrupted");
     }
@@ -138,27 +127,28 @@ Status RangeClient::repeat(const std::function<Status()>& attempt) const {
     if (done || done.error().code != ErrorCode::busy) {
       return done;
     }
-    deadline = deadline.value_or(std::chrono::steady_clock::now() + timeout_);
-    if (std::chrono::steady_clock::now() >= *deadline) {
+    const std::optional<std::chrono::milliseconds> pause =
+        schedule.pause_after_failure(std::chrono::steady_clock::now());
+    if (!pause) {
       return fail(ErrorCode::busy, "no progress within " + std::to_string(timeout_.count()) + " s (--wait): " +
                                        done.error().text + ". Run `quorate doctor` to find the cause");
     }
     if (!is_quiet_) {
       progress.report("waiting: " + done.error().text);
     }
-    std::this_thread::sleep_for(pause);
+    std::this_thread::sleep_for(*pause);
   }
 }
 
 std::vector<std::string> RangeClient::query_all_members(std::string_view name) {
   std::vector<std::string> responses;
   for (std::size_t requested = 0; requested < cluster_.endpoints().size(); ++requested) {
-    const std::size_t before = current_;
+    const std::size_t before = cluster_.position();
     if (Result<std::string> response = call(Access::any_user, name, "")) {
       responses.push_back(std::move(*response));
     }
-    if (current_ == before) {
-      choose_next_endpoint();
+    if (cluster_.position() == before) {
+      cluster_.use_next();
     }
   }
   return responses;

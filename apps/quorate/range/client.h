@@ -1,5 +1,5 @@
 #pragma once
-// Sends the calls of `quorate range` to one member, and fails over to the next.
+// The calls of `quorate range`, on top of the client with failover.
 //
 // The calls go to one key space at a time: see use().
 // Blocking. Owned by the command, on one thread.
@@ -27,7 +27,7 @@ enum class Access : std::uint8_t { any_user, root };
 class RangeClient {
  public:
   /// `timeout`: how long repeat() keeps retrying.
-  RangeClient(std::string_view endpoints, client::Security security, std::chrono::seconds timeout);
+  RangeClient(std::string_view endpoints, const client::Security& security, std::chrono::seconds timeout);
 
   /// Call it first. Tries each endpoint once, until one serves the `wanted` key space (any key space if `wanted` is
   /// unset). Also discovers the nodes and the other endpoints.
@@ -74,19 +74,16 @@ class RangeClient {
   [[nodiscard]] std::chrono::seconds timeout() const { return timeout_; }
 
  private:
-  [[nodiscard]] const std::string& current_endpoint() const { return cluster_.endpoints()[current_]; }
   /// Like call(), but fails with ErrorCode::foreign if the current member does not serve the key space.
   [[nodiscard]] Result<std::string> call_this_member(Access access, std::string_view name, std::string_view request);
   [[nodiscard]] std::unexpected<Error> leave_member_without(std::optional<ranges::KeySpaceKind> kind);
   [[nodiscard]] Status fetch_key_spaces(std::optional<ranges::KeySpaceKind> wanted);
   [[nodiscard]] Status take_nodes(const Result<std::string>& response);
   void learn_endpoints();
-  void choose_next_endpoint();
 
   ClusterClient cluster_;
   const std::chrono::seconds timeout_;
   bool is_quiet_ = false;
-  std::size_t current_ = 0;  ///< an index into the endpoints
   std::vector<ranges::KeySpaceKind> key_spaces_;
   ranges::KeySpaceKind kind_ = ranges::KeySpaceKind::raw;
   std::array<ranges::NodeList, ranges::kKeySpaceKinds.size()> nodes_;  ///< indexed by KeySpaceKind

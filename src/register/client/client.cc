@@ -1,6 +1,7 @@
 #include "register/client/client.h"
 
-#include "net/client/rpc_client.h"
+#include <utility>
+
 #include "quorate/register.pb.h"
 
 namespace quorate::write_once {
@@ -11,11 +12,15 @@ constexpr std::string_view kLearn = "/quorate.v1.Register/Learn";
 
 }  // namespace
 
+RegisterClient::RegisterClient(std::vector<std::string> endpoints, Duration timeout)
+    : nodes_(std::move(endpoints), client::Security(),
+             {.connect_timeout_ms = static_cast<int>(timeout / std::chrono::milliseconds(1))}) {}
+
 Result<Decision> RegisterClient::propose(std::string_view key, std::string_view value) {
   v1::ProposeRequest request;
   request.set_key(std::string(key));
   request.set_value(std::string(value));
-  const Result<std::string> bytes = send_request(kPropose, request.SerializeAsString());
+  const Result<std::string> bytes = nodes_.call_any(kPropose, request.SerializeAsString());
   QUORATE_TRY(bytes);
   v1::ProposeResponse response;
   if (!response.ParseFromString(*bytes)) {
@@ -27,27 +32,13 @@ Result<Decision> RegisterClient::propose(std::string_view key, std::string_view 
 Result<std::optional<std::string>> RegisterClient::learn(std::string_view key) {
   v1::LearnRequest request;
   request.set_key(std::string(key));
-  const Result<std::string> bytes = send_request(kLearn, request.SerializeAsString());
+  const Result<std::string> bytes = nodes_.call_any(kLearn, request.SerializeAsString());
   QUORATE_TRY(bytes);
   v1::LearnResponse response;
   if (!response.ParseFromString(*bytes)) {
     return fail(ErrorCode::io, "the node sent a malformed response");
   }
   return response.is_decided() ? std::optional(response.value()) : std::nullopt;
-}
-
-Result<std::string> RegisterClient::send_request(std::string_view path, std::string_view message) {
-  const auto timeout_ms = std::chrono::duration_cast<std::chrono::milliseconds>(timeout_).count();
-  Result<std::string> bytes = fail(ErrorCode::invalid, "no endpoint given");
-  for (std::size_t i = 0; i < endpoints_.size(); ++i) {
-    const std::size_t at = (first_ + i) % endpoints_.size();
-    bytes = client::call_node(endpoints_[at], path, message, static_cast<int>(timeout_ms));
-    if (bytes) {
-      first_ = at;
-      return bytes;
-    }
-  }
-  return bytes;
 }
 
 }  // namespace quorate::write_once

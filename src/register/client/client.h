@@ -14,11 +14,11 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "base/result.h"
 #include "base/time.h"
+#include "net/client/failover_client.h"
 
 namespace quorate::write_once {
 
@@ -32,8 +32,7 @@ class RegisterClient {
   static constexpr Duration kTimeout = std::chrono::seconds(10);
 
   /// `endpoints`: the nodes' client addresses, "host:port". `timeout`: the timeout of each call to one node.
-  explicit RegisterClient(std::vector<std::string> endpoints, Duration timeout = kTimeout)
-      : endpoints_(std::move(endpoints)), timeout_(timeout) {}
+  explicit RegisterClient(std::vector<std::string> endpoints, Duration timeout = kTimeout);
 
   /// Proposes `value` for `key` and returns the decided value, which may differ. A key has 1 to 4,096 bytes and must
   /// not begin with a zero byte. A value is limited by the nodes' --max-request-bytes (1.5 MiB).
@@ -46,11 +45,7 @@ class RegisterClient {
   [[nodiscard]] Result<std::optional<std::string>> learn(std::string_view key);
 
  private:
-  [[nodiscard]] Result<std::string> send_request(std::string_view path, std::string_view message);
-
-  std::vector<std::string> endpoints_;
-  Duration timeout_;
-  std::size_t first_ = 0;  ///< the endpoint that is tried first
+  client::FailoverClient nodes_;
 };
 
 }  // namespace quorate::write_once
