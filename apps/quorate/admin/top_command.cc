@@ -9,6 +9,7 @@
 #include <CLI/CLI.hpp>
 
 #include "admission/client_usage.h"
+#include "base/size_text.h"
 #include "cluster/key_space_calls.h"
 #include "cluster/status.h"
 #include "cluster/zookeeper_login.h"

@@ -11,6 +11,8 @@
 #include "backup/run/runner.h"
 #include "backup/run/single_backup.h"
 #include "backup/services.h"
+#include "backup/storage/repository.h"
+#include "base/size_text.h"
 #include "base/utc_text.h"
 #include "cluster/status.h"
 #include "env/posix/entropy.h"

@@ -6,6 +6,7 @@
 
 #include "base/quoting.h"
 #include "base/release.h"
+#include "base/size_text.h"
 #include "base/text.h"
 #include "cluster/cluster_json.h"
 #include "cluster/finding.h"
@@ -156,18 +157,6 @@ std::string member_status_as_json(const MembershipView& view, const MemberStatus
 }
 
 }  // namespace
-
-std::string size_text(std::uint64_t bytes) {
-  static constexpr const char* kUnits[] = {"B", "KiB", "MiB", "GiB", "TiB"};
-  auto size = static_cast<double>(bytes);
-  std::size_t unit = 0;
-  for (; size >= 1024 && unit + 1 < std::size(kUnits); ++unit) {
-    size /= 1024;
-  }
-  char text[32];
-  std::snprintf(text, sizeof text, unit == 0 ? "%.0f %s" : "%.1f %s", size, kUnits[unit]);
-  return text;
-}
 
 std::string describe_backups(const health::ClusterSummary& summary) {
   std::vector<std::string> ages;

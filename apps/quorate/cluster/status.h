@@ -10,9 +10,6 @@
 
 namespace quorate {
 
-/// Formats a size for display, such as "12 B" or "1.5 MiB".
-[[nodiscard]] std::string size_text(std::uint64_t bytes);
-
 /// A line with the age of each service's last restorable point; empty if no member knows of a backup.
 [[nodiscard]] std::string describe_backups(const health::ClusterSummary& summary);
 

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <thread>
 
+#include "base/size_text.h"
 #include "base/text.h"
 #include "cluster/status.h"
 #include "codec/json.h"

@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "base/size_text.h"
 #include "base/text.h"
 #include "cluster/status.h"
 #include "codec/json.h"
