@@ -26,6 +26,7 @@ if(QUORATE_UNITY)
   # No bundle has both a folder that the library needs and one that it does not need (quorate_public.cmake).
   quorate_bundle(env/rocksdb net/rpc net/kerberos net/client)
   quorate_bundle(server/ui admission/port server server/command_line)
+  quorate_bundle(terminal net/client/http backup/storage doctor)
   # The products. No bundle has both platform and product, so a program links only the products that it lists.
   quorate_bundle(etcd/wire etcd/auth etcd/store etcd/files/bbolt etcd/files/backup etcd/service/cost etcd/service)
   quorate_bundle(zookeeper/tree zookeeper/files/format zookeeper/service/audit zookeeper/service register/store register/service)

@@ -6,13 +6,13 @@
 #include <map>
 
 #include "backup/audit.h"
-#include "backup/aws.h"
 #include "backup/key_spaces.h"
 #include "backup/memory_store_for_test.h"
 #include "backup/pruning.h"
 #include "backup/replay.h"
-#include "backup/repository.h"
 #include "backup/services.h"
+#include "backup/storage/aws.h"
+#include "backup/storage/repository.h"
 #include "backup/target.h"
 #include "codec/crc32c.h"
 #include "env/memory/record_store.h"
@@ -164,7 +164,7 @@ void unpack(ByteView bytes, const std::string& secret) {
   sealed.u32(codec::crc32c(bytes));
   auto base = std::make_unique<MemoryStore>();
   base->objects["name"] = sealed.take();
-  check_printable(backup_cli::seal_objects(std::move(base), secret)->get("name"));
+  check_printable(seal_objects(std::move(base), secret)->get("name"));
 }
 
 const std::string kKey(32, 'k');
@@ -178,8 +178,7 @@ void run(ByteView input) {
       unpack(bytes, "");
       unpack(bytes, kKey);
     } else if (tag == listing) {
-      for (const std::string_view name :
-           backup_cli::parse_listing(bytes, "p/").value_or(backup_cli::ListingPage()).names) {
+      for (const std::string_view name : parse_listing(bytes, "p/").value_or(ListingPage()).names) {
         QUORATE_ASSERT(!name.contains('/') && name != "..", "a listed name stays in its folder");
       }
     } else {
@@ -276,7 +275,7 @@ std::string tree_backup() {
 std::string sealed(const std::string& secret) {
   auto base = std::make_unique<MemoryStore>();
   const MemoryStore& objects = *base;
-  const backup_cli::StorePointer store = backup_cli::seal_objects(std::move(base), secret);
+  const StorePointer store = seal_objects(std::move(base), secret);
   (void)store->put("name", std::string(100, 'x'));
   const std::string& bytes = objects.objects.at("name");
   return tagged(sealed_object, ByteView(bytes).substr(0, bytes.size() - 4));

@@ -6,9 +6,9 @@
 #include <sys/stat.h>
 
 #include "backup/old_backup.h"
-#include "backup/repository.h"
 #include "backup/services.h"
 #include "backup/stopped_state.h"
+#include "backup/storage/repository.h"
 #include "backup/subcommands.h"
 #include "cluster/zookeeper_login.h"
 #include "data/member_flags.h"
@@ -202,8 +202,8 @@ int run_on_repository(const std::string& command, Run run, Options& options) {
     const Status restored = restore_old_backup(options);
     return restored ? 0 : print_error(command, restored.error().text);
   }
-  const Result<StorePointer> store =
-      open_repository(options.repository, options.key_file, std::chrono::seconds(options.wait_s));
+  const Result<backup::StorePointer> store =
+      backup::open_repository(options.repository, options.key_file, std::chrono::seconds(options.wait_s));
   if (!store) {
     return print_error(command, store.error().text);
   }

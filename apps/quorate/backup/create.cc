@@ -6,13 +6,11 @@
 
 #include "backup/key_spaces.h"
 #include "backup/log_thread.h"
-#include "backup/repository.h"
 #include "backup/run/reserving_store.h"
 #include "backup/run/runner.h"
 #include "backup/run/single_backup.h"
 #include "backup/services.h"
 #include "backup/storage/repository.h"
-#include "base/size_text.h"
 #include "base/utc_text.h"
 #include "cluster/status.h"
 #include "env/posix/entropy.h"
@@ -40,7 +38,7 @@ class ProcessEnvironment final : public backup::Environment {
   ProcessEnvironment(backup::ObjectStore& repository, const Options& options)
       : options_(options),
         directory_(repository, std::bind_front(disk_space_at, options.repository), options.disk_reserve_bytes),
-        store_(names_directory(options.repository) ? directory_ : repository) {}
+        store_(backup::names_directory(options.repository) ? directory_ : repository) {}
 
   [[nodiscard]] backup::ObjectStore& store() { return store_; }
 
@@ -99,7 +97,7 @@ class ProcessEnvironment final : public backup::Environment {
 backup::BackupSettings backup_settings_of(const Options& options) {
   backup::BackupSettings settings{.services = options.services,
                                   .endpoints = copies_of(split_items(options.endpoints)),
-                                  .repository = repository_identity(options.repository),
+                                  .repository = backup::repository_identity(options.repository),
                                   .retention = options.retention(),
                                   .interval = options.interval,
                                   .snapshot_interval = options.snapshot_interval,

@@ -9,12 +9,8 @@
 #include "backup/key_spaces.h"
 #include "backup/past_state.h"
 #include "backup/pruning.h"
-#include "backup/restore/verifier.h"
-#include "backup/services.h"
 #include "backup/storage/repository.h"
 #include "backup/storage/scratch_engine.h"
-#include "backup/subcommands.h"
-#include "base/size_text.h"
 #include "base/utc_text.h"
 #include "cluster/status.h"
 #include "codec/json.h"
@@ -33,7 +29,7 @@ class Verifier {
     const backup::Part& part = window.part;
     const Result<Service> service = find_service(part.service);
     QUORATE_TRY(service);
-    ScratchEngine engine;
+    backup::ScratchEngine engine;
     QUORATE_TRY(engine.open());
     if (service->key_space) {
       const auto groups = restore_key_space(store_, part, {}, {NodeId(1)}, NodeId(1), engine);
@@ -115,7 +111,7 @@ Result<bool> verify_catalog(backup::ObjectStore& store, const backup::Catalog& c
 
 bool is_missing_directory(const std::string& location) {
   std::error_code error;
-  return names_directory(location) &&
+  return backup::names_directory(location) &&
          std::filesystem::status(location, error).type() == std::filesystem::file_type::not_found;
 }
 

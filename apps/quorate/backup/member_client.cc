@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "backup/repository.h"
 #include "backup/services.h"
+#include "backup/storage/repository.h"
 #include "codec/crc32c.h"
 #include "service/operator_call.h"
 
@@ -33,7 +33,7 @@ Result<MemberClient> MemberClient::discover(const Options& options, const std::s
   std::ranges::stable_sort(responses, {}, source_rank_of);
   ClusterClient members("", given.security(), kMemberLimits);
   Cluster cluster{.zookeeper_login = options.zookeeper_login,
-                  .repository = codec::crc32c(repository_identity(options.repository))};
+                  .repository = codec::crc32c(backup::repository_identity(options.repository))};
   if (cluster.zookeeper_login.empty() && options.security.login != nullptr) {
     cluster.zookeeper_login = options.security.login->user_and_password();
   }

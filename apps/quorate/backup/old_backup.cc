@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "backup/manifest.h"
-#include "backup/repository.h"
-#include "backup/scratch_engine.h"
 #include "backup/services.h"
+#include "backup/storage/repository.h"
+#include "backup/storage/scratch_engine.h"
 #include "codec/crc32c.h"
 #include "codec/proto_fields.h"
 #include "codec/reader.h"
@@ -179,7 +179,7 @@ class RecordConverter final : public group::RecordSink {
   }
 
  private:
-  ScratchEngine engine_;
+  backup::ScratchEngine engine_;
 };
 
 Result<backup::Part> convert_etcd_file(const Path& path, backup::ObjectStore& store, const backup::Part& empty) {
@@ -264,7 +264,7 @@ Status convert_old_backup(const Path& backup, backup::ObjectStore& store) {
 
 }  // namespace
 
-bool is_old_backup(const std::string& path) { return names_directory(path) && !find_old_backup(path).empty(); }
+bool is_old_backup(const std::string& path) { return backup::names_directory(path) && !find_old_backup(path).empty(); }
 
 Status restore_old_backup(const Options& options) {
   std::error_code error;
@@ -272,7 +272,7 @@ Status restore_old_backup(const Options& options) {
   if (::mkdtemp(scratch.data()) == nullptr) {
     return std::unexpected(posix::system_error("create '" + scratch + "'", errno));
   }
-  const StorePointer store = seal_objects(open_directory(scratch), "");
+  const backup::StorePointer store = backup::seal_objects(backup::open_directory(scratch), "");
   Status restored = convert_old_backup(find_old_backup(options.repository), *store);
   if (restored) {
     restored = restore_member(*store, options);

@@ -10,7 +10,7 @@
 
 #include "backup/key_spaces.h"
 #include "backup/past_state.h"
-#include "backup/scratch_engine.h"
+#include "backup/storage/scratch_engine.h"
 #include "base/quoting.h"
 #include "base/utc_text.h"
 #include "data/member_flags.h"
@@ -133,7 +133,7 @@ class MemberRestore {
   const backup::Catalog catalog_;
   server::MemberPlan plan_;
   const int bumps_;
-  ScratchEngine engine_;
+  backup::ScratchEngine engine_;
   std::vector<server::NewGroup> groups_;
   std::optional<Target> reached_;  ///< where the target's revision or zxid was found
   Hasher content_;

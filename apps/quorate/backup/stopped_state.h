@@ -5,8 +5,8 @@
 #include <span>
 #include <string>
 
-#include "backup/scratch_engine.h"
 #include "backup/services.h"
+#include "backup/storage/scratch_engine.h"
 #include "backup/subcommands.h"
 #include "server/data/stopped_cluster.h"
 
@@ -35,7 +35,7 @@ class StoppedState {
   const bool accepts_lost_writes_;
   server::StoppedCluster cluster_;
   std::vector<GroupId> groups_;
-  ScratchEngine engine_;
+  backup::ScratchEngine engine_;
 };
 
 /// `quorate backup create --data-dir`.

@@ -5,7 +5,7 @@
 
 #include "backup/live_keys.h"
 #include "backup/past_state.h"
-#include "backup/scratch_engine.h"
+#include "backup/storage/scratch_engine.h"
 #include "base/utc_text.h"
 #include "codec/json.h"
 #include "ranges/admin/key_text.h"
@@ -121,7 +121,7 @@ class Comparison {
 
   backup::ObjectStore& store_;
   const Options& options_;
-  ScratchEngine engine_;
+  backup::ScratchEngine engine_;
   std::uint64_t groups_ = 0;  ///< each state has its own group in `engine_`
   Side before_;
   Side after_;

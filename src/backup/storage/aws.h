@@ -8,7 +8,7 @@
 
 #include "net/client/http/http_client.h"
 
-namespace quorate::backup_cli {
+namespace quorate::backup {
 
 /// An empty environment variable counts as unset.
 [[nodiscard]] std::string variable_or(const char* name, const std::string& otherwise = "");
@@ -31,7 +31,7 @@ struct ListingPage {
 /// it is no such response.
 [[nodiscard]] std::optional<ListingPage> parse_listing(std::string_view xml, std::string_view prefix);
 
-/// Makes one attempt, and returns the body. The error codes are those of backup::bucket_error_of().
+/// Makes one attempt, and returns the body. The error codes are those of bucket_error_of().
 [[nodiscard]] Result<std::string> aws_call(const client::HttpCall& call);
 
-}  // namespace quorate::backup_cli
+}  // namespace quorate::backup

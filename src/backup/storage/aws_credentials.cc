@@ -1,4 +1,4 @@
-#include "backup/aws_credentials.h"
+#include "backup/storage/aws_credentials.h"
 
 #include <algorithm>
 #include <utility>
@@ -7,13 +7,13 @@
 #include <google/protobuf/util/json_util.h>
 #include <google/protobuf/util/time_util.h>
 
-#include "backup/aws.h"
 #include "backup/bucket_policy.h"
 #include "backup/object_store.h"
+#include "backup/storage/aws.h"
 #include "base/text.h"
 #include "env/posix/input/text_file.h"
 
-namespace quorate::backup_cli {
+namespace quorate::backup {
 namespace {
 
 constexpr std::string_view kSpaceAroundToken = " \r\n";
@@ -164,10 +164,10 @@ Result<AwsKeys> AwsCredentials::keys() {
       keys_ = std::move(*fresh);
     } else if (!keys_) {
       Error error = fresh.error().with_context("no credentials for S3");
-      error.code = backup::is_damage(error) ? ErrorCode::io : error.code;  // it says nothing about an object
+      error.code = is_damage(error) ? ErrorCode::io : error.code;  // it says nothing about an object
       return std::unexpected(error);
     }
-    renew_at_ = std::chrono::steady_clock::now() + backup::renewal_delay(lifetime_of(*keys_));
+    renew_at_ = std::chrono::steady_clock::now() + renewal_delay(lifetime_of(*keys_));
   }
   return *keys_;
 }
@@ -178,4 +178,4 @@ void AwsCredentials::note_refused(const AwsKeys& refused) {
   }
 }
 
-}  // namespace quorate::backup_cli
+}  // namespace quorate::backup

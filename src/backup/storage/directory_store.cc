@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "backup/repository.h"
+#include "backup/storage/repository.h"
 #include "base/text.h"
 #include "env/posix/descriptor.h"
 #include "env/posix/entropy.h"
@@ -20,7 +20,7 @@
 #include "env/posix/system_error.h"
 #include "server/data/wal_directory.h"
 
-namespace quorate::backup_cli {
+namespace quorate::backup {
 namespace {
 
 Status check_file_call(bool is_done, const char* verb, const std::string& path) {
@@ -102,7 +102,7 @@ Result<std::vector<std::string>> names_in_folder(const posix::Descriptor& folder
   const std::unique_ptr<DIR, int (*)(DIR*)> stream(::fdopendir(::fcntl(folder.get(), F_DUPFD_CLOEXEC, 0)), ::closedir);
   QUORATE_TRY(check_file_call(stream != nullptr, "list", path));
   std::vector<std::string> names;
-  while (names.size() <= backup::kMaxListedNames) {
+  while (names.size() <= kMaxListedNames) {
     errno = 0;
     const dirent* const entry = ::readdir(stream.get());
     if (entry == nullptr) {
@@ -111,7 +111,7 @@ Result<std::vector<std::string>> names_in_folder(const posix::Descriptor& folder
     }
     names.emplace_back(entry->d_name);
   }
-  return fail(ErrorCode::io, "'" + path + "' has more than " + std::to_string(backup::kMaxListedNames) + " files");
+  return fail(ErrorCode::io, "'" + path + "' has more than " + std::to_string(kMaxListedNames) + " files");
 }
 
 Status replace_file(const posix::Descriptor& folder, const std::filesystem::path& path, ByteView bytes) {
@@ -132,7 +132,7 @@ Status replace_file(const posix::Descriptor& folder, const std::filesystem::path
   return check_file_call(::fsync(folder.get()) == 0, "sync the folder of", path);
 }
 
-class DirectoryStore final : public backup::ObjectStore {
+class DirectoryStore final : public ObjectStore {
  public:
   explicit DirectoryStore(const std::string& path) : root_(std::filesystem::absolute(path)) {}
 
@@ -202,4 +202,4 @@ class DirectoryStore final : public backup::ObjectStore {
 
 StorePointer open_directory(const std::string& path) { return std::make_unique<DirectoryStore>(path); }
 
-}  // namespace quorate::backup_cli
+}  // namespace quorate::backup

@@ -1,4 +1,4 @@
-#include "backup/aws.h"
+#include "backup/storage/aws.h"
 
 #include <algorithm>
 #include <charconv>
@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "codec/quoted.h"
 
-namespace quorate::backup_cli {
+namespace quorate::backup {
 namespace {
 
 /// The ASCII character that `&name;` stands for in XML; 0 if there is none.
@@ -50,7 +50,7 @@ std::string advice_for(const std::string& code, std::string_view xml) {
       code == "IllegalLocationConstraintException") {
     const std::string region = element_of(xml, "Region");
     return "the request was for the region " + aws_region() + ": set AWS_REGION to " +
-           (backup::is_plain_name(region) ? region : "that of the bucket");
+           (is_plain_name(region) ? region : "that of the bucket");
   }
   return code == "RequestTimeTooSkewed" ? "correct this machine's clock" : "";
 }
@@ -93,7 +93,7 @@ std::optional<ListingPage> parse_listing(std::string_view xml, std::string_view 
   for (const char* tag : {"Key", "Prefix"}) {
     for (const std::string_view key : elements_of(xml, tag)) {
       const std::string_view name = key.starts_with(prefix) ? trim(key.substr(prefix.size()), "/") : "";
-      if (backup::is_plain_name(name)) {
+      if (is_plain_name(name)) {
         page.names.push_back(name);
       }
     }
@@ -111,11 +111,11 @@ Result<std::string> aws_call(const client::HttpCall& call) {
     return std::move(result->body);
   }
   const std::string code = element_of(result->body, "Code");
-  const std::string shown_code = backup::is_plain_name(code) ? code : codec::quoted(code);
+  const std::string shown_code = is_plain_name(code) ? code : codec::quoted(code);
   const std::string reason =
       code.empty() ? "" : " " + shown_code + ": " + codec::quoted(element_of(result->body, "Message"));
-  return fail(backup::bucket_error_of(result->status, code), what + ": " + std::to_string(result->status) + reason,
+  return fail(bucket_error_of(result->status, code), what + ": " + std::to_string(result->status) + reason,
               advice_for(code, result->body));
 }
 
-}  // namespace quorate::backup_cli
+}  // namespace quorate::backup

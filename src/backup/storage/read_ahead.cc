@@ -1,8 +1,8 @@
-#include "backup/read_ahead.h"
+#include "backup/storage/read_ahead.h"
 
 #include <algorithm>
 
-namespace quorate::backup_cli {
+namespace quorate::backup {
 
 Result<std::string> ReadAhead::next() {
   std::unique_lock lock(mutex_);
@@ -35,4 +35,4 @@ void ReadAhead::work(const std::stop_token& stop) {
   }
 }
 
-}  // namespace quorate::backup_cli
+}  // namespace quorate::backup

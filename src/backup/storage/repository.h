@@ -7,11 +7,11 @@
 
 #include "backup/object_store.h"
 
-namespace quorate::backup_cli {
+namespace quorate::backup {
 
 inline constexpr std::size_t kMaxObjectBytes = 256U << 20;
 
-using StorePointer = std::unique_ptr<backup::ObjectStore>;
+using StorePointer = std::unique_ptr<ObjectStore>;
 
 /// `location` is a directory or s3://BUCKET/PREFIX. Objects are compressed, checksummed and bound to their names. With
 /// a `key_file` they are encrypted, and no others are accepted. Reports progress, and fails after an interruption.
@@ -32,4 +32,4 @@ using StorePointer = std::unique_ptr<backup::ObjectStore>;
 [[nodiscard]] StorePointer open_directory(const std::string& path);
 [[nodiscard]] Result<StorePointer> open_bucket(std::string_view bucket_and_prefix, std::chrono::seconds retry_timeout);
 
-}  // namespace quorate::backup_cli
+}  // namespace quorate::backup

@@ -10,7 +10,7 @@
 #include "env/posix/loop.h"
 #include "env/remapping_store.h"
 
-namespace quorate::backup_cli {
+namespace quorate::backup {
 
 class ScratchEngine final : public env::RecordStore {
  public:
@@ -44,4 +44,4 @@ class ScratchEngine final : public env::RecordStore {
   Status outcome_;
 };
 
-}  // namespace quorate::backup_cli
+}  // namespace quorate::backup

@@ -1,4 +1,4 @@
-#include "backup/repository.h"
+#include "backup/storage/repository.h"
 
 #include <cstdlib>
 #include <filesystem>
@@ -11,8 +11,8 @@
 #include <zstd.h>
 
 #include "backup/catalog.h"
+#include "base/size_text.h"
 #include "base/text.h"
-#include "cluster/status.h"
 #include "codec/crc32c.h"
 #include "codec/reader.h"
 #include "codec/sha256.h"
@@ -21,7 +21,7 @@
 #include "terminal/interruption.h"
 #include "terminal/progress.h"
 
-namespace quorate::backup_cli {
+namespace quorate::backup {
 namespace {
 
 constexpr std::string_view kObjectMagic = "QBAK";
@@ -69,7 +69,7 @@ bool run_cipher(Direction direction, std::string key, std::string name, std::str
          EVP_CipherFinal_ex(context.get(), tag, &written) == 1;
 }
 
-class Repository final : public backup::ObjectStore {
+class Repository final : public ObjectStore {
  public:
   Repository(StorePointer base, std::string key) : base_(std::move(base)), key_(std::move(key)) {}
 
@@ -206,8 +206,8 @@ Result<FileKeys> read_keys(const std::string& path) {
 }
 
 /// False if the repository's backups have another key. Other errors show when the command reads them itself.
-bool fits_backups(backup::ObjectStore& repository) {
-  const Result<backup::Catalog> catalog = backup::Catalog::read(repository);
+bool fits_backups(ObjectStore& repository) {
+  const Result<Catalog> catalog = Catalog::read(repository);
   return catalog || catalog.error().code != ErrorCode::invalid;
 }
 
@@ -258,4 +258,4 @@ Result<StorePointer> open_repository(const std::string& location, const std::str
   return repository;
 }
 
-}  // namespace quorate::backup_cli
+}  // namespace quorate::backup

@@ -9,23 +9,23 @@
 
 #include <openssl/evp.h>
 
-#include "backup/aws.h"
-#include "backup/aws_credentials.h"
-#include "backup/read_ahead.h"
-#include "backup/repository.h"
+#include "backup/storage/aws.h"
+#include "backup/storage/aws_credentials.h"
+#include "backup/storage/read_ahead.h"
+#include "backup/storage/repository.h"
 #include "base/text.h"
 #include "codec/sha256.h"
 #include "env/posix/entropy.h"
 #include "terminal/interruption.h"
 #include "terminal/progress.h"
 
-namespace quorate::backup_cli {
+namespace quorate::backup {
 namespace {
 
 constexpr int kBucketTimeoutMs = 15'000;
 constexpr int kMinBucketAttempts = 2;
 /// A page has 1000 names, but may have fewer in a bucket with many deleted versions.
-constexpr std::size_t kMaxListedPages = backup::kMaxListedNames / 100;
+constexpr std::size_t kMaxListedPages = kMaxListedNames / 100;
 constexpr std::size_t kMaxPageBytes = 16U << 20;
 
 /// In base64. Empty if OpenSSL does not offer the algorithm.
@@ -58,7 +58,7 @@ std::string listing_query(const std::string& prefix, const ListingPage& previous
   return "?delimiter=%2F&list-type=2&" + last;
 }
 
-class BucketStore final : public backup::ObjectStore {
+class BucketStore final : public ObjectStore {
  public:
   /// `bucket` has what all requests share. `prefix` is empty, or ends with a slash.
   BucketStore(client::HttpCall bucket, std::string prefix, AwsCredentials::Source source,
@@ -90,7 +90,7 @@ class BucketStore final : public backup::ObjectStore {
     const std::string prefix = prefix_ + folder + "/";
     std::vector<std::string> names;
     std::string query = listing_query(prefix, {});
-    for (std::size_t pages = 0; pages < kMaxListedPages && names.size() <= backup::kMaxListedNames; ++pages) {
+    for (std::size_t pages = 0; pages < kMaxListedPages && names.size() <= kMaxListedNames; ++pages) {
       const Result<std::string> page = send("GET", query);
       QUORATE_TRY(page);
       const std::optional<ListingPage> listed = parse_listing(*page, prefix);
@@ -112,7 +112,7 @@ class BucketStore final : public backup::ObjectStore {
       }
     }
     return fail(ErrorCode::io, "the listing of " + bucket_.url + prefix + " does not end within " +
-                                   std::to_string(backup::kMaxListedNames) + " names");
+                                   std::to_string(kMaxListedNames) + " names");
   }
 
  private:
@@ -162,7 +162,7 @@ class BucketStore final : public backup::ObjectStore {
         return result;
       }
       progress.report("retrying: " + result.error().text);
-      std::this_thread::sleep_for(backup::retry_pause(attempts, posix::SystemEntropy().next()));
+      std::this_thread::sleep_for(retry_pause(attempts, posix::SystemEntropy().next()));
     }
   }
 
@@ -202,4 +202,4 @@ Result<StorePointer> open_bucket(std::string_view bucket_and_prefix, std::chrono
       std::move(call), join(std::span(words).subspan(1), "/") + (words.size() > 1 ? "/" : ""), *source, retry_timeout);
 }
 
-}  // namespace quorate::backup_cli
+}  // namespace quorate::backup

@@ -13,7 +13,7 @@
 
 #include "base/result.h"
 
-namespace quorate::backup_cli {
+namespace quorate::backup {
 
 struct AwsKeys {
   std::string id{};
@@ -43,4 +43,4 @@ class AwsCredentials {
   std::chrono::steady_clock::time_point renew_at_;
 };
 
-}  // namespace quorate::backup_cli
+}  // namespace quorate::backup

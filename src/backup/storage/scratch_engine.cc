@@ -1,4 +1,4 @@
-#include "backup/scratch_engine.h"
+#include "backup/storage/scratch_engine.h"
 
 #include <cerrno>
 #include <filesystem>
@@ -10,7 +10,7 @@
 #include "env/posix/system_error.h"
 #include "env/rocksdb/store.h"
 
-namespace quorate::backup_cli {
+namespace quorate::backup {
 
 ScratchEngine::~ScratchEngine() {
   engine_.reset();
@@ -68,4 +68,4 @@ env::Lookup ScratchEngine::get(ByteView key, Callback<> /*ready*/) {
   return {State::value, **found};
 }
 
-}  // namespace quorate::backup_cli
+}  // namespace quorate::backup
