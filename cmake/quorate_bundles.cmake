@@ -34,6 +34,7 @@ if(QUORATE_UNITY)
   quorate_bundle(etcd/api etcd/gateway etcd/http zookeeper/api register/api ranges/tikv)
   quorate_bundle(etcd/files etcd/hosting zookeeper/migration zookeeper/config zookeeper/files zookeeper/hosting
     register/client register/hosting ranges/hosting)
+  quorate_bundle(etcd/backup zookeeper/backup ranges/backup)
 endif()
 
 # A compiler needs up to 1.6 GB for a bundle. And more compilers than cores only push each other out of the processor's cache.

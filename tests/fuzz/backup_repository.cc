@@ -6,7 +6,6 @@
 #include <map>
 
 #include "backup/audit.h"
-#include "backup/key_spaces.h"
 #include "backup/memory_store_for_test.h"
 #include "backup/pruning.h"
 #include "backup/replay.h"
@@ -22,6 +21,7 @@
 #include "etcd/store/standby.h"
 #include "etcd/wire/request.h"
 #include "target.h"
+#include "zookeeper/files/format/offline_tree.h"
 #include "zookeeper/tree/store_world_for_test.h"
 
 namespace quorate::fuzz::backup_repository {
@@ -128,8 +128,8 @@ void restore(ObjectStore& store, const Result<RestorePoint>& point) {
   fakes::TestLoop loop;
   fakes::TestEntropy entropy(1);
   env::MemoryRecordStore records(memory, loop, loop, entropy);
-  if (service && service->key_space) {
-    check_printable(backup_cli::restore_key_space(store, part, {}, {NodeId(1)}, NodeId(1), records));
+  if (service && !service->has_log()) {
+    check_printable(service->restore_alone(store, part, records));
   } else if (service) {
     check_printable(restore_group(store, *service, *point, records));
   }

@@ -10,6 +10,7 @@
 #include "backup/stopped_state.h"
 #include "backup/storage/repository.h"
 #include "backup/subcommands.h"
+#include "base/text.h"
 #include "cluster/zookeeper_login.h"
 #include "data/member_flags.h"
 #include "dev/status_output.h"

@@ -4,7 +4,6 @@
 #include <mutex>
 #include <thread>
 
-#include "backup/key_spaces.h"
 #include "backup/log_thread.h"
 #include "backup/run/reserving_store.h"
 #include "backup/run/runner.h"
@@ -14,6 +13,8 @@
 #include "base/utc_text.h"
 #include "cluster/status.h"
 #include "env/posix/entropy.h"
+#include "range/backup.h"
+#include "range/client.h"
 #include "server/command_line/output.h"
 #include "terminal/interruption.h"
 
@@ -64,8 +65,9 @@ class ProcessEnvironment final : public backup::Environment {
     const range_cli::ClusterTime time(part.time_ms);
     range_cli::RangeClient client(join(members_->endpoints(), ","), members_->security(),
                                   std::chrono::seconds(options_.wait_s));
-    QUORATE_TRY(client.connect(find_service(part.service)->key_space));
-    return backup_cli::save_key_space(client, time, store_, part, parent);
+    QUORATE_TRY(client.connect(ranges::key_space_of(part.service)));
+    const auto read = [&](ranges::BackupSink& sink) { return range_cli::read_key_space(client, time, sink); };
+    return ranges::save_key_space(read, store_, part, parent);
   }
 
   std::unique_ptr<backup::RunningLog> start_log(const backup::Part& part, backup::LogPoint after) override {
@@ -107,7 +109,7 @@ backup::BackupSettings backup_settings_of(const Options& options) {
                                   .lacks_quorum = options.lacks_quorum};
   for (const Service& service : kServices) {
     const std::string name(service.name);
-    settings.known_services.push_back({name, service.key_space ? kEtcd : name, service.version_in});
+    settings.known_services.push_back({name, service.has_log() ? name : kEtcd, service.version_in});
   }
   return settings;
 }
@@ -121,7 +123,7 @@ bool has_lost_quorum(backup::ObjectStore& store, const Options& options) {
   return std::ranges::any_of(kServices, [&](const Service& service) {
     const std::string name(service.name);
     const bool is_wanted = options.services.empty() || std::ranges::count(options.services, name) != 0;
-    if (service.key_space || !is_wanted || !members->services().contains(name)) {
+    if (!service.has_log() || !is_wanted || !members->services().contains(name)) {
       return false;
     }
     const Result<backup::Response> head = backup::Archiver(*members, store, {.service = name}).head();

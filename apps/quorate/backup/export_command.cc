@@ -6,6 +6,7 @@
 #include <CLI/CLI.hpp>
 
 #include "backup/services.h"
+#include "base/text.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
 #include "zookeeper/files/export.h"

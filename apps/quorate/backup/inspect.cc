@@ -6,7 +6,6 @@
 #include <ranges>
 
 #include "backup/audit.h"
-#include "backup/key_spaces.h"
 #include "backup/past_state.h"
 #include "backup/pruning.h"
 #include "backup/storage/repository.h"
@@ -31,10 +30,9 @@ class Verifier {
     QUORATE_TRY(service);
     backup::ScratchEngine engine;
     QUORATE_TRY(engine.open());
-    if (service->key_space) {
-      const auto groups = restore_key_space(store_, part, {}, {NodeId(1)}, NodeId(1), engine);
-      if (!groups) {
-        return with_advice(groups.error(), catalog_, backup::RestorePoint::end_of(window));
+    if (!service->has_log()) {
+      if (const Status restored = service->restore_alone(store_, part, engine); !restored) {
+        return with_advice(restored.error(), catalog_, backup::RestorePoint::end_of(window));
       }
       return version_text(part.service, part.version);
     }

@@ -19,6 +19,8 @@
 #include "env/posix/system_error.h"
 #include "etcd/files/snapshot_file.h"
 #include "group/restored_log.h"
+#include "node/context/service.h"
+#include "ranges/hosting/flags.h"
 #include "zookeeper/files/snapshot_file.h"
 
 namespace quorate::backup_cli {

@@ -8,16 +8,16 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "backup/key_spaces.h"
 #include "backup/past_state.h"
 #include "backup/storage/scratch_engine.h"
 #include "base/quoting.h"
+#include "base/text.h"
 #include "base/utc_text.h"
 #include "data/member_flags.h"
 #include "group/restored_log.h"
+#include "node/context/service.h"
 #include "server/command_line/output.h"
 #include "zookeeper/config/config.h"
-#include "zookeeper/config/consensus_protocol.h"
 
 namespace quorate::backup_cli {
 namespace {
@@ -84,7 +84,7 @@ class MemberRestore {
     QUORATE_TRY(service);
     const Result<backup::RestorePoint> point = point_of(name);
     QUORATE_TRY(point);
-    const Result<std::string> state = service->key_space ? restore_ranges(*point) : restore_group(*service, *point);
+    const Result<std::string> state = service->has_log() ? restore_group(*service, *point) : restore_ranges(*point);
     QUORATE_TRY(state);
     const std::string line = name + ": " + *state + ", from backup " + point->window->part.backup;
     content_.add(line);
@@ -95,12 +95,9 @@ class MemberRestore {
   Result<std::string> restore_group(const Service& service, const backup::RestorePoint& point) {
     server::NewGroup group{node::kFirstGroup, plan_.protocol};
     if (service.name == kTree) {
-      const Result<const consensus::Protocol*> protocol =
-          zookeeper::choose_zookeeper_protocol(options_.zookeeper.consensus, {});
-      QUORATE_TRY(protocol);
-      QUORATE_TRY(zookeeper::check_weights_fit(**protocol, plan_.identity));
-      group = {
-          .group = zookeeper::zookeeper_group_of(**protocol), .protocol = *protocol, .weights = plan_.identity.weights};
+      Result<server::NewGroup> tree = zookeeper::restored_group(options_.zookeeper.consensus, plan_.identity);
+      QUORATE_TRY(tree);
+      group = std::move(*tree);
     }
     groups_.push_back(group);
     PastState past(store_, service, group.group, engine_);
@@ -116,8 +113,8 @@ class MemberRestore {
 
   Result<std::string> restore_ranges(const backup::RestorePoint& point) {
     const backup::Part& part = point.window->part;
-    auto groups = restore_key_space(store_, part, options_.prefix, plan_.identity.first_membership().voters,
-                                    plan_.identity.self, engine_);
+    auto groups = ranges::restore_key_space(store_, part, options_.prefix, plan_.identity.first_membership().voters,
+                                            plan_.identity.self, engine_);
     if (!groups) {
       return with_advice(
           groups.error().with_context("cannot restore " + part.service + " (--services can leave it out)"), catalog_,
@@ -162,8 +159,12 @@ Status check_replaceable(const std::string& data_dir) {
 
 /// Tells the operator if the usual single bump is not enough.
 int choose_bumps(const backup::Catalog& all, const std::string& timeline, std::optional<int> given) {
-  const int needed = std::max(backup::bumps_needed(all, timeline, kEtcd, etcd::backup::kRevisionBump),
-                              backup::bumps_needed(all, timeline, kTree, zookeeper::files::kZxidBump));
+  int needed = 0;
+  for (const Service& service : kServices) {
+    if (service.has_log()) {
+      needed = std::max(needed, backup::bumps_needed(all, timeline, std::string(service.name), service.version_bump));
+    }
+  }
   const int bumps = given.value_or(std::min(needed, backup::kMaxBumps));
   if (needed > 1 && bumps < needed) {
     print_format(stderr, "warning: revisions or zxids go back: the repository has higher ones, which need --bump %d\n",

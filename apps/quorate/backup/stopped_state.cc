@@ -9,7 +9,6 @@
 #include "env/posix/entropy.h"
 #include "server/command_line/output.h"
 #include "terminal/interruption.h"
-#include "zookeeper/config/consensus_protocol.h"
 
 namespace quorate::backup_cli {
 namespace {
@@ -46,7 +45,7 @@ Status save_stopped_services(backup::ObjectStore& store, StoppedState& state, co
     if (!is_wanted) {
       continue;
     }
-    if (service.key_space && options.services.empty()) {
+    if (!service.has_log() && options.services.empty()) {
       print_line(std::string(service.name) + ": NOT saved, because a member has only some of them");
       continue;
     }
@@ -71,15 +70,14 @@ Status StoppedState::open(std::span<const std::string> data_dirs) {
 }
 
 Result<server::StoppedCluster::NewestLog> StoppedState::newest_log_of(const Service& service) {
-  if (service.key_space || !has(service)) {
+  if (!service.has_log() || !has(service)) {
     return fail(ErrorCode::invalid, std::string(service.name) + " cannot be saved from these directories",
                 "see --services");
   }
-  const Result<const consensus::Protocol*> protocol = service.name == kTree
-                                                          ? zookeeper::choose_zookeeper_protocol("", groups_)
-                                                          : protocols::find(cluster_.identity().protocol);
+  const Result<const consensus::Protocol*> protocol =
+      service.own_protocol != nullptr ? service.own_protocol(groups_) : protocols::find(cluster_.identity().protocol);
   QUORATE_TRY(protocol);
-  return cluster_.newest_log_of(group_of(service, groups_), **protocol);
+  return cluster_.newest_log_of(service.first_group_in(groups_), **protocol);
 }
 
 Result<StoppedState::Rebuilt> StoppedState::rebuild(const Service& service) {
@@ -131,7 +129,7 @@ Result<StoppedState::Rebuilt> StoppedState::rebuild(const Service& service) {
 }
 
 std::unique_ptr<env::RecordCursor> StoppedState::scan(const Service& service) {
-  const group::RecordSpace space{group_of(service, groups_), group::kFirstGeneration};
+  const group::RecordSpace space{service.first_group_in(groups_), group::kFirstGeneration};
   return engine_.scan(space.first().view(), space.end_key().view());
 }
 

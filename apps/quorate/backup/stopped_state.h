@@ -23,7 +23,7 @@ class StoppedState {
   [[nodiscard]] Status open(std::span<const std::string> data_dirs);
 
   [[nodiscard]] const std::vector<GroupId>& groups() const { return groups_; }
-  [[nodiscard]] bool has(const Service& service) const { return !group_of(service, groups_).is_none(); }
+  [[nodiscard]] bool has(const Service& service) const { return !service.first_group_in(groups_).is_none(); }
   /// Fails for TiKV's key spaces, of which a member has only some ranges.
   [[nodiscard]] Result<Rebuilt> rebuild(const Service& service);
   /// The records of a rebuilt service.

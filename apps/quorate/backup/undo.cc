@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "backup/live_keys.h"
+#include "backup/member_client.h"
 #include "backup/past_state.h"
 #include "backup/storage/scratch_engine.h"
 #include "base/utc_text.h"
@@ -52,9 +52,9 @@ class Comparison {
 
   Status for_each(const std::function<Status(const Change&)>& visit) {
     for (const std::string& key : backup::undo_order(before_.keys, after_.keys)) {
-      const Result<MaybeItem> before = before_.read(key);
+      const Result<backup::MaybeItem> before = before_.read(key);
       QUORATE_TRY(before);
-      const Result<MaybeItem> after = after_.read(key);
+      const Result<backup::MaybeItem> after = after_.read(key);
       QUORATE_TRY(after);
       if (!backup::have_same_content(*before, *after)) {
         QUORATE_TRY(visit({{key, *before, *after}, writes_[key]}));
@@ -69,8 +69,8 @@ class Comparison {
     std::vector<std::string> keys;
 
     [[nodiscard]] bool has(const std::string& key) const { return std::ranges::binary_search(keys, key); }
-    [[nodiscard]] Result<MaybeItem> read(const std::string& key) const {
-      return has(key) ? Result<MaybeItem>(past->state->read(key)) : std::nullopt;
+    [[nodiscard]] Result<backup::MaybeItem> read(const std::string& key) const {
+      return has(key) ? Result<backup::MaybeItem>(past->state->read(key)) : std::nullopt;
     }
   };
 
@@ -211,7 +211,10 @@ Status undo_changes(backup::ObjectStore& store, const Options& options) {
   QUORATE_TRY(comparison.load(*timeline, options.until));
 
   MemberClient writer = *members;  // the first connections may have been idle for long
-  const std::unique_ptr<LiveKeys> live = options.path.empty() ? live_etcd_keys(writer, member) : live_znodes(options);
+  const auto call_member = std::bind_front(&MemberClient::send, &writer, member);
+  const std::unique_ptr<backup::LiveKeys> live =
+      options.path.empty() ? etcd::live_keys(call_member)
+                           : zookeeper::live_znodes(options.zookeeper_servers, options.zookeeper_login);
   backup::Undo undo(*live, options.undo);
   UndoReport report;
   const auto undo_change = [&](const Change& change) -> Status {

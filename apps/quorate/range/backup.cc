@@ -4,13 +4,14 @@
 // continues at the end that the range had then. So splits and merges cause no gap and no overlap. Each raw range is
 // read at its own point in time. All pages of a transactional key space are read at one timestamp.
 
+#include "range/backup.h"
+
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
 
 #include "base/text.h"
 #include "env/posix/entropy.h"
-#include "range/backup_sink.h"
 #include "range/paged_reader.h"
 #include "server/command_line/output.h"
 
@@ -83,7 +84,7 @@ class ServiceSafePointGuard {
 
 class Saver {
  public:
-  Saver(RangeClient& client, ClusterTime time, BackupSink& sink) : client_(client), time_(time), sink_(sink) {}
+  Saver(RangeClient& client, ClusterTime time, ranges::BackupSink& sink) : client_(client), time_(time), sink_(sink) {}
 
   Status save_raw() {
     do {
@@ -149,7 +150,7 @@ class Saver {
 
   RangeClient& client_;
   const ClusterTime time_;
-  BackupSink& sink_;
+  ranges::BackupSink& sink_;
   Progress progress_;
   std::uint64_t keys_ = 0;
   std::string from_;  ///< the next key to save; empty at the beginning and at the end
@@ -157,7 +158,7 @@ class Saver {
 
 }  // namespace
 
-Status read_key_space(RangeClient& client, ClusterTime time, BackupSink& sink) {
+Status read_key_space(RangeClient& client, ClusterTime time, ranges::BackupSink& sink) {
   Saver saver(client, time, sink);
   return client.kind() == ranges::KeySpaceKind::raw ? saver.save_raw() : saver.save_transactional();
 }

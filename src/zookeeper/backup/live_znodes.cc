@@ -1,88 +1,21 @@
-#include "backup/live_keys.h"
-
 #include <utility>
 
-#include "etcd/rpc.pb.h"
 #include "terminal/interruption.h"
 #include "terminal/progress.h"
+#include "zookeeper/backup/adapter.h"
 #include "zookeeper/migration/ensemble_client.h"
 #include "zookeeper/tree/jute.h"
 #include "zookeeper/tree/tree.h"
 
-namespace quorate::backup_cli {
+namespace quorate::zookeeper {
 namespace {
 
-namespace tree = zookeeper::tree;
+using backup::MaybeItem;
 
-class EtcdKeys final : public LiveKeys {
+class Znodes final : public backup::LiveKeys {
  public:
-  EtcdKeys(MemberClient& members, std::size_t member) : members_(members), member_(member) {}
-
-  Result<MaybeItem> read(const std::string& key) override {
-    etcdserverpb::RangeRequest request;
-    etcdserverpb::RangeResponse response;
-    request.set_key(key);
-    QUORATE_TRY(call("KV/Range", request, response));
-    if (response.kvs().empty()) {
-      return std::nullopt;
-    }
-    const mvccpb::KeyValue& kv = response.kvs(0);
-    return group::Item{
-        .value = kv.value(), .version = kv.mod_revision(), .owner = kv.lease(), .is_ephemeral = kv.lease() != 0};
-  }
-
-  Result<Written> replace(const std::string& key, const MaybeItem& current, const MaybeItem& wanted) override {
-    etcdserverpb::TxnRequest request;
-    etcdserverpb::Compare& unchanged = *request.add_compare();
-    unchanged.set_key(key);
-    unchanged.set_target(etcdserverpb::Compare::MOD);
-    unchanged.set_mod_revision(current ? current->version : 0);
-    if (wanted) {
-      revive_lease(*wanted);
-      etcdserverpb::PutRequest& put = *request.add_success()->mutable_request_put();
-      put.set_key(key);
-      put.set_value(*wanted->value);
-      put.set_lease(wanted->owner);
-    } else {
-      request.add_success()->mutable_request_delete_range()->set_key(key);
-    }
-    etcdserverpb::TxnResponse response;
-    QUORATE_TRY(call("KV/Txn", request, response));
-    return response.succeeded() ? Written::done : Written::has_changed;
-  }
-
- private:
-  /// The grant fails if the lease still exists. After any other failure, the put fails too.
-  void revive_lease(const group::Item& item) {
-    if (item.owner != 0) {
-      etcdserverpb::LeaseGrantRequest request;
-      etcdserverpb::LeaseGrantResponse response;
-      request.set_id(item.owner);
-      request.set_ttl(item.lease_ttl_s);
-      static_cast<void>(call("Lease/LeaseGrant", request, response));
-    }
-  }
-
-  /// Every failure is `io`, which ends the undo. Other codes would be taken as the outcome for one key.
-  Status call(const std::string& method, const google::protobuf::Message& request,
-              google::protobuf::Message& response) {
-    const Result<std::string> bytes = members_.send(member_, "/etcdserverpb." + method, request.SerializeAsString());
-    if (!bytes) {
-      return fail(ErrorCode::io, bytes.error().text);
-    }
-    if (!response.ParseFromString(*bytes)) {
-      return fail(ErrorCode::io, "the response is malformed");
-    }
-    return {};
-  }
-
-  MemberClient& members_;
-  const std::size_t member_;
-};
-
-class Znodes final : public LiveKeys {
- public:
-  explicit Znodes(const Options& options) : servers_(options.zookeeper_servers), login_(options.zookeeper_login) {}
+  Znodes(std::vector<std::string> servers, std::string login)
+      : servers_(std::move(servers)), login_(std::move(login)) {}
 
   /// The versions come from the first read, so a change between the two reads fails the write.
   Result<MaybeItem> read(const std::string& path) override {
@@ -222,8 +155,7 @@ class Znodes final : public LiveKeys {
   /// Fails with `io` if no session opens, whatever the reason, because no other znode can be undone either.
   Status connect() {
     constexpr int kTimeoutMs = 10'000;
-    Result<zookeeper::migration::EnsembleClient> session =
-        zookeeper::migration::EnsembleClient::open(servers_, kTimeoutMs);
+    Result<migration::EnsembleClient> session = migration::EnsembleClient::open(servers_, kTimeoutMs);
     if (!session) {
       return fail(ErrorCode::io, "--zookeeper: " + session.error().text);
     }
@@ -284,7 +216,7 @@ class Znodes final : public LiveKeys {
 
   std::vector<std::string> servers_;
   const std::string login_;
-  std::optional<zookeeper::migration::EnsembleClient> session_;
+  std::optional<migration::EnsembleClient> session_;
   tree::JuteWriter request_;
   tree::Stat stat_;                                   ///< from the last read()
   tree::ErrorCode last_error_ = tree::ErrorCode::ok;  ///< from the last call()
@@ -292,9 +224,8 @@ class Znodes final : public LiveKeys {
 
 }  // namespace
 
-std::unique_ptr<LiveKeys> live_etcd_keys(MemberClient& members, std::size_t member) {
-  return std::make_unique<EtcdKeys>(members, member);
+std::unique_ptr<backup::LiveKeys> live_znodes(std::vector<std::string> servers, std::string login) {
+  return std::make_unique<Znodes>(std::move(servers), std::move(login));
 }
-std::unique_ptr<LiveKeys> live_znodes(const Options& options) { return std::make_unique<Znodes>(options); }
 
-}  // namespace quorate::backup_cli
+}  // namespace quorate::zookeeper

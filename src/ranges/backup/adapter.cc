@@ -1,22 +1,21 @@
-#include "backup/key_spaces.h"
+#include "ranges/backup/adapter.h"
 
 #include <optional>
 
 #include "consensus/protocols/protocols.h"
-#include "range/backup_sink.h"
 #include "ranges/admin/key_spaces.h"
 #include "ranges/hosting/flags.h"
 #include "ranges/range_table/restored_key_space.h"
 
-namespace quorate::backup_cli {
+namespace quorate::ranges {
 namespace {
 
-class KeySpaceWriter final : public range_cli::BackupSink {
+class KeySpaceWriter final : public BackupSink {
  public:
   /// `parent` is at its first record.
   KeySpaceWriter(backup::PartWriter out, backup::PartReader& parent) : out_(std::move(out)), parent_(parent) {}
 
-  Status set_timestamp(ranges::mvcc::Timestamp timestamp) override {
+  Status set_timestamp(mvcc::Timestamp timestamp) override {
     out_.part.version = static_cast<std::int64_t>(timestamp);
     return {};
   }
@@ -37,8 +36,8 @@ class KeySpaceWriter final : public range_cli::BackupSink {
     return {};
   }
 
-  Status add(std::span<const ranges::Pair> pairs) override {
-    for (const ranges::Pair& pair : pairs) {
+  Status add(std::span<const Pair> pairs) override {
+    for (const Pair& pair : pairs) {
       codec::Writer record;
       record.varint(pair.ttl_s * 1000);
       record.bytes(pair.value.view());
@@ -79,8 +78,7 @@ class KeySpaceWriter final : public range_cli::BackupSink {
   std::vector<backup::Part::Split> splits_;
 };
 
-Status merge_with_parent(backup::ObjectStore& store, const backup::Part& part, ByteView prefix,
-                         ranges::RestoredKeySpace& out) {
+Status merge_with_parent(backup::ObjectStore& store, const backup::Part& part, ByteView prefix, RestoredKeySpace& out) {
   const Result<backup::Part> parent =
       part.parent.empty() ? backup::Part() : backup::read_part(store, part.parent, part.service);
   QUORATE_TRY(parent);
@@ -96,7 +94,7 @@ Status merge_with_parent(backup::ObjectStore& store, const backup::Part& part, B
     const bool is_older_first = !newer.has_record || (older.has_record && older.key < newer.key);
     backup::PartReader& first = is_older_first ? older : newer;
     // The record of a deleted key has no value.
-    const std::optional<ranges::records::Value> value = ranges::records::decode_value(first.value);
+    const std::optional<records::Value> value = records::decode_value(first.value);
     if (value && first.key.starts_with(prefix)) {
       QUORATE_TRY(out.add(first.key, *value));
     }
@@ -105,50 +103,69 @@ Status merge_with_parent(backup::ObjectStore& store, const backup::Part& part, B
   return out.finish();
 }
 
+Status restore_for_one_member(backup::ObjectStore& store, const backup::Part& part, env::RecordStore& records) {
+  QUORATE_TRY(restore_key_space(store, part, {}, {NodeId(1)}, NodeId(1), records));
+  return {};
+}
+
 }  // namespace
 
-Result<backup::Part> save_key_space(range_cli::RangeClient& client, range_cli::ClusterTime time,
-                                    backup::ObjectStore& store, const backup::Part& part, const backup::Part* parent) {
+backup::Service backup_service(KeySpaceKind kind) {
+  if (kind == KeySpaceKind::raw) {
+    // Raw keys have no common version, because each range is read at a different moment.
+    return {.name = service_name(kind),
+            .version_text = [](std::int64_t) { return std::string("range by range"); },
+            .is_first_group = [](GroupId group) { return group == range_table_group(KeySpaceKind::raw); },
+            .restore_alone = restore_for_one_member};
+  }
+  return {.name = service_name(kind),
+          .version_text = [](std::int64_t timestamp) { return "timestamp " + std::to_string(timestamp); },
+          .is_first_group = [](GroupId group) { return group == range_table_group(KeySpaceKind::transactional); },
+          .restore_alone = restore_for_one_member};
+}
+
+KeySpaceKind key_space_of(std::string_view service) {
+  return service == service_name(KeySpaceKind::raw) ? KeySpaceKind::raw : KeySpaceKind::transactional;
+}
+
+Result<backup::Part> save_key_space(const std::function<Status(BackupSink&)>& read, backup::ObjectStore& store,
+                                    const backup::Part& part, const backup::Part* parent) {
   const backup::Part base = parent == nullptr ? backup::Part() : *parent;
   backup::PartReader older(store, base);
   QUORATE_TRY(older.next());
   backup::PartWriter out(store, part);
   out.part.parent = base.backup;
   KeySpaceWriter writer(std::move(out), older);
-  QUORATE_TRY(range_cli::read_key_space(client, time, writer));
+  QUORATE_TRY(read(writer));
   return writer.finish();
 }
 
 Result<std::vector<server::NewGroup>> restore_key_space(backup::ObjectStore& store, const backup::Part& part,
                                                         ByteView prefix, const std::vector<NodeId>& voters, NodeId self,
                                                         env::RecordStore& records) {
-  const bool is_raw = part.service == ranges::service_name(ranges::KeySpaceKind::raw);
-  const auto kind = is_raw ? ranges::KeySpaceKind::raw : ranges::KeySpaceKind::transactional;
-  if (is_raw != (part.version == 0)) {
+  const KeySpaceKind kind = key_space_of(part.service);
+  if ((kind == KeySpaceKind::raw) != (part.version == 0)) {
     return fail(ErrorCode::corrupt, "manifests/" + part.backup + " is malformed: " + part.service +
                                         " cannot have the timestamp " + std::to_string(part.version));
   }
   const Result<backup::Part> with_splits = backup::read_part(store, part.backup, part.service);
   QUORATE_TRY(with_splits);
-  std::vector<ranges::Descriptor> bounds(1);
+  std::vector<Descriptor> bounds(1);
   for (const backup::Part::Split& split : with_splits->splits) {
-    if (std::string start = ranges::bound_of(kind, split.key);
-        start > bounds.back().start && split.key.starts_with(prefix)) {
+    if (std::string start = bound_of(kind, split.key); start > bounds.back().start && split.key.starts_with(prefix)) {
       bounds.push_back({.start = std::move(start), .is_manual_split = split.is_manual});
     }
   }
-  const GroupId table = ranges::range_table_group(kind);
-  ranges::RestoredKeySpace out(
-      {table, static_cast<ranges::mvcc::Timestamp>(part.version), std::move(bounds), voters, self}, records);
+  const GroupId table = range_table_group(kind);
+  RestoredKeySpace out({table, static_cast<mvcc::Timestamp>(part.version), std::move(bounds), voters, self}, records);
   QUORATE_TRY(merge_with_parent(store, part, prefix, out));
   std::vector<server::NewGroup> groups{{.group = table}};
-  for (const ranges::Descriptor& range : out.ranges()) {
+  for (const Descriptor& range : out.ranges()) {
     if (range.has_voter(self)) {
-      groups.push_back(
-          {.group = ranges::group_of(range.id), .protocol = protocols::find("raft"), .voters = range.voters});
+      groups.push_back({.group = group_of(range.id), .protocol = protocols::find("raft"), .voters = range.voters});
     }
   }
   return groups;
 }
 
-}  // namespace quorate::backup_cli
+}  // namespace quorate::ranges
