@@ -7,7 +7,6 @@
 
 #include "backup/old_backup.h"
 #include "backup/services.h"
-#include "backup/stopped_state.h"
 #include "backup/storage/repository.h"
 #include "backup/subcommands.h"
 #include "base/text.h"

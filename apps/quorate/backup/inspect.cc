@@ -2,16 +2,17 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <map>
 #include <ranges>
 
 #include "backup/audit.h"
-#include "backup/past_state.h"
 #include "backup/pruning.h"
+#include "backup/restore/verifier.h"
+#include "backup/services.h"
 #include "backup/storage/repository.h"
 #include "backup/storage/scratch_engine.h"
+#include "backup/subcommands.h"
+#include "base/size_text.h"
 #include "base/utc_text.h"
-#include "cluster/status.h"
 #include "codec/json.h"
 #include "server/command_line/output.h"
 #include "terminal/table.h"
@@ -19,60 +20,13 @@
 namespace quorate::backup_cli {
 namespace {
 
-/// Restores windows, the newest first. Where a log passes a later snapshot, both must give the same state.
-class Verifier {
- public:
-  Verifier(backup::ObjectStore& store, const backup::Catalog& catalog) : store_(store), catalog_(catalog) {}
-
-  Result<std::string> verify(const backup::Window& window) {
-    const backup::Part& part = window.part;
-    const Result<Service> service = find_service(part.service);
-    QUORATE_TRY(service);
-    backup::ScratchEngine engine;
-    QUORATE_TRY(engine.open());
-    if (!service->has_log()) {
-      if (const Status restored = service->restore_alone(store_, part, engine); !restored) {
-        return with_advice(restored.error(), catalog_, backup::RestorePoint::end_of(window));
-      }
-      return version_text(part.service, part.version);
-    }
-    PastState past(store_, *service, GroupId(1), engine);
-    QUORATE_TRY(past.go_to(catalog_, backup::RestorePoint::start_of(window)));
-    auto& snapshots = snapshots_[{part.timeline, part.service}];
-    snapshots.insert({part.position.index, {&part, past.replay.state_hash()}});
-    std::string equals;
-    for (const auto& [index, other] : snapshots) {
-      if (other.part != &part && index >= part.position.index && index <= window.end()) {
-        QUORATE_TRY(past.go_to(catalog_, {&window, index, window.end_ms}));
-        if (!past.replay.position().matches(other.part->position)) {
-          continue;  // the disks were rolled back between the two backups
-        }
-        if (past.replay.state_hash() != other.hash) {
-          static_cast<void>(backup::record_verdict(store_, *other.part, false));
-          return fail(ErrorCode::corrupt,
-                      "it differs from backup " + other.part->backup + " at log index " + std::to_string(index.value()),
-                      "run `quorate replica compare`");
-        }
-        equals = "; agrees with backup " + other.part->backup;
-      }
-    }
-    QUORATE_TRY(past.go_to(catalog_, backup::RestorePoint::end_of(window)));
-    if (window.is_broken()) {
-      return fail(ErrorCode::not_found, "its log is missing after " + precise_utc_text(window.end_ms));
-    }
-    return version_text(part.service, past.state->version()) + equals;
-  }
-
- private:
-  struct Snapshot {
-    const backup::Part* part;
-    std::uint64_t hash;
-  };
-
-  backup::ObjectStore& store_;
-  const backup::Catalog& catalog_;
-  std::map<std::pair<std::string, std::string>, std::map<LogIndex, Snapshot>> snapshots_;  ///< by timeline and service
-};
+Result<std::string> verify_window(backup::Verifier& verifier, const backup::Window& window) {
+  const Result<Service> service = find_service(window.part.service);
+  QUORATE_TRY(service);
+  backup::ScratchEngine engine;
+  QUORATE_TRY(engine.open());
+  return verifier.verify(window, *service, engine);
+}
 
 /// False if all backups were deleted meanwhile.
 Result<bool> verify_catalog(backup::ObjectStore& store, const backup::Catalog& catalog) {
@@ -81,11 +35,11 @@ Result<bool> verify_catalog(backup::ObjectStore& store, const backup::Catalog& c
     print_line(backup + ": FAILED: " + error.text);
     damaged.insert(backup);
   }
-  Verifier verifier(store, catalog);
+  backup::Verifier verifier(store, catalog);
   bool has_verified = false;
   for (const backup::Window& window : std::views::reverse(catalog.windows)) {
     const backup::Part& part = window.part;
-    const Result<std::string> state = verifier.verify(window);
+    const Result<std::string> state = verify_window(verifier, window);
     if (!state && backup::is_deleted(store, part.backup)) {
       print_line(part.backup + " " + part.service + ": skipped, because the backup was deleted meanwhile");
       continue;
@@ -143,7 +97,7 @@ Status check_repository(backup::ObjectStore& store, const Options& options) {
 }
 
 Status list_backups(backup::ObjectStore& store, const Options& options) {
-  Result<backup::Catalog> catalog = select_backups(store, options, options.timeline);
+  Result<backup::Catalog> catalog = backup::select_backups(store, options.selection());
   QUORATE_TRY(catalog);
   QUORATE_TRY(catalog->list_logs(store));
   backup::check_snapshots(store, *catalog);
@@ -183,7 +137,7 @@ Status list_backups(backup::ObjectStore& store, const Options& options) {
 Status verify_backups(backup::ObjectStore& store, const Options& options) {
   constexpr int kAttempts = 3;
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
-    Result<backup::Catalog> catalog = select_backups(store, options, options.timeline, options.target.backup);
+    Result<backup::Catalog> catalog = backup::select_backups(store, options.selection(), options.target.backup);
     QUORATE_TRY(catalog);
     QUORATE_TRY(catalog->list_logs(store));
     const Result<bool> has_verified = verify_catalog(store, *catalog);

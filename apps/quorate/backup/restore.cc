@@ -8,8 +8,10 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "backup/past_state.h"
+#include "backup/restore/past_state.h"
+#include "backup/services.h"
 #include "backup/storage/scratch_engine.h"
+#include "backup/subcommands.h"
 #include "base/quoting.h"
 #include "base/text.h"
 #include "base/utc_text.h"
@@ -100,7 +102,7 @@ class MemberRestore {
       group = std::move(*tree);
     }
     groups_.push_back(group);
-    PastState past(store_, service, group.group, engine_);
+    backup::PastState past(store_, service, group.group, engine_);
     QUORATE_TRY(past.go_to(catalog_, point));
     if (point.version) {
       reached_ = {.backup = point.window->part.backup, .time_ms = past.replay.time_ms()};
@@ -116,7 +118,7 @@ class MemberRestore {
     auto groups = ranges::restore_key_space(store_, part, options_.prefix, plan_.identity.first_membership().voters,
                                             plan_.identity.self, engine_);
     if (!groups) {
-      return with_advice(
+      return backup::with_advice(
           groups.error().with_context("cannot restore " + part.service + " (--services can leave it out)"), catalog_,
           point);
     }
@@ -195,7 +197,7 @@ Status restore_member(backup::ObjectStore& store, const Options& options) {
   }
   const Result<backup::Catalog> all = backup::Catalog::read(store);
   QUORATE_TRY(all);
-  Result<backup::Catalog> catalog = select_timeline(store, *all, options, options.timeline);
+  Result<backup::Catalog> catalog = backup::select_timeline(store, *all, options.selection());
   QUORATE_TRY(catalog);
   const int bumps = choose_bumps(*all, catalog->windows.front().part.timeline, options.bumps);
 

@@ -7,8 +7,9 @@
 
 #include <CLI/CLI.hpp>
 
+#include "backup/services.h"
 #include "backup/snapshot_source.h"
-#include "backup/stopped_state.h"
+#include "backup/storage/stopped_state.h"
 #include "base/text.h"
 #include "cluster/snapshot_save.h"
 #include "data/member_flags.h"
@@ -81,9 +82,9 @@ void print_left_out(std::vector<std::string> services) {
 Status save_from_directories(const SnapshotOptions& options) {
   catch_interruptions();  // the scratch directory must be deleted
   const backup_cli::Service store = *backup_cli::find_service(backup_cli::kEtcd);
-  backup_cli::StoppedState state(options.accepts_lost_writes);
+  backup::StoppedState state(etcd::backup_service(), options.accepts_lost_writes);
   QUORATE_TRY(state.open(options.data_dirs));
-  const Result<backup_cli::StoppedState::Rebuilt> rebuilt = state.rebuild(store);
+  const Result<backup::StoppedState::Rebuilt> rebuilt = state.rebuild(store);
   QUORATE_TRY(rebuilt);
   etcd::backup::FileCursor chunks(state.scan(store), state.scan(store));
   const Result<etcd::SnapshotStatus> status = save_snapshot(options.file, chunks, is_interrupted);

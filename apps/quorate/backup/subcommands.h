@@ -6,10 +6,12 @@
 #include <string>
 #include <vector>
 
+#include "backup/restore/past_state.h"
 #include "backup/retention.h"
 #include "backup/target.h"
 #include "backup/undo.h"
 #include "net/client/security.h"
+#include "server/command_line/output.h"
 #include "server/config/options.h"
 #include "zookeeper/config/settings.h"
 
@@ -56,6 +58,10 @@ struct Options {
   zookeeper::ZookeeperSettings zookeeper;
   std::optional<int> bumps;  ///< see group::OfflineState::begin_timeline(); none: as many as needed
 
+  [[nodiscard]] backup::Selection selection() const {
+    const auto warn = [](const std::string& warning) { print_format(stderr, "warning: %s\n", warning.c_str()); };
+    return {.repository = repository, .services = services, .timeline = timeline, .target = target, .warn = warn};
+  }
   [[nodiscard]] std::optional<backup::Retention> retention() const {
     if (!keep && keep_for.count() == 0) {
       return std::nullopt;
@@ -71,6 +77,9 @@ struct Options {
 // create.cc
 [[nodiscard]] Status create_backup(backup::ObjectStore& store, const Options& options);
 [[nodiscard]] Status run_archiver(backup::ObjectStore& store, const Options& options);
+
+// create_from_stopped.cc
+[[nodiscard]] Status back_up_stopped_members(backup::ObjectStore& store, const Options& options);
 
 // inspect.cc
 [[nodiscard]] Status check_repository(backup::ObjectStore& store, const Options& options);

@@ -1,10 +1,8 @@
-// `quorate backup diff` and `quorate backup undo`. Both compare two past states; only their keys are held in memory.
-
-#include <algorithm>
-#include <map>
+// `quorate backup diff` and `quorate backup undo`.
 
 #include "backup/member_client.h"
-#include "backup/past_state.h"
+#include "backup/restore/comparison.h"
+#include "backup/services.h"
 #include "backup/storage/scratch_engine.h"
 #include "base/utc_text.h"
 #include "codec/json.h"
@@ -15,120 +13,38 @@
 namespace quorate::backup_cli {
 namespace {
 
-struct LastWrite {
-  std::int64_t time_ms = 0;  ///< 0: it is not in the archived log
-  std::string author;
-};
-
-struct Change : backup::Change {
-  LastWrite write;
-};
-
 Service service_of(const Options& options) { return *find_service(options.path.empty() ? kEtcd : kTree); }
 
-class Comparison {
- public:
-  Comparison(backup::ObjectStore& store, const Options& options) : store_(store), options_(options) {}
-
-  /// Without `until`, the later state is empty.
-  Status load(const std::string& timeline, const std::optional<Target>& until) {
-    const std::string service(service_of(options_).name);
-    Result<backup::Catalog> catalog = select_timeline(store_, options_, timeline);
-    QUORATE_TRY(catalog);
-    catalog->advises_since = true;
-    const Result<backup::RestorePoint> first = find_point(store_, *catalog, service, options_.target);
-    QUORATE_TRY(first);
-    const Result<backup::RestorePoint> last = until ? find_point(store_, *catalog, service, *until) : first;
-    QUORATE_TRY(last);
-    if (last->time_ms < first->time_ms) {
-      return fail(ErrorCode::invalid, "--until is before --since");
-    }
-    print_format(stderr, "comparing %s at %s with %s\n", service.c_str(), precise_utc_text(first->time_ms).c_str(),
-                 until ? precise_utc_text(last->time_ms).c_str() : "the cluster");
-    QUORATE_TRY(engine_.open());
-    QUORATE_TRY(load(before_, *catalog, *first));
-    return until ? load_writes(*catalog, *first, *last) : Status();
+/// Compares the state at --since with that at `until`, in the given timeline.
+Status for_each_change(backup::ObjectStore& store, const Options& options, const std::string& timeline,
+                       const std::optional<Target>& until, const backup::Comparison::Visit& visit) {
+  const Service service = service_of(options);
+  const std::string name(service.name);
+  backup::Selection wanted = options.selection();
+  wanted.timeline = timeline;
+  const Result<backup::Catalog> all = backup::Catalog::read(store);
+  QUORATE_TRY(all);
+  Result<backup::Catalog> catalog = backup::select_timeline(store, *all, wanted);
+  QUORATE_TRY(catalog);
+  catalog->advises_since = true;
+  const Result<backup::RestorePoint> first = find_point(store, *catalog, name, options.target);
+  QUORATE_TRY(first);
+  const Result<backup::RestorePoint> last = until ? find_point(store, *catalog, name, *until) : first;
+  QUORATE_TRY(last);
+  if (last->time_ms < first->time_ms) {
+    return fail(ErrorCode::invalid, "--until is before --since");
   }
+  print_format(stderr, "comparing %s at %s with %s\n", name.c_str(), precise_utc_text(first->time_ms).c_str(),
+               until ? precise_utc_text(last->time_ms).c_str() : "the cluster");
+  backup::ScratchEngine engine;
+  QUORATE_TRY(engine.open());
+  backup::Comparison comparison(store, service, options.path.empty() ? options.prefix : options.path, engine);
+  const std::optional<backup::RestorePoint> later = until ? std::optional(*last) : std::nullopt;
+  QUORATE_TRY(comparison.load(*catalog, *first, later));
+  return comparison.for_each(visit);
+}
 
-  Status for_each(const std::function<Status(const Change&)>& visit) {
-    for (const std::string& key : backup::undo_order(before_.keys, after_.keys)) {
-      const Result<backup::MaybeItem> before = before_.read(key);
-      QUORATE_TRY(before);
-      const Result<backup::MaybeItem> after = after_.read(key);
-      QUORATE_TRY(after);
-      if (!backup::have_same_content(*before, *after)) {
-        QUORATE_TRY(visit({{key, *before, *after}, writes_[key]}));
-      }
-    }
-    return {};
-  }
-
- private:
-  struct Side {
-    std::optional<PastState> past;
-    std::vector<std::string> keys;
-
-    [[nodiscard]] bool has(const std::string& key) const { return std::ranges::binary_search(keys, key); }
-    [[nodiscard]] Result<backup::MaybeItem> read(const std::string& key) const {
-      return has(key) ? Result<backup::MaybeItem>(past->state->read(key)) : std::nullopt;
-    }
-  };
-
-  [[nodiscard]] const std::string& prefix() const { return options_.path.empty() ? options_.prefix : options_.path; }
-
-  PastState& begin(Side& side) { return side.past.emplace(store_, service_of(options_), GroupId(++groups_), engine_); }
-
-  Status load(Side& side, const backup::Catalog& catalog, const backup::RestorePoint& point) {
-    if (!side.past) {
-      begin(side);
-    }
-    QUORATE_TRY(side.past->go_to(catalog, point));
-    Result<std::vector<std::string>> keys = side.past->state->list(prefix());
-    QUORATE_TRY(keys);
-    side.keys = std::move(*keys);
-    return {};
-  }
-
-  /// Replays the logs between the two points, to see who wrote what. After a gap, only later writes are known.
-  Status load_writes(const backup::Catalog& catalog, const backup::RestorePoint& first,
-                     const backup::RestorePoint& last) {
-    const backup::Part& goal = last.window->part;
-    QUORATE_TRY(watch_from(catalog, first));
-    for (const backup::Window& window : catalog.windows) {
-      const backup::Part& part = window.part;
-      if (part.service == goal.service && window.end_ms >= first.time_ms &&
-          part.position.index <= after_.past->replay.position().index) {
-        QUORATE_TRY(after_.past->go_to(catalog, {&window, goal.position.index, last.time_ms}));
-      }
-    }
-    if (first.window != last.window && !after_.past->replay.position().matches(goal.position)) {
-      QUORATE_TRY(watch_from(catalog, backup::RestorePoint::start_of(*last.window)));
-    }
-    return load(after_, catalog, last);
-  }
-
-  Status watch_from(const backup::Catalog& catalog, const backup::RestorePoint& point) {
-    writes_.clear();
-    PastState& past = begin(after_);
-    QUORATE_TRY(past.go_to(catalog, point));
-    past.state->on_change = [this, &past](ByteView key) {
-      if (key.starts_with(prefix())) {
-        writes_[std::string(key)] = {past.replay.time_ms(), past.replay.author()};
-      }
-    };
-    return {};
-  }
-
-  backup::ObjectStore& store_;
-  const Options& options_;
-  backup::ScratchEngine engine_;
-  std::uint64_t groups_ = 0;  ///< each state has its own group in `engine_`
-  Side before_;
-  Side after_;
-  std::map<std::string, LastWrite> writes_;
-};
-
-std::string kind_of(const Change& change) {
+std::string kind_of(const backup::Change& change) {
   if (!change.before) {
     return "created";
   }
@@ -181,13 +97,11 @@ Result<std::string> ask_timeline(MemberClient& members, backup::ObjectStore& sto
 }  // namespace
 
 Status show_changes(backup::ObjectStore& store, const Options& options) {
-  Comparison comparison(store, options);
-  QUORATE_TRY(comparison.load(options.timeline, options.until.value_or(Target())));
-  return comparison.for_each([&](const Change& change) {
+  const auto show = [&](const backup::Change& change, const backup::LastWrite& write) {
     const std::string kind = kind_of(change);
     const std::string key = ranges::key_text(change.key);
-    const std::string time = change.write.time_ms == 0 ? "" : precise_utc_text(change.write.time_ms);
-    const std::string user = ranges::key_text(change.write.author);
+    const std::string time = write.time_ms == 0 ? "" : precise_utc_text(write.time_ms);
+    const std::string user = ranges::key_text(write.author);
     if (options.format == "json") {
       print_data(json::Object().text("change", kind).text("key", key).text("time", time).text("user", user).done());
     } else {
@@ -196,7 +110,8 @@ Status show_changes(backup::ObjectStore& store, const Options& options) {
       print_line(kind + " " + key + at_time + by_user);
     }
     return Status();
-  });
+  };
+  return for_each_change(store, options, options.timeline, options.until.value_or(Target()), show);
 }
 
 Status undo_changes(backup::ObjectStore& store, const Options& options) {
@@ -207,17 +122,15 @@ Status undo_changes(backup::ObjectStore& store, const Options& options) {
       options.timeline.empty() ? ask_timeline(*members, store, std::string(service_of(options).name), member)
                                : options.timeline;
   QUORATE_TRY(timeline);
-  Comparison comparison(store, options);
-  QUORATE_TRY(comparison.load(*timeline, options.until));
 
-  MemberClient writer = *members;  // the first connections may have been idle for long
+  MemberClient writer = *members;  // the first connections are idle while the backups load
   const auto call_member = std::bind_front(&MemberClient::send, &writer, member);
   const std::unique_ptr<backup::LiveKeys> live =
       options.path.empty() ? etcd::live_keys(call_member)
                            : zookeeper::live_znodes(options.zookeeper_servers, options.zookeeper_login);
   backup::Undo undo(*live, options.undo);
   UndoReport report;
-  const auto undo_change = [&](const Change& change) -> Status {
+  const auto undo_change = [&](const backup::Change& change, const backup::LastWrite&) -> Status {
     const Result<backup::UndoAction> action = is_interrupted() ? fail(ErrorCode::io, "interrupted") : undo.undo(change);
     const std::string key = ranges::key_text(change.key);
     if (!action && action.error().code == ErrorCode::io) {
@@ -226,7 +139,7 @@ Status undo_changes(backup::ObjectStore& store, const Options& options) {
     report.add(key, action);
     return {};
   };
-  QUORATE_TRY(comparison.for_each(undo_change));
+  QUORATE_TRY(for_each_change(store, options, *timeline, options.until, undo_change));
   for (const Error& error : undo.finish()) {
     if (error.code == ErrorCode::io) {
       return fail(ErrorCode::io, error.text + ". It is safe to repeat the command");

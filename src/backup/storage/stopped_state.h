@@ -5,26 +5,28 @@
 #include <span>
 #include <string>
 
-#include "backup/services.h"
+#include "backup/part.h"
+#include "backup/service.h"
 #include "backup/storage/scratch_engine.h"
-#include "backup/subcommands.h"
 #include "server/data/stopped_cluster.h"
 
-namespace quorate::backup_cli {
+namespace quorate::backup {
 
 class StoppedState {
  public:
   struct Rebuilt {
-    backup::Part part;      ///< the service's name, timeline, position and version
+    Part part;              ///< the service's name, timeline, position and version
     Status has_all_writes;  ///< an error only if lost writes are accepted
   };
 
-  explicit StoppedState(bool accepts_lost_writes) : accepts_lost_writes_(accepts_lost_writes) {}
+  /// `first_service` owns the membership, so its history names the timeline.
+  StoppedState(const Service& first_service, bool accepts_lost_writes)
+      : first_service_(first_service), accepts_lost_writes_(accepts_lost_writes) {}
   [[nodiscard]] Status open(std::span<const std::string> data_dirs);
 
   [[nodiscard]] const std::vector<GroupId>& groups() const { return groups_; }
   [[nodiscard]] bool has(const Service& service) const { return !service.first_group_in(groups_).is_none(); }
-  /// Fails for TiKV's key spaces, of which a member has only some ranges.
+  /// Fails for a service without one log, of which a member has only some groups.
   [[nodiscard]] Result<Rebuilt> rebuild(const Service& service);
   /// The records of a rebuilt service.
   [[nodiscard]] std::unique_ptr<env::RecordCursor> scan(const Service& service);
@@ -32,13 +34,11 @@ class StoppedState {
  private:
   [[nodiscard]] Result<server::StoppedCluster::NewestLog> newest_log_of(const Service& service);
 
+  const Service first_service_;
   const bool accepts_lost_writes_;
   server::StoppedCluster cluster_;
   std::vector<GroupId> groups_;
-  backup::ScratchEngine engine_;
+  ScratchEngine engine_;
 };
 
-/// `quorate backup create --data-dir`.
-[[nodiscard]] Status back_up_stopped_members(backup::ObjectStore& store, const Options& options);
-
-}  // namespace quorate::backup_cli
+}  // namespace quorate::backup
