@@ -155,7 +155,8 @@ TEST_F(DiagnosisTest, only_a_member_that_may_be_gone_is_to_be_started_or_replace
     evidence_.query_results[NodeId(3)].has_expired_peer_certificate = one.has_expired_peer_certificate;
     EXPECT_TRUE(first().headline.starts_with(one.headline)) << first().headline;
     EXPECT_TRUE(first().advice.starts_with(one.action)) << first().advice;
-    EXPECT_EQ(first().advice.contains("lost-disk"), one.reply == Reply::no_listener || one.reply == Reply::unknown);
+    EXPECT_EQ(first().advice.contains("replacing-a-member"),
+              one.reply == Reply::no_listener || one.reply == Reply::unknown);
   }
 }
 
