@@ -1,6 +1,6 @@
 // Parses arbitrary text as the body of a request to etcd's JSON gateway, and writes the message as JSON again.
 
-#include "etcd/gateway/json_values.h"
+#include "codec/json_scanner.h"
 #include "etcd/gateway/translate.h"
 #include "etcd/rpc.pb.h"
 #include "target.h"
@@ -9,8 +9,7 @@ namespace quorate::fuzz::gateway_json {
 
 void run(ByteView input) {
   const google::protobuf::Descriptor& type = *etcdserverpb::TxnRequest::descriptor();
-  for (std::optional<etcd::gateway::JsonValue> value;
-       (value = etcd::gateway::next_json_value(input)) && value->error.empty();) {
+  for (std::optional<json::ScannedValue> value; (value = json::next_value(input)) && value->error.empty();) {
     std::string error;
     if (const std::optional<Buffer> message = etcd::gateway::message_from_json(type, value->text, error)) {
       (void)etcd::gateway::json_from_message(type, message->view());

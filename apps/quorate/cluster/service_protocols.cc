@@ -2,9 +2,7 @@
 
 #include <algorithm>
 
-#include <google/protobuf/struct.pb.h>
-#include <google/protobuf/util/json_util.h>
-
+#include "codec/json_value.h"
 #include "consensus/protocols/protocols.h"
 #include "net/client/rpc_client.h"
 #include "server/metrics/load_report.h"
@@ -15,14 +13,9 @@ namespace {
 
 ServiceProtocols protocols_in_load_report(const std::string& report) {
   ServiceProtocols found;
-  google::protobuf::Struct load;
-  if (google::protobuf::util::JsonStringToMessage(report, &load).ok()) {
-    for (google::protobuf::Value& service :
-         *(*load.mutable_fields())["services"].mutable_list_value()->mutable_values()) {
-      auto& fields = *service.mutable_struct_value()->mutable_fields();
-      const std::string name = fields["name"].string_value();
-      found[name] = fields["protocol"].string_value();
-    }
+  const json::Value load = json::parse(report).value_or(json::Value());
+  for (const json::Value service : load["services"].elements()) {
+    found[service["name"].string().value_or("")] = service["protocol"].string().value_or("");
   }
   return found;
 }

@@ -3,14 +3,13 @@
 #include <algorithm>
 #include <utility>
 
-#include <google/protobuf/struct.pb.h>
-#include <google/protobuf/util/json_util.h>
 #include <google/protobuf/util/time_util.h>
 
 #include "backup/bucket_policy.h"
 #include "backup/object_store.h"
 #include "backup/storage/aws.h"
 #include "base/text.h"
+#include "codec/json_value.h"
 #include "env/posix/input/text_file.h"
 
 namespace quorate::backup {
@@ -40,11 +39,8 @@ Result<AwsKeys> checked_keys(AwsKeys keys, const client::HttpCall& call) {
 Result<AwsKeys> fetch_json_keys(const client::HttpCall& call) {
   const Result<std::string> body = aws_call(call);
   QUORATE_TRY(body);
-  google::protobuf::Struct object;
-  if (!google::protobuf::util::JsonStringToMessage(*body, &object).ok()) {
-    object.Clear();
-  }
-  const auto field = [&object](const std::string& name) { return (*object.mutable_fields())[name].string_value(); };
+  const json::Value object = json::parse(*body).value_or(json::Value());
+  const auto field = [&object](std::string_view name) { return object[name].string().value_or(""); };
   return checked_keys({field("AccessKeyId"), field("SecretAccessKey"), field("Token"), field("Expiration")}, call);
 }
 

@@ -8,10 +8,10 @@
 #include <tuple>
 
 #include <sys/file.h>
-#include <yaml-cpp/yaml.h>
 
 #include "base/text.h"
 #include "codec/crc32c.h"
+#include "codec/json_value.h"
 #include "codec/proto_fields.h"
 #include "codec/quoted.h"
 #include "env/posix/input/input_file.h"
@@ -117,14 +117,16 @@ std::optional<server::MemberIdentity> added_member(ByteView change) {
     member.id = fields.is_varint(3) ? NodeId(fields.value()) : member.id;
     context = fields.is_bytes(4) ? std::string(fields.bytes()) : context;
   }
-  constexpr std::size_t kMaxContextBytes = 64U << 10;  // the parser needs a hundred times as much memory
+  constexpr std::size_t kMaxContextBytes = 64U << 10;  // the parser needs ten times as much memory
   if (context.size() > kMaxContextBytes) {
     return std::nullopt;
   }
-  try {
-    member.peer_urls = YAML::Load(context)["peerURLs"].as<std::vector<std::string>>();
-  } catch (const YAML::Exception&) {
-    return std::nullopt;
+  for (const json::Value url : json::parse(context).value_or(json::Value())["peerURLs"].elements()) {
+    std::optional<std::string> text = url.string();
+    if (!text) {
+      return std::nullopt;
+    }
+    member.peer_urls.push_back(std::move(*text));
   }
   return member.id.is_none() || member.peer_urls.empty() ? std::nullopt : std::optional(member);
 }

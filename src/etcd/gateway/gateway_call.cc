@@ -3,9 +3,9 @@
 #include <utility>
 #include <vector>
 
+#include "codec/json_scanner.h"
 #include "etcd/gateway/gateway.h"
 #include "etcd/gateway/http_status.h"
-#include "etcd/gateway/json_values.h"
 #include "etcd/gateway/translate.h"
 
 namespace quorate::etcd::gateway {
@@ -85,7 +85,7 @@ void GatewayCall::end_request() {
 }
 
 std::optional<Buffer> GatewayCall::next_message(std::string& error) {
-  const std::optional<JsonValue> value = next_json_value(rest_);
+  const std::optional<json::ScannedValue> value = json::next_value(rest_);
   if (!value.has_value()) {
     return std::nullopt;
   }

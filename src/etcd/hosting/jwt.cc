@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <climits>
-#include <cmath>
 #include <iterator>
 #include <utility>
 
@@ -13,10 +13,10 @@
 #include <openssl/hmac.h>
 #include <openssl/pem.h>
 #include <openssl/rsa.h>
-#include <yaml-cpp/yaml.h>
 
 #include "codec/base64.h"
 #include "codec/json.h"
+#include "codec/json_value.h"
 #include "codec/sha256.h"
 #include "env/posix/input/text_file.h"
 #include "net/tls/certificate_files.h"
@@ -45,6 +45,20 @@ std::string to_base64url(std::string_view bytes) {
 
 std::optional<std::string> from_base64url(std::string_view text) {
   return codec::from_base64(text, codec::Base64::url);
+}
+
+/// Returns nullopt if the claim is present, but is not a number. It may have a fraction or an exponent.
+std::optional<std::int64_t> numeric_claim(json::Value claim, std::int64_t if_missing) {
+  constexpr double kMax = 9e18;  // the conversion of a larger number is undefined
+  if (claim.is_missing()) {
+    return if_missing;
+  }
+  const std::string_view text = claim.text();
+  double number = 0;
+  if (std::from_chars(text.data(), text.data() + text.size(), number).ec != std::errc()) {
+    return std::nullopt;
+  }
+  return static_cast<std::int64_t>(std::clamp(number, -kMax, kMax));
 }
 
 Result<std::string> read_file(std::string_view option, const std::string& path) {
@@ -301,34 +315,19 @@ Result<std::string> Jwt::sign(std::string_view user, std::uint64_t revision) {
   return text + "." + to_base64url(signature);
 }
 
-/// Parses the token's header and payload with the YAML parser, since JSON is valid YAML. The signature over both has
-/// been verified, so the input is trusted.
 std::optional<Jwt::CachedToken> Jwt::read_claims(std::string_view head, std::string_view payload) const {
-  try {
-    const YAML::Node header = YAML::Load(std::string(head));
-    const YAML::Node claims = YAML::Load(std::string(payload));
-    if (header["alg"].as<std::string>() != name_ || !claims["username"] || !claims["revision"]) {
-      return std::nullopt;
-    }
-    const auto number = [&claims](const char* name, std::int64_t missing) {
-      constexpr double kMax = 9e18;  // the conversion of a larger number is undefined
-      const YAML::Node claim = claims[name];
-      if (claim && std::isnan(claim.as<double>())) {
-        throw YAML::BadConversion(claim.Mark());
-      }
-      return claim ? static_cast<std::int64_t>(std::clamp(claim.as<double>(), -kMax, kMax)) : missing;
-    };
-    const std::int64_t revision = number("revision", -1);
-    if (revision < 0) {
-      return std::nullopt;
-    }
-    return CachedToken{
-        .claims = {Buffer::copy_of(claims["username"].as<std::string>()), static_cast<std::uint64_t>(revision)},
-        .expires = number("exp", INT64_MAX),
-        .begins = number("nbf", 0)};
-  } catch (const YAML::Exception&) {
+  const json::Value header = json::parse(head).value_or(json::Value());
+  const json::Value claims = json::parse(payload).value_or(json::Value());
+  const std::optional<std::string> user = claims["username"].string();
+  const std::optional<std::int64_t> revision = numeric_claim(claims["revision"], -1);
+  const std::optional<std::int64_t> expires = numeric_claim(claims["exp"], INT64_MAX);
+  const std::optional<std::int64_t> begins = numeric_claim(claims["nbf"], 0);
+  if (header["alg"].string() != name_ || !user || !revision || *revision < 0 || !expires || !begins) {
     return std::nullopt;
   }
+  return CachedToken{.claims = {Buffer::copy_of(*user), static_cast<std::uint64_t>(*revision)},
+                     .expires = *expires,
+                     .begins = *begins};
 }
 
 std::optional<TokenSigner::Claims> Jwt::verify(std::string_view token) {

@@ -1,9 +1,9 @@
 #pragma once
 // Splits a text into JSON values, and checks them strictly: protobuf's own parser accepts more than JSON, and etcd's
-// gateway does not.
+// gateway does not. To read a value, use json_value.h.
 //
 // Invariants:
-//   1. A value is at most kMaxDepth deep and has at most kMaxParts parts, so that converting it takes little time.
+//   1. A value is at most kMaxDepth deep and has a limited number of parts, so that converting it takes little time.
 //   2. Time is linear in the text, and memory use is constant.
 // Pure. Source: RFC 8259. The error texts are those of Go's encoding/json, as in etcd.
 
@@ -12,17 +12,17 @@
 #include <string>
 #include <string_view>
 
-namespace quorate::etcd::gateway {
+namespace quorate::json {
 
 inline constexpr std::size_t kMaxDepth = 100;
 inline constexpr std::size_t kMaxParts = 20'000;
 
-struct JsonValue {
+struct ScannedValue {
   std::string_view text;  ///< the value; empty after an error
   std::string error;
 };
 
 /// Consumes the next value from the front of `rest`. Returns nullopt if only whitespace is left.
-[[nodiscard]] std::optional<JsonValue> next_json_value(std::string_view& rest);
+[[nodiscard]] std::optional<ScannedValue> next_value(std::string_view& rest, std::size_t max_parts = kMaxParts);
 
-}  // namespace quorate::etcd::gateway
+}  // namespace quorate::json

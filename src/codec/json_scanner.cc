@@ -1,8 +1,8 @@
-#include "etcd/gateway/json_values.h"
+#include "codec/json_scanner.h"
 
 #include <bitset>
 
-namespace quorate::etcd::gateway {
+namespace quorate::json {
 namespace {
 
 bool is_space(char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; }
@@ -12,7 +12,7 @@ bool is_hex(char c) { return is_digit(c) || (c >= 'a' && c <= 'f') || (c >= 'A' 
 /// Reads one value from the front of a text.
 class Scanner {
  public:
-  explicit Scanner(std::string_view text) : text_(text) {}
+  Scanner(std::string_view text, std::size_t max_parts) : text_(text), max_parts_(max_parts) {}
 
   /// Scans one JSON value. On failure, returns false and sets error().
   [[nodiscard]] bool value();
@@ -37,6 +37,7 @@ class Scanner {
   [[nodiscard]] bool fail(std::string_view where);
 
   std::string_view text_;
+  std::size_t max_parts_;
   std::size_t at_ = 0;
   std::size_t parts_ = 0;
   std::size_t depth_ = 0;
@@ -195,8 +196,8 @@ bool Scanner::go_on() {
 bool Scanner::value() {
   while (wants_value_) {
     skip_space();
-    if (++parts_ > kMaxParts) {
-      error_ = "quorate: the request has more than " + std::to_string(kMaxParts) + " JSON values";
+    if (++parts_ > max_parts_) {
+      error_ = "quorate: the request has more than " + std::to_string(max_parts_) + " JSON values";
       return false;
     }
     if (!is_at('{') && !is_at('[')) {
@@ -228,19 +229,19 @@ bool Scanner::value() {
 
 }  // namespace
 
-std::optional<JsonValue> next_json_value(std::string_view& rest) {
-  Scanner scanner(rest);
+std::optional<ScannedValue> next_value(std::string_view& rest, std::size_t max_parts) {
+  Scanner scanner(rest, max_parts);
   scanner.skip_space();
   const std::size_t begin = scanner.size();
   if (begin == rest.size()) {
     return std::nullopt;
   }
   if (!scanner.value()) {
-    return JsonValue{.error = scanner.error()};
+    return ScannedValue{.error = scanner.error()};
   }
   const std::string_view text = rest.substr(begin, scanner.size() - begin);
   rest.remove_prefix(scanner.size());
-  return JsonValue{.text = text};
+  return ScannedValue{.text = text};
 }
 
-}  // namespace quorate::etcd::gateway
+}  // namespace quorate::json

@@ -1,14 +1,14 @@
-#include "etcd/gateway/json_values.h"
+#include "codec/json_scanner.h"
 
 #include <string>
 
 #include <gtest/gtest.h>
 
-namespace quorate::etcd::gateway {
+namespace quorate::json {
 namespace {
 
 std::string error_of(std::string_view text) {
-  const auto value = next_json_value(text);
+  const auto value = next_value(text);
   return value.has_value() ? value->error : "none";
 }
 
@@ -17,11 +17,11 @@ std::string nested(std::size_t depth) { return std::string(depth, '[') + std::st
 TEST(JsonValues, AreSplitFromAText) {
   std::string_view rest = " {\"a\": [1, {\"b\":\"}\\\"\"}]}\n[] -1.5e+3 true\"x\" null ";
   for (const char* expected : {"{\"a\": [1, {\"b\":\"}\\\"\"}]}", "[]", "-1.5e+3", "true", "\"x\"", "null"}) {
-    const auto value = next_json_value(rest);
+    const auto value = next_value(rest);
     ASSERT_TRUE(value.has_value());
     EXPECT_EQ(value->text, expected) << value->error;
   }
-  EXPECT_FALSE(next_json_value(rest).has_value());
+  EXPECT_FALSE(next_value(rest).has_value());
 }
 
 TEST(JsonValues, AreCheckedStrictly) {
@@ -59,4 +59,4 @@ TEST(JsonValues, AreBoundedInDepthAndParts) {
 }
 
 }  // namespace
-}  // namespace quorate::etcd::gateway
+}  // namespace quorate::json
