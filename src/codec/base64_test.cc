@@ -15,6 +15,15 @@ TEST(Base64, ReadsTheExamplesOfTheStandard) {
   EXPECT_EQ(from_base64("-_-_", Base64::url), "\xFB\xFF\xBF");
 }
 
+TEST(Base64, WritesTheExamplesOfTheStandard) {
+  EXPECT_EQ(to_base64(""), "");
+  EXPECT_EQ(to_base64("f"), "Zg==");
+  EXPECT_EQ(to_base64("fo"), "Zm8=");
+  EXPECT_EQ(to_base64("foobar"), "Zm9vYmFy");
+  EXPECT_EQ(to_base64("\xFB\xFF\xBF"), "+/+/");
+  EXPECT_EQ(to_base64("\xFB\xFF", Base64::url), "-_8");
+}
+
 TEST(Base64, RefusesOtherCharacters) {
   EXPECT_EQ(from_base64("Zm9v YmFy"), std::nullopt);
   EXPECT_EQ(from_base64("-_-_"), std::nullopt);

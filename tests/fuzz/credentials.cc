@@ -7,6 +7,7 @@
 #include <openssl/hmac.h>
 #include <openssl/sha.h>
 
+#include "codec/base64.h"
 #include "etcd/hosting/jwt.h"
 #include "etcd/hosting/otlp_traces.h"
 #include "etcd/service/simple_tokens.h"
@@ -25,13 +26,7 @@ constexpr ByteView kSecret = "a secret of some length";
 const unsigned char* raw(ByteView bytes) { return reinterpret_cast<const unsigned char*>(bytes.data()); }
 unsigned char* raw(std::string& bytes) { return reinterpret_cast<unsigned char*>(bytes.data()); }
 
-std::string base64_url(ByteView bytes) {
-  std::string digits(bytes.size() * 4 / 3 + 5, '\0');
-  digits.resize(static_cast<std::size_t>(EVP_EncodeBlock(raw(digits), raw(bytes), static_cast<int>(bytes.size()))));
-  std::ranges::replace(digits, '+', '-');
-  std::ranges::replace(digits, '/', '_');
-  return digits.substr(0, digits.find('='));
-}
+std::string base64_url(ByteView bytes) { return codec::to_base64(bytes, codec::Base64::url); }
 
 std::string signed_token(ByteView header, ByteView claims) {
   std::string content = base64_url(header) + "." + base64_url(claims);

@@ -14,6 +14,7 @@
 #include "backup/storage/read_ahead.h"
 #include "backup/storage/repository.h"
 #include "base/text.h"
+#include "codec/base64.h"
 #include "codec/sha256.h"
 #include "env/posix/entropy.h"
 #include "terminal/interruption.h"
@@ -31,12 +32,11 @@ constexpr std::size_t kMaxPageBytes = 16U << 20;
 /// In base64. Empty if OpenSSL does not offer the algorithm.
 std::string encoded_digest(const EVP_MD* algorithm, ByteView bytes) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-  std::array<unsigned char, 2UL * EVP_MAX_MD_SIZE> text{};
   unsigned size = 0;
   if (EVP_Digest(bytes.data(), bytes.size(), digest.data(), &size, algorithm, nullptr) != 1) {
     return "";
   }
-  return {text.data(), text.data() + EVP_EncodeBlock(text.data(), digest.data(), static_cast<int>(size))};
+  return codec::to_base64({reinterpret_cast<const char*>(digest.data()), size});
 }
 
 /// Object Lock requires a checksum. Every S3 server knows MD5, but OpenSSL lacks it in FIPS mode.

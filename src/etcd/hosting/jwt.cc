@@ -25,23 +25,7 @@
 namespace quorate::etcd {
 namespace {
 
-constexpr std::string_view kBase64Digits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-
-std::string to_base64url(std::string_view bytes) {
-  std::string text;
-  std::uint32_t bits = 0;
-  int count = 0;
-  for (const char byte : bytes) {
-    bits = (bits << 8 | static_cast<unsigned char>(byte)) & 0xFFFFU;
-    for (count += 8; count >= 6; count -= 6) {
-      text.push_back(kBase64Digits[bits >> (count - 6) & 63U]);
-    }
-  }
-  if (count > 0) {
-    text.push_back(kBase64Digits[bits << (6 - count) & 63U]);
-  }
-  return text;
-}
+std::string to_base64url(std::string_view bytes) { return codec::to_base64(bytes, codec::Base64::url); }
 
 std::optional<std::string> from_base64url(std::string_view text) {
   return codec::from_base64(text, codec::Base64::url);

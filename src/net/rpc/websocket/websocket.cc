@@ -4,10 +4,10 @@
 #include <array>
 #include <utility>
 
-#include <openssl/evp.h>
 #include <openssl/sha.h>
 
 #include "base/text.h"
+#include "codec/base64.h"
 
 namespace quorate::rpc {
 namespace {
@@ -24,8 +24,7 @@ std::string accept_key(std::string_view key) {
   const std::string text = std::string(key) + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
   std::array<unsigned char, SHA_DIGEST_LENGTH> digest{};
   SHA1(reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest.data());
-  std::array<unsigned char, 2 * SHA_DIGEST_LENGTH> base64{};
-  return {base64.begin(), base64.begin() + EVP_EncodeBlock(base64.data(), digest.data(), SHA_DIGEST_LENGTH)};
+  return codec::to_base64({reinterpret_cast<const char*>(digest.data()), digest.size()});
 }
 
 }  // namespace

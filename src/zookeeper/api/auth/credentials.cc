@@ -4,10 +4,10 @@
 #include <cstdint>
 #include <string>
 
-#include <openssl/evp.h>
 #include <openssl/sha.h>
 
 #include "base/text.h"
+#include "codec/base64.h"
 #include "env/address.h"
 
 namespace quorate::zookeeper {
@@ -17,9 +17,7 @@ namespace {
 std::string digest_of(ByteView credentials) {
   std::array<unsigned char, SHA_DIGEST_LENGTH> sum{};
   SHA1(reinterpret_cast<const unsigned char*>(credentials.data()), credentials.size(), sum.data());
-  std::array<unsigned char, (SHA_DIGEST_LENGTH + 2) / 3 * 4 + 1> text{};
-  const int size = EVP_EncodeBlock(text.data(), sum.data(), SHA_DIGEST_LENGTH);
-  return {text.begin(), text.begin() + size};
+  return codec::to_base64({reinterpret_cast<const char*>(sum.data()), sum.size()});
 }
 
 }  // namespace
