@@ -88,7 +88,7 @@ struct CallBegan {
   const rpc::Method* method = nullptr;
   Instant began;
   Instant deadline;
-  /// The place in Events::bytes of what rpc::ServerCall::append_metadata() wrote.
+  /// The place in Events::bytes of what rpc::RequestHeaders::append_metadata() wrote.
   std::size_t metadata_offset = 0;
   std::size_t metadata_size = 0;
 };

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "net/rpc/http2/server_call.h"
+#include "net/rpc/http2/request_headers.h"
 #include "net/threads/remote_session.h"
 
 namespace quorate::threads {
@@ -19,7 +19,7 @@ ByteView RemoteCall::peer_certificates() const { return session().client().peer_
 std::string_view RemoteCall::certificate_name() const { return session().client().certificate_name(); }
 
 std::string_view RemoteCall::metadata(std::string_view key) const {
-  return rpc::ServerCall::find_metadata(metadata_, key);
+  return rpc::RequestHeaders::find_metadata(metadata_, key);
 }
 
 void RemoteCall::send(std::span<const Buffer> parts) { session().send(*this, parts, /*is_part=*/false); }

@@ -100,7 +100,7 @@ void ThreadConnection::on_call(rpc::Call& call) {
   call.owner = &opened;
   std::string& bytes = side_.events_.bytes;
   const std::size_t offset = bytes.size();
-  static_cast<const rpc::ServerCall&>(call).append_metadata(bytes);
+  static_cast<const rpc::ServerCall&>(call).headers.append_metadata(bytes);
   const std::size_t size = bytes.size() - offset;
   side_.emit(event::CallBegan{id_, opened.id, &call.method(), call.began(), call.deadline(), offset, size}, size);
 }

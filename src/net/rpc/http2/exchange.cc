@@ -18,14 +18,14 @@ void Http2Exchange::respond(HttpResponse response) {
 
 void Http2Exchange::begin(HttpResponse head) {
   if (call_ != nullptr) {
-    call_->outbound_->begin_http_response(*call_, head);
-    call_->outbound_->add_to_http_response(*call_, std::move(head.body));
+    call_->outbound().begin_http_response(*call_, head);
+    call_->outbound().add_to_http_response(*call_, std::move(head.body));
   }
 }
 
 void Http2Exchange::add(std::string chunk) {
   if (call_ != nullptr) {
-    call_->outbound_->add_to_http_response(*call_, std::move(chunk));
+    call_->outbound().add_to_http_response(*call_, std::move(chunk));
   }
 }
 
@@ -37,13 +37,13 @@ void Http2Exchange::end() {
 
 void Http2Exchange::set_long_lived() {
   if (call_ != nullptr) {
-    call_->inbound_->set_long_lived(*call_);
+    call_->inbound().set_long_lived(*call_);
   }
 }
 
 void Http2Exchange::abort() {
   if (ServerCall* call = std::exchange(call_, nullptr); call != nullptr) {
-    call->outbound_->abort(*call);
+    call->outbound().abort(*call);
   }
 }
 

@@ -32,37 +32,38 @@ bool InboundFlow::can_continue() const {
 // Stops delivering a stream's messages while too many of its responses are unread. Each message may produce a response,
 // so a client that does not read could otherwise exhaust memory with small requests on one stream.
 bool InboundFlow::hold_back_unread(ServerCall& call) {
-  const bool is_full = call.queued_bytes_ > 0 && !outbound_.has_room();
-  if (!call.method_->client_streams || (!is_full && output_.unsent_bytes() + call.queued_bytes_ <= kMaxUnreadBytes)) {
+  const bool is_full = call.queue.size_bytes() > 0 && !outbound_.has_room();
+  if (!call.method().client_streams ||
+      (!is_full && output_.unsent_bytes() + call.queue.size_bytes() <= kMaxUnreadBytes)) {
     return false;
   }
-  call.must_read_first_ = true;
+  call.delivery.holds.add(Hold::unread_responses);
   outbound_.note_congestion(call);
   return true;
 }
 
 void InboundFlow::on_responses_read(ServerCall& call) {
-  if (std::exchange(call.must_read_first_, false)) {
+  if (call.delivery.holds.remove(Hold::unread_responses)) {
     deliver_later(call);
   }
 }
 
 void InboundFlow::on_writable(ServerCall& call) {
   on_responses_read(call);
-  if (call.http_ != nullptr) {
-    call.http_->on_writable();
-  } else if (call.is_dispatched_ && !call.is_finished_) {
+  if (call.http != nullptr) {
+    call.http->on_writable();
+  } else if (call.delivery.is_dispatched() && !call.is_finished()) {
     handler_.on_writable(call);
   }
 }
 
 void InboundFlow::consume(ServerCall& call, std::size_t size) {
-  const std::size_t lent = std::min(size, call.lent_bytes_);
-  call.lent_bytes_ -= lent;
-  if (call.wanted_bytes_ > 0) {
-    call.withheld_bytes_ += size;
+  const std::size_t lent = std::min(size, call.delivery.lent_bytes);
+  call.delivery.lent_bytes -= lent;
+  if (call.charge.wanted_bytes > 0) {
+    call.charge.withheld_bytes += size;
   } else {
-    nghttp2_session_consume_stream(framing_.nghttp2(), call.stream_, size);
+    nghttp2_session_consume_stream(framing_.nghttp2(), call.stream(), size);
   }
   nghttp2_session_consume_connection(framing_.nghttp2(), size - lent);
 }
@@ -70,14 +71,15 @@ void InboundFlow::consume(ServerCall& call, std::size_t size) {
 // Returns to the connection's flow-control window the bytes buffered for a call that is waiting to begin, because the
 // running calls may need that window to receive their messages. The bytes still count against the call's stream window.
 void InboundFlow::lend_window(ServerCall& call) {
-  const std::size_t more = call.held_.size() - call.lent_bytes_;
-  call.lent_bytes_ += more;
+  const std::size_t more = call.held.size() - call.delivery.lent_bytes;
+  call.delivery.lent_bytes += more;
   nghttp2_session_consume_connection(framing_.nghttp2(), more);
 }
 
 void InboundFlow::deliver_later(ServerCall& call) {
-  if (!std::exchange(call.is_resumed_, true)) {
-    resumed_.insert(call.stream_);
+  if (!call.delivery.holds.has(Hold::next_flush)) {
+    call.delivery.holds.add(Hold::next_flush);
+    resumed_.insert(call.stream());
     framing_.request_flush();
   }
 }
@@ -86,13 +88,13 @@ void InboundFlow::deliver_held() {
   while (!resumed_.empty()) {
     ServerCall& call = *framing_.call_of(*resumed_.begin());
     resumed_.erase(resumed_.begin());
-    call.is_resumed_ = false;
-    if (call.holds_messages()) {
+    call.delivery.holds.remove(Hold::next_flush);
+    if (call.delivery.is_held()) {
       continue;  // the call was paused again
     }
-    call.waits_since_ = framing_.now();
-    handle_data(call, std::exchange(call.held_, {}));
-    if (call.is_half_closed_ && !call.holds_messages()) {
+    call.delivery.waits_since = framing_.now();
+    handle_data(call, std::exchange(call.held, {}));
+    if (call.delivery.is_half_closed && !call.delivery.is_held()) {
       request_ended(call);
     }
   }
@@ -114,17 +116,17 @@ bool InboundFlow::hold_back_compressed(ServerCall& call) {
   if (may_decompress()) {
     return false;
   }
-  call.waits_to_decompress_ = true;
-  compressed_.insert(call.stream_);
+  call.delivery.holds.add(Hold::decompression);
+  compressed_.insert(call.stream());
   return true;
 }
 
 void InboundFlow::count_decompressed(ServerCall& call, std::size_t size) {
   if (call.is_short_lived()) {
-    call.decompressed_bytes_ = size;
+    call.delivery.decompressed_bytes = size;
     decompressed_bytes_ += size;
-  } else if (call.method_->client_streams && size > kSmallStreamMessage) {
-    call.kept_bytes_ += size;
+  } else if (call.method().client_streams && size > kSmallStreamMessage) {
+    call.charge.kept_bytes += size;
   }
 }
 
@@ -133,7 +135,7 @@ void InboundFlow::continue_decompressing() {
   decompression_budget_ = kDecompressionBudget;
   while (!compressed_.empty() && may_decompress()) {
     ServerCall& call = *framing_.call_of(compressed_.extract(compressed_.begin()).value());
-    call.waits_to_decompress_ = false;
+    call.delivery.holds.remove(Hold::decompression);
     deliver_later(call);
     deliver_held();
   }
@@ -150,13 +152,13 @@ bool InboundFlow::may_begin(const ServerCall& call) const {
 }
 
 bool InboundFlow::would_wait_too_long(const ServerCall& call) const {
-  if (call.method_->overload_text.empty() || served_calls_ < limits_.max_served_calls) {
+  if (call.method().overload_text.empty() || served_calls_ < limits_.max_served_calls) {
     return false;
   }
   // The served calls are replaced once in each latency.
   const auto calls = static_cast<std::int64_t>(waiting_.size() + served_calls_);
   const Duration expected = sampler_.latency() * calls / limits_.max_served_calls;
-  return env::misses_deadline(call.began_, call.deadline_, framing_.now(), expected);
+  return env::misses_deadline(call.began(), call.deadline(), framing_.now(), expected);
 }
 
 void InboundFlow::begin_or_wait(ServerCall& call) {
@@ -165,31 +167,31 @@ void InboundFlow::begin_or_wait(ServerCall& call) {
     begin_call(call);
   } else if (would_wait_too_long(call)) {
     memory_.count_late_call();
-    refuse(call, Code::resource_exhausted, call.method_->overload_text);
+    refuse(call, Code::resource_exhausted, call.method().overload_text);
   } else {
-    call.waits_for_slot_ = true;
-    waiting_.insert(call.stream_);
+    call.delivery.stage = Delivery::Stage::waits_for_slot;
+    waiting_.insert(call.stream());
     memory_.set_waiting_calls(waiting_.size());
   }
 }
 
 void InboundFlow::begin_call(ServerCall& call) {
-  QUORATE_ASSERT(!call.is_finished_ && !framing_.is_after_goaway(call.stream_), "a refused call does not begin",
-                 call.stream_);
+  QUORATE_ASSERT(!call.is_finished() && !framing_.is_after_goaway(call.stream()), "a refused call does not begin",
+                 call.stream());
   if (call.is_short_lived()) {
-    QUORATE_ASSERT(served_calls_ < limits_.max_served_calls && (waiting_.empty() || call.stream_ < *waiting_.begin()),
-                   "calls begin in order, and within their limit", served_calls_, call.stream_);
-    call.is_counted_ = true;
+    QUORATE_ASSERT(served_calls_ < limits_.max_served_calls && (waiting_.empty() || call.stream() < *waiting_.begin()),
+                   "calls begin in order, and within their limit", served_calls_, call.stream());
+    call.delivery.has_slot = true;
     ++served_calls_;
     if (sampler_.is_idle()) {
       sampler_.begin(framing_.now());
-      sampled_stream_ = call.stream_;
+      sampled_stream_ = call.stream();
     }
   }
-  if (call.http_ != nullptr) {
+  if (call.http != nullptr) {
     pass_request(call);
   } else {
-    call.is_dispatched_ = true;
+    call.delivery.stage = Delivery::Stage::awaits_message;
     handler_.on_call(call);
   }
 }
@@ -202,9 +204,9 @@ void InboundFlow::begin_waiting_calls() {
       return;
     }
     waiting_.erase(waiting_.begin());
-    call.waits_for_slot_ = false;
+    call.delivery.stage = Delivery::Stage::unstarted;
     begin_call(call);
-    if (call.http_ == nullptr) {
+    if (call.http == nullptr) {
       deliver_later(call);
     }
   }
@@ -212,12 +214,12 @@ void InboundFlow::begin_waiting_calls() {
 
 void InboundFlow::release_slot(ServerCall& call) {
   memory_.end_reservation(call);
-  if (call.stream_ == sampled_stream_) {
+  if (call.stream() == sampled_stream_) {
     sampled_stream_ = 0;
-    call.code_ == Code::resource_exhausted ? sampler_.discard() : sampler_.end(framing_.now());
+    call.response.code == Code::resource_exhausted ? sampler_.discard() : sampler_.end(framing_.now());
   }
-  served_calls_ -= std::exchange(call.is_counted_, false) ? 1 : 0;
-  decompressed_bytes_ -= std::exchange(call.decompressed_bytes_, 0);
+  served_calls_ -= std::exchange(call.delivery.has_slot, false) ? 1 : 0;
+  decompressed_bytes_ -= std::exchange(call.delivery.decompressed_bytes, 0);
 }
 
 void InboundFlow::set_long_lived(ServerCall& call) {
@@ -226,43 +228,48 @@ void InboundFlow::set_long_lived(ServerCall& call) {
 }
 
 void InboundFlow::forget(ServerCall& call) {
-  if (call.stream_ == sampled_stream_) {
+  if (call.stream() == sampled_stream_) {
     sampled_stream_ = 0;
     sampler_.abandon(framing_.now());
   }
-  if (call.is_dispatched_ && !call.is_finished_) {
-    call.is_finished_ = true;
+  if (call.delivery.is_dispatched() && !call.is_finished()) {
+    call.response.end = ResponseState::End::finished;
     handler_.on_call_gone(call);
   }
-  if (const std::shared_ptr<Http2Exchange> exchange = std::move(call.http_); exchange != nullptr) {
+  if (const std::shared_ptr<Http2Exchange> exchange = std::move(call.http); exchange != nullptr) {
     exchange->forget();
   }
-  if (!call.held_.empty() && !framing_.is_broken()) {
-    nghttp2_session_consume_connection(framing_.nghttp2(), call.held_.size() - call.lent_bytes_);
+  if (!call.held.empty() && !framing_.is_broken()) {
+    nghttp2_session_consume_connection(framing_.nghttp2(), call.held.size() - call.delivery.lent_bytes);
   }
   release_slot(call);
   memory_.forget(call);
-  if (call.is_resumed_) {
-    resumed_.erase(call.stream_);
+  if (call.delivery.holds.has(Hold::next_flush)) {
+    resumed_.erase(call.stream());
   }
-  if (call.waits_for_slot_) {
-    waiting_.erase(call.stream_);
+  if (call.delivery.waits_for_slot()) {
+    waiting_.erase(call.stream());
     memory_.set_waiting_calls(waiting_.size());
   }
-  if (call.waits_to_decompress_) {
-    compressed_.erase(call.stream_);
+  if (call.delivery.holds.has(Hold::decompression)) {
+    compressed_.erase(call.stream());
   }
 }
 
 void InboundFlow::check_totals(std::span<const std::unique_ptr<ServerCall>> calls) const {
-  const auto count = [calls](bool ServerCall::* flag) {
-    return static_cast<std::size_t>(std::ranges::count(calls, true, flag));
-  };
-  QUORATE_ASSERT(count(&ServerCall::is_counted_) == served_calls_, "the served calls are counted", served_calls_);
-  QUORATE_ASSERT(count(&ServerCall::waits_for_slot_) == waiting_.size() &&
-                     count(&ServerCall::is_resumed_) == resumed_.size() &&
-                     count(&ServerCall::waits_to_decompress_) == compressed_.size(),
-                 "the sets of waiters match the flags", waiting_.size(), resumed_.size(), compressed_.size());
+  std::size_t served = 0;
+  std::size_t waiting = 0;
+  std::size_t resumed = 0;
+  std::size_t compressed = 0;
+  for (const std::unique_ptr<ServerCall>& call : calls) {
+    served += call->delivery.has_slot ? 1 : 0;
+    waiting += call->delivery.waits_for_slot() ? 1 : 0;
+    resumed += call->delivery.holds.has(Hold::next_flush) ? 1 : 0;
+    compressed += call->delivery.holds.has(Hold::decompression) ? 1 : 0;
+  }
+  QUORATE_ASSERT(served == served_calls_, "the served calls are counted", served_calls_);
+  QUORATE_ASSERT(waiting == waiting_.size() && resumed == resumed_.size() && compressed == compressed_.size(),
+                 "the sets of waiters match the calls", waiting_.size(), resumed_.size(), compressed_.size());
 }
 
 }  // namespace quorate::rpc

@@ -6,7 +6,7 @@
 //   1. The limits of ServerLimits are checked before anything is allocated for a request.
 //   2. A handler never sees a call after its end.
 //   3. Calls begin in the order of their arrival, except that a long-lived one overtakes.
-//   4. A stream is in a set of waiters exactly while its call has the matching flag.
+//   4. A stream is in a set of waiters exactly while its call has the matching stage or hold.
 // Owned by its Http2Session.
 
 #include <cstddef>
@@ -123,7 +123,7 @@ class InboundFlow {
   Output& output_;
   RequestMemory memory_;
   std::size_t served_calls_ = 0;        ///< running calls, without the long-lived ones
-  std::size_t decompressed_bytes_ = 0;  ///< sum of ServerCall::decompressed_bytes_ over all calls
+  std::size_t decompressed_bytes_ = 0;  ///< sum of Delivery::decompressed_bytes over all calls
   env::LatencySampler sampler_;         ///< for how long a call is served, unless it is refused
   std::int32_t sampled_stream_ = 0;
   /// The work that MessageReader::decompress() may still do; each flush renews it.

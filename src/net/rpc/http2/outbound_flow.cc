@@ -56,12 +56,12 @@ bool OutboundFlow::send_data(ServerCall& call, const std::uint8_t* frame_head, s
     return false;
   }
   output.append(ByteView(reinterpret_cast<const char*>(frame_head), kFrameHeadBytes));
-  const std::size_t shared_before = call.shared_bytes_;
-  call.write_queued(size, output);
-  shared_total_ -= shared_before - call.shared_bytes_;
-  call.progressed_ = framing_.now();
+  const std::size_t shared_before = call.queue.shared_bytes();
+  call.queue.write(size, output);
+  shared_total_ -= shared_before - call.queue.shared_bytes();
+  call.response.progressed = framing_.now();
   queued_total_ -= size;
-  if (call.congestion_ != 0) {
+  if (call.response.congestion != 0) {
     await_connection(call);
   }
   return true;
@@ -79,8 +79,9 @@ bool OutboundFlow::check_stall() {
 }
 
 void OutboundFlow::check_call(const ServerCall& call) {
-  if (call.is_finished_ && call.queued_bytes_ > 0 && framing_.now() - call.progressed_ > limits_.stall_timeout) {
-    framing_.reset(call.stream_, NGHTTP2_CANCEL);
+  if (call.is_finished() && call.queue.size_bytes() > 0 &&
+      framing_.now() - call.response.progressed > limits_.stall_timeout) {
+    framing_.reset(call.stream(), NGHTTP2_CANCEL);
     framing_.request_flush();
   }
 }
@@ -101,30 +102,30 @@ bool OutboundFlow::has_room() const {
 // others. Long-lived streams, such as watches, may do so only up to twice the limit, because a connection can have
 // thousands of them.
 bool OutboundFlow::has_room_for(const ServerCall& call) const {
-  const bool lasts = call.method_->server_streams && !call.is_counted_;
+  const bool lasts = call.method().server_streams && !call.delivery.has_slot;
   const bool may_pass = !lasts || queued_total_ + output_.unsent_bytes() <= 2 * limits_.max_unsent_bytes;
-  return has_room() || (call.queued_bytes_ == 0 && may_pass);
+  return has_room() || (call.queue.size_bytes() == 0 && may_pass);
 }
 
 std::size_t OutboundFlow::unsent_bytes_of(const ServerCall& call) const {
-  return output_.unsent_bytes() + (has_room_for(call) ? call.queued_bytes_ : queued_total_);
+  return output_.unsent_bytes() + (has_room_for(call) ? call.queue.size_bytes() : queued_total_);
 }
 
 void OutboundFlow::note_congestion(const ServerCall& call) {
-  if (call.congestion_ == 0) {
-    call.congestion_ = ++last_congestion_;
+  if (call.response.congestion == 0) {
+    call.response.congestion = ++last_congestion_;
     await_connection(call);
   }
 }
 
 void OutboundFlow::await_connection(const ServerCall& call) {
-  if (call.queued_bytes_ <= kShortQueue) {
-    (has_room_for(call) ? await_output_ : await_room_).emplace(call.congestion_, call.stream_);
+  if (call.queue.size_bytes() <= kShortQueue) {
+    (has_room_for(call) ? await_output_ : await_room_).emplace(call.response.congestion, call.stream());
   }
 }
 
 void OutboundFlow::forget_congestion(ServerCall& call) {
-  if (const std::uint64_t number = std::exchange(call.congestion_, 0); number != 0) {
+  if (const std::uint64_t number = std::exchange(call.response.congestion, 0); number != 0) {
     await_output_.erase(number);
     await_room_.erase(number);
   }
@@ -153,10 +154,11 @@ ServerCall* OutboundFlow::take_writable() {
 // ---- totals
 
 void OutboundFlow::forget(ServerCall& call) {
-  QUORATE_ASSERT(call.queued_bytes_ <= queued_total_ && call.shared_bytes_ <= shared_total_,
-                 "the totals include the call", call.queued_bytes_, queued_total_, call.shared_bytes_, shared_total_);
-  queued_total_ -= call.queued_bytes_;
-  shared_total_ -= call.shared_bytes_;
+  QUORATE_ASSERT(call.queue.size_bytes() <= queued_total_ && call.queue.shared_bytes() <= shared_total_,
+                 "the totals include the call", call.queue.size_bytes(), queued_total_, call.queue.shared_bytes(),
+                 shared_total_);
+  queued_total_ -= call.queue.size_bytes();
+  shared_total_ -= call.queue.shared_bytes();
   forget_congestion(call);
 }
 
@@ -164,12 +166,12 @@ void OutboundFlow::check_totals(std::span<const std::unique_ptr<ServerCall>> cal
   std::size_t queued = 0;
   std::size_t shared = 0;
   for (const std::unique_ptr<ServerCall>& call : calls) {
-    queued += call->queued_bytes_;
-    shared += call->shared_bytes_;
-    const bool awaits_connection = call->congestion_ != 0 && call->queued_bytes_ <= kShortQueue;
-    QUORATE_ASSERT(
-        !awaits_connection || await_output_.contains(call->congestion_) || await_room_.contains(call->congestion_),
-        "a paused producer keeps its place", call->stream_, call->queued_bytes_);
+    queued += call->queue.size_bytes();
+    shared += call->queue.shared_bytes();
+    const bool awaits_connection = call->response.congestion != 0 && call->queue.size_bytes() <= kShortQueue;
+    QUORATE_ASSERT(!awaits_connection || await_output_.contains(call->response.congestion) ||
+                       await_room_.contains(call->response.congestion),
+                   "a paused producer keeps its place", call->stream(), call->queue.size_bytes());
   }
   QUORATE_ASSERT(queued == queued_total_ && shared == shared_total_, "the totals are the sums over the calls", queued,
                  queued_total_, shared, shared_total_);

@@ -30,7 +30,7 @@ class OutboundFlow {
       : framing_(framing), limits_(limits), output_(output), memory_(output.memory()), taken_at_(framing.now()) {}
 
   // ---- the response of a call (responses.cc)
-  void enqueue(ServerCall& call, ServerCall::Piece piece);
+  void enqueue(ServerCall& call, ResponseQueue::Piece piece);
   void message_queued(ServerCall& call);
   void part_queued(ServerCall& call);
   void call_finished(ServerCall& call);
@@ -73,6 +73,7 @@ class OutboundFlow {
   void choose_priority(ServerCall& call);
   void keep_kernel_queue_short(const ServerCall& call);
   void begin_response(ServerCall& call);
+  void resume_if_deferred(ServerCall& call);
   void submit_with_body(ServerCall& call, std::span<const nghttp2_nv> headers);
   void submit_trailers_only(ServerCall& call);
   void submit_trailers(ServerCall& call);
@@ -93,7 +94,7 @@ class OutboundFlow {
   std::size_t queued_total_ = 0;  ///< response bytes queued in the calls
   std::size_t shared_total_ = 0;  ///< the part of them that is in shared pieces
   // These two maps hold the streams whose producer has paused because of unsent output, keyed by
-  // ServerCall::congestion_. A stream is added only once send_data() has drained enough of that stream's queue, so
+  // ResponseState::congestion. A stream is added only once send_data() has drained enough of that stream's queue, so
   // finding the calls that can resume needs no search. Streams in await_output_ wait for the socket to drain.
   std::map<std::uint64_t, std::int32_t> await_output_;
   std::map<std::uint64_t, std::int32_t> await_room_;  ///< congested streams that also wait until has_room() is true

@@ -21,9 +21,10 @@ MemoryUse RequestMemory::memory_use() const {
 }
 
 void RequestMemory::recount(ServerCall& call) {
-  const std::size_t unreserved = std::max(call.request_bytes(), call.reserved_bytes_) - call.reserved_bytes_;
-  const std::size_t bytes = kCallBytes + call.header_bytes_ + unreserved;
-  buffered_bytes_ += bytes - std::exchange(call.buffered_bytes_, bytes);
+  const std::size_t unreserved =
+      std::max(call.request_bytes(), call.charge.reserved_bytes) - call.charge.reserved_bytes;
+  const std::size_t bytes = kCallBytes + call.headers.size_bytes() + unreserved;
+  buffered_bytes_ += bytes - std::exchange(call.charge.buffered_bytes, bytes);
   count_transient();
 }
 
@@ -41,10 +42,11 @@ std::string RequestMemory::memory_refusal(bool lasts) const {
 }
 
 void RequestMemory::forget(const ServerCall& call) {
-  QUORATE_ASSERT(call.wanted_bytes_ == 0 && call.reserved_bytes_ == 0 && call.buffered_bytes_ <= buffered_bytes_,
-                 "an ended call holds only its own bytes", call.wanted_bytes_, call.reserved_bytes_,
-                 call.buffered_bytes_);
-  buffered_bytes_ -= call.buffered_bytes_;
+  QUORATE_ASSERT(
+      call.charge.wanted_bytes == 0 && call.charge.reserved_bytes == 0 && call.charge.buffered_bytes <= buffered_bytes_,
+      "an ended call holds only its own bytes", call.charge.wanted_bytes, call.charge.reserved_bytes,
+      call.charge.buffered_bytes);
+  buffered_bytes_ -= call.charge.buffered_bytes;
   count_transient();
 }
 
@@ -54,16 +56,16 @@ void RequestMemory::survey(std::span<const std::unique_ptr<ServerCall>> calls) {
   lasting_bytes_ = 0;
   incomplete_bytes_ = 0;
   for (const std::unique_ptr<ServerCall>& call : calls) {
-    buffered += call->buffered_bytes_;
-    reserved += call->reserved_bytes_;
-    const bool lasts = call->method_ != nullptr && !call->is_short_lived();
-    lasting_bytes_ += lasts ? kCallBytes + call->header_bytes_ + call->kept_bytes_ : 0;
-    QUORATE_ASSERT((call->wanted_bytes_ > 0) == unreserved_.contains(call->stream_),
-                   "a call with a closed window waits for its reservation", call->stream_, call->wanted_bytes_);
+    buffered += call->charge.buffered_bytes;
+    reserved += call->charge.reserved_bytes;
+    const bool lasts = call->headers.method() != nullptr && !call->is_short_lived();
+    lasting_bytes_ += lasts ? kCallBytes + call->headers.size_bytes() + call->charge.kept_bytes : 0;
+    QUORATE_ASSERT((call->charge.wanted_bytes > 0) == unreserved_.contains(call->stream()),
+                   "a call with a closed window waits for its reservation", call->stream(), call->charge.wanted_bytes);
     if (call->waits_for_client()) {
-      incomplete_bytes_ += std::max(call->partial_bytes(), call->reserved_bytes_);
-    } else if (call->is_finished_) {
-      incomplete_bytes_ += call->buffered_bytes_;  // even a refused call stays until its client reads
+      incomplete_bytes_ += std::max(call->partial_bytes(), call->charge.reserved_bytes);
+    } else if (call->is_finished()) {
+      incomplete_bytes_ += call->charge.buffered_bytes;  // even a refused call stays until its client reads
     }
   }
   QUORATE_ASSERT(buffered == buffered_bytes_ && reserved == reserved_bytes_, "the totals are the sums over the calls",
@@ -100,27 +102,27 @@ void RequestMemory::count_late_call() {
 // ---- reservations
 
 void RequestMemory::reserve_if_large(ServerCall& call) {
-  if (memory_ == nullptr || call.wanted_bytes_ > 0 || call.reserved_bytes_ > 0) {
+  if (memory_ == nullptr || call.charge.wanted_bytes > 0 || call.charge.reserved_bytes > 0) {
     return;
   }
   if (call.partial_bytes() <= admission::kSmallMessageBytes) {
     return;  // a length prefix alone blocks nobody
   }
-  if (call.reader_.announced_bytes() > limits_.stream_window_bytes) {
-    call.wanted_bytes_ = call.reader_.announced_bytes();
-  } else if (call.http_ != nullptr && call.partial_bytes() > limits_.stream_window_bytes / 4) {
-    call.wanted_bytes_ = limits_.max_http_body_bytes;  // a body need not announce its length
+  if (call.reader.announced_bytes() > limits_.stream_window_bytes) {
+    call.charge.wanted_bytes = call.reader.announced_bytes();
+  } else if (call.http != nullptr && call.partial_bytes() > limits_.stream_window_bytes / 4) {
+    call.charge.wanted_bytes = limits_.max_http_body_bytes;  // a body need not announce its length
   } else {
     return;
   }
-  unreserved_.insert(call.stream_);
+  unreserved_.insert(call.stream());
   request_reservations();
 }
 
 // A connection asks for one reservation at a time, so connections take turns.
 void RequestMemory::request_reservations() {
   while (!unreserved_.empty() && !awaits_reservation_) {
-    awaits_reservation_ = !output_.reserve(framing_.call_of(*unreserved_.begin())->wanted_bytes_);
+    awaits_reservation_ = !output_.reserve(framing_.call_of(*unreserved_.begin())->charge.wanted_bytes);
     if (!awaits_reservation_) {
       grant_first_reservation();
     }
@@ -137,28 +139,28 @@ void RequestMemory::on_reserved() {
 
 void RequestMemory::grant_first_reservation() {
   ServerCall& call = *framing_.call_of(unreserved_.extract(unreserved_.begin()).value());
-  call.reserved_bytes_ = std::exchange(call.wanted_bytes_, 0);
-  reserved_bytes_ += call.reserved_bytes_;
+  call.charge.reserved_bytes = std::exchange(call.charge.wanted_bytes, 0);
+  reserved_bytes_ += call.charge.reserved_bytes;
   recount(call);
-  call.waits_since_ = framing_.now();
-  nghttp2_session_consume_stream(framing_.nghttp2(), call.stream_, std::exchange(call.withheld_bytes_, 0));
+  call.delivery.waits_since = framing_.now();
+  nghttp2_session_consume_stream(framing_.nghttp2(), call.stream(), std::exchange(call.charge.withheld_bytes, 0));
   // A single message gets all its window at once. On a stream, a larger window would also admit later messages.
-  if (!call.method_->client_streams && call.reserved_bytes_ > limits_.stream_window_bytes) {
-    const std::size_t window = std::min<std::size_t>(call.reserved_bytes_ + kMessagePrefixBytes, kMaxWindowBytes);
-    nghttp2_session_set_local_window_size(framing_.nghttp2(), NGHTTP2_FLAG_NONE, call.stream_,
+  if (!call.method().client_streams && call.charge.reserved_bytes > limits_.stream_window_bytes) {
+    const std::size_t window = std::min<std::size_t>(call.charge.reserved_bytes + kMessagePrefixBytes, kMaxWindowBytes);
+    nghttp2_session_set_local_window_size(framing_.nghttp2(), NGHTTP2_FLAG_NONE, call.stream(),
                                           static_cast<std::int32_t>(window));
   }
 }
 
 void RequestMemory::end_reservation(ServerCall& call) {
-  if (std::exchange(call.wanted_bytes_, 0) > 0) {
-    unreserved_.erase(call.stream_);
-    nghttp2_session_consume_stream(framing_.nghttp2(), call.stream_, std::exchange(call.withheld_bytes_, 0));
+  if (std::exchange(call.charge.wanted_bytes, 0) > 0) {
+    unreserved_.erase(call.stream());
+    nghttp2_session_consume_stream(framing_.nghttp2(), call.stream(), std::exchange(call.charge.withheld_bytes, 0));
   }
-  if (call.is_finished_) {
-    call.passed_bytes_ = 0;
+  if (call.is_finished()) {
+    call.charge.passed_bytes = 0;
   }
-  reserved_bytes_ -= std::exchange(call.reserved_bytes_, 0);
+  reserved_bytes_ -= std::exchange(call.charge.reserved_bytes, 0);
   recount(call);
 }
 

@@ -44,28 +44,24 @@ nghttp2_nv copied_field(const std::string& name, const std::string& value) {
 
 }  // namespace
 
-void OutboundFlow::enqueue(ServerCall& call, ServerCall::Piece piece) {
+void OutboundFlow::enqueue(ServerCall& call, ResponseQueue::Piece piece) {
   if (memory_ != nullptr) {
     piece.shared = memory_->shared().add(piece.bytes);
   }
-  if (piece.shared != nullptr) {
-    call.shared_bytes_ += piece.bytes.size();
-    shared_total_ += piece.bytes.size();
-  }
-  call.queued_bytes_ += piece.prefix_size + piece.bytes.size();
-  queued_total_ += piece.prefix_size + piece.bytes.size();
-  call.queue_.push_back(std::move(piece));
+  shared_total_ += piece.shared_size();
+  queued_total_ += piece.size();
+  call.queue.push(std::move(piece));
 }
 
 // Nothing overtakes bytes that are already in the kernel, which accepts several MiB. So its queue is limited once a
 // large response shares the connection with a bidirectional stream, as Kubernetes' lists and watches do.
 void OutboundFlow::keep_kernel_queue_short(const ServerCall& call) {
   constexpr std::size_t kKernelQueueBytes = 512U << 10;
-  if (call.method_->client_streams && call.method_->server_streams) {
+  if (call.method().client_streams && call.method().server_streams) {
     has_served_bidi_stream_ = true;
     return;
   }
-  const bool delays_streams = has_served_bidi_stream_ && call.queued_bytes_ > kResumeBelowBytes;
+  const bool delays_streams = has_served_bidi_stream_ && call.queue.size_bytes() > kResumeBelowBytes;
   if (delays_streams && !std::exchange(is_kernel_queue_limited_, true)) {
     output_.limit_kernel_queue(kKernelQueueBytes);
   }
@@ -77,22 +73,29 @@ void OutboundFlow::keep_kernel_queue_short(const ServerCall& call) {
 void OutboundFlow::choose_priority(ServerCall& call) {
   keep_kernel_queue_short(call);
   const bool goes_first =
-      call.method_->client_streams && call.method_->server_streams && call.queued_bytes_ <= kResumeBelowBytes;
-  if (call.has_priority_ && call.goes_first_ == goes_first) {
+      call.method().client_streams && call.method().server_streams && call.queue.size_bytes() <= kResumeBelowBytes;
+  const ResponseState::Priority priority =
+      goes_first ? ResponseState::Priority::first : ResponseState::Priority::normal;
+  if (std::exchange(call.response.priority, priority) == priority) {
     return;
   }
-  call.has_priority_ = true;
-  call.goes_first_ = goes_first;
   constexpr std::uint32_t kFirst = NGHTTP2_EXTPRI_URGENCY_HIGH;
   constexpr std::uint32_t kDefault = NGHTTP2_EXTPRI_DEFAULT_URGENCY;
   const nghttp2_extpri place = {.urgency = goes_first ? kFirst : kDefault, .inc = 1};
-  nghttp2_session_change_extpri_stream_priority(framing_.nghttp2(), call.stream_, &place, 1);
+  nghttp2_session_change_extpri_stream_priority(framing_.nghttp2(), call.stream(), &place, 1);
 }
 
 void OutboundFlow::begin_response(ServerCall& call) {
-  call.is_submitted_ = true;
+  call.response.stage = ResponseState::Stage::sending;
   const std::array<nghttp2_nv, 2> headers = {field(":status", "200"), field("content-type", "application/grpc")};
   submit_with_body(call, headers);
+}
+
+void OutboundFlow::resume_if_deferred(ServerCall& call) {
+  if (call.response.stage == ResponseState::Stage::deferred) {
+    call.response.stage = ResponseState::Stage::sending;
+    nghttp2_session_resume_data(framing_.nghttp2(), call.stream());
+  }
 }
 
 void OutboundFlow::submit_with_body(ServerCall& call, std::span<const nghttp2_nv> headers) {
@@ -101,68 +104,65 @@ void OutboundFlow::submit_with_body(ServerCall& call, std::span<const nghttp2_nv
   body.read_callback = [](nghttp2_session*, std::int32_t, std::uint8_t*, std::size_t room, std::uint32_t* flags,
                           nghttp2_data_source* source, void*) {
     ServerCall& responding = *static_cast<ServerCall*>(source->ptr);
-    return responding.outbound_->read_response(responding, room, *flags);
+    return responding.outbound().read_response(responding, room, *flags);
   };
-  nghttp2_submit_response(framing_.nghttp2(), call.stream_, headers.data(), headers.size(), &body);
+  nghttp2_submit_response(framing_.nghttp2(), call.stream(), headers.data(), headers.size(), &body);
 }
 
 void OutboundFlow::submit_trailers(ServerCall& call) {
-  const std::array<nghttp2_nv, 2> trailers = {field("grpc-status", digits(call.code_)),
-                                              text_field("grpc-message", call.text_)};
-  nghttp2_submit_trailer(framing_.nghttp2(), call.stream_, trailers.data(), call.text_.empty() ? 1 : 2);
+  const std::array<nghttp2_nv, 2> trailers = {field("grpc-status", digits(call.response.code)),
+                                              text_field("grpc-message", call.response.text)};
+  nghttp2_submit_trailer(framing_.nghttp2(), call.stream(), trailers.data(), call.response.text.empty() ? 1 : 2);
 }
 
 void OutboundFlow::submit_trailers_only(ServerCall& call) {
-  call.is_submitted_ = true;
+  call.response.stage = ResponseState::Stage::sending;
   const std::array<nghttp2_nv, 4> headers = {field(":status", "200"), field("content-type", "application/grpc"),
-                                             field("grpc-status", digits(call.code_)),
-                                             text_field("grpc-message", call.text_)};
-  nghttp2_submit_response(framing_.nghttp2(), call.stream_, headers.data(), call.text_.empty() ? 3 : 4, nullptr);
+                                             field("grpc-status", digits(call.response.code)),
+                                             text_field("grpc-message", call.response.text)};
+  nghttp2_submit_response(framing_.nghttp2(), call.stream(), headers.data(), call.response.text.empty() ? 3 : 4,
+                          nullptr);
 }
 
 void OutboundFlow::submit_http_error(ServerCall& call, std::string_view status, Code code, std::string_view text) {
-  call.is_submitted_ = true;
-  call.is_finished_ = true;
+  call.response.stage = ResponseState::Stage::sending;
+  call.response.end = ResponseState::End::finished;
   const std::array<nghttp2_nv, 4> headers = {field(":status", status), field("content-type", "application/grpc"),
                                              field("grpc-status", digits(code)), field("grpc-message", text)};
-  nghttp2_submit_response(framing_.nghttp2(), call.stream_, headers.data(), headers.size(), nullptr);
+  nghttp2_submit_response(framing_.nghttp2(), call.stream(), headers.data(), headers.size(), nullptr);
 }
 
 void OutboundFlow::message_queued(ServerCall& call) {
-  if (call.method_->server_streams) {
+  if (call.method().server_streams) {
     part_queued(call);
   } else {
-    call.progressed_ = framing_.now();  // only note the progress: a unary response is not sent until finish()
+    call.response.progressed = framing_.now();  // only note the progress: a unary response is not sent until finish()
   }
 }
 
 void OutboundFlow::part_queued(ServerCall& call) {
-  call.progressed_ = framing_.now();
+  call.response.progressed = framing_.now();
   choose_priority(call);
-  if (!call.is_submitted_) {
+  if (call.response.stage == ResponseState::Stage::unsubmitted) {
     begin_response(call);
-  } else if (call.is_deferred_) {
-    call.is_deferred_ = false;
-    nghttp2_session_resume_data(framing_.nghttp2(), call.stream_);
+  } else {
+    resume_if_deferred(call);
   }
   framing_.request_flush();
 }
 
 void OutboundFlow::call_finished(ServerCall& call) {
-  call.progressed_ = framing_.now();
+  call.response.progressed = framing_.now();
   if (framing_.is_broken()) {
     return;
   }
-  if (call.is_refused_) {
-    framing_.reset(call.stream_, NGHTTP2_REFUSED_STREAM);
-  } else if (call.missing_bytes_ > 0) {  // the message is incomplete, so sending a status would be invalid
-    framing_.reset(call.stream_, NGHTTP2_INTERNAL_ERROR);
-  } else if (call.is_submitted_) {
-    if (call.is_deferred_) {
-      call.is_deferred_ = false;
-      nghttp2_session_resume_data(framing_.nghttp2(), call.stream_);
-    }
-  } else if (call.queued_bytes_ > 0) {
+  if (call.response.end == ResponseState::End::refused) {
+    framing_.reset(call.stream(), NGHTTP2_REFUSED_STREAM);
+  } else if (call.response.missing_bytes > 0) {  // the message is incomplete, so sending a status would be invalid
+    framing_.reset(call.stream(), NGHTTP2_INTERNAL_ERROR);
+  } else if (call.response.stage != ResponseState::Stage::unsubmitted) {
+    resume_if_deferred(call);
+  } else if (call.queue.size_bytes() > 0) {
     choose_priority(call);
     begin_response(call);
   } else {
@@ -172,15 +172,15 @@ void OutboundFlow::call_finished(ServerCall& call) {
 }
 
 ssize_t OutboundFlow::read_response(ServerCall& call, std::size_t room, std::uint32_t& flags) {
-  const std::size_t size = std::min(room, call.queued_bytes_);
-  if (size == 0 && !call.is_finished_) {
-    call.is_deferred_ = true;
+  const std::size_t size = std::min(room, call.queue.size_bytes());
+  if (size == 0 && !call.is_finished()) {
+    call.response.stage = ResponseState::Stage::deferred;
     return NGHTTP2_ERR_DEFERRED;
   }
   flags |= NGHTTP2_DATA_FLAG_NO_COPY;
-  if (call.is_finished_ && size == call.queued_bytes_) {
+  if (call.is_finished() && size == call.queue.size_bytes()) {
     flags |= NGHTTP2_DATA_FLAG_EOF;
-    if (call.http_ == nullptr) {
+    if (call.http == nullptr) {
       flags |= NGHTTP2_DATA_FLAG_NO_END_STREAM;
       submit_trailers(call);
     }
@@ -191,7 +191,7 @@ ssize_t OutboundFlow::read_response(ServerCall& call, std::size_t room, std::uin
 // ---- HTTP requests that are not gRPC calls
 
 void OutboundFlow::begin_http_response(ServerCall& call, const HttpResponse& head) {
-  call.is_submitted_ = true;
+  call.response.stage = ResponseState::Stage::sending;
   std::vector<std::pair<std::string, std::string>> fields = {{":status", std::to_string(head.status)},
                                                              {"content-type", head.content_type}};
   for (const auto& [name, value] : head.headers) {
@@ -206,7 +206,7 @@ void OutboundFlow::begin_http_response(ServerCall& call, const HttpResponse& hea
 }
 
 void OutboundFlow::add_to_http_response(ServerCall& call, std::string chunk) {
-  if (chunk.empty() || call.http_method_ == "HEAD") {
+  if (chunk.empty() || call.headers.http_method() == "HEAD") {
     return;
   }
   enqueue(call, {.bytes = Buffer::adopt(std::move(chunk))});
@@ -214,9 +214,9 @@ void OutboundFlow::add_to_http_response(ServerCall& call, std::string chunk) {
 }
 
 void OutboundFlow::abort(ServerCall& call) {
-  call.is_finished_ = true;
+  call.response.end = ResponseState::End::finished;
   if (!framing_.is_broken()) {
-    framing_.reset(call.stream_, NGHTTP2_INTERNAL_ERROR);
+    framing_.reset(call.stream(), NGHTTP2_INTERNAL_ERROR);
     framing_.request_flush();
   }
 }

@@ -129,11 +129,8 @@ void Http2Session::begin_headers(const nghttp2_frame& frame) {
   if (frame.headers.cat != NGHTTP2_HCAT_REQUEST) {
     return;
   }
-  std::unique_ptr<ServerCall> call = ServerCall::take(inbound_, outbound_, output_, frame.hd.stream_id);
-  call->began_ = framing_.now();
-  call->waits_since_ = framing_.now();
-  call->progressed_ = framing_.now();
-  call->index_ = calls_.size();
+  std::unique_ptr<ServerCall> call = ServerCall::take(inbound_, outbound_, output_, frame.hd.stream_id, framing_.now());
+  call->index = calls_.size();
   nghttp2_session_set_stream_user_data(framing_.nghttp2(), frame.hd.stream_id, call.get());
   calls_.push_back(std::move(call));
 }
@@ -165,7 +162,8 @@ void Http2Session::frame_sent(const nghttp2_frame& frame) {
   framing_.frame_sent(frame, age_of_reset_call(frame));
   const bool is_response = frame.hd.type == NGHTTP2_HEADERS || frame.hd.type == NGHTTP2_DATA;
   if (is_response && (frame.hd.flags & NGHTTP2_FLAG_END_STREAM) != 0) {
-    if (const ServerCall* call = framing_.call_of(frame.hd.stream_id); call != nullptr && !call->is_half_closed_) {
+    if (const ServerCall* call = framing_.call_of(frame.hd.stream_id);
+        call != nullptr && !call->delivery.is_half_closed) {
       // RFC 9113, 8.1: the response is complete before the request is, so the client need not send the rest.
       framing_.reset(frame.hd.stream_id, NGHTTP2_NO_ERROR);
     }
@@ -176,7 +174,7 @@ int Http2Session::send_data(ServerCall& call, const std::uint8_t* frame_head, st
   if (!outbound_.send_data(call, frame_head, size)) {
     return NGHTTP2_ERR_WOULDBLOCK;
   }
-  if (call.queued_bytes_ == 0) {
+  if (call.queue.size_bytes() == 0) {
     inbound_.on_responses_read(call);
   }
   return 0;
@@ -192,10 +190,10 @@ void Http2Session::stream_closed(std::int32_t stream) {
 void Http2Session::remove_call(ServerCall& call) {
   inbound_.forget(call);
   outbound_.forget(call);
-  std::unique_ptr<ServerCall> removed = std::move(calls_[call.index_]);
-  if (call.index_ + 1 != calls_.size()) {
-    calls_[call.index_] = std::move(calls_.back());
-    calls_[call.index_]->index_ = call.index_;
+  std::unique_ptr<ServerCall> removed = std::move(calls_[call.index]);
+  if (call.index + 1 != calls_.size()) {
+    calls_[call.index] = std::move(calls_.back());
+    calls_[call.index]->index = call.index;
   }
   calls_.pop_back();
   ServerCall::give_back(std::move(removed));
