@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include "base/size_text.h"
+#include "base/utc_text.h"
+
 namespace quorate {
 namespace {
 
@@ -38,6 +41,22 @@ TEST(Text, ANumberIsTheWholeTextAndFitsItsType) {
 TEST(Text, BytesBecomeHexadecimalAndBack) {
   EXPECT_EQ(bytes_to_hex("\x01\xFE"), "01fe");
   EXPECT_EQ(bytes_from_hex("01Fe4x41"), "\x01\xFE");
+}
+
+TEST(Text, FormatsSizes) {
+  EXPECT_EQ(size_text(0), "0 B");
+  EXPECT_EQ(size_text(1023), "1023 B");
+  EXPECT_EQ(size_text(1024), "1.0 KiB");
+  EXPECT_EQ(size_text(3U << 19), "1.5 MiB");
+  EXPECT_EQ(size_text(2ULL << 30), "2.0 GiB");
+  EXPECT_EQ(size_text(UINT64_MAX), "16777216.0 TiB");
+}
+
+TEST(Text, FormatsTimes) {
+  using std::chrono::microseconds;
+  EXPECT_EQ(utc_text(1'770'841'080'999), "2026-02-11T20:18:00Z");
+  EXPECT_EQ(precise_utc_text(1'770'841'080'050), "2026-02-11T20:18:00.050Z");
+  EXPECT_EQ(utc_text(std::chrono::sys_time<microseconds>(microseconds(61'000'007))), "1970-01-01T00:01:01.000007Z");
 }
 
 }  // namespace

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <array>
 #include <bit>
-#include <ctime>
 #include <functional>
 #include <thread>
 #include <utility>
 
 #include "base/text.h"
+#include "base/utc_text.h"
 #include "codec/reader.h"
 #include "follow/poster.h"
 #include "net/rpc/connection/sniffing_connection.h"
@@ -23,15 +23,6 @@ constexpr int kStreamTimeoutMs = 5000;               // etcd sends a heartbeat t
 /// The pause between two reads of the stream. It limits the syncs of the spool, and the responses that etcd must
 /// handle.
 constexpr std::chrono::milliseconds kBatchPause(5);
-
-/// RFC 3339, with milliseconds. etcd warns if a member's clock differs from its own by a second.
-std::string utc_text(WallTime time) {
-  const std::time_t seconds = time.unix_ms / 1000;
-  std::tm fields{};
-  std::array<char, 32> text{};
-  std::strftime(text.data(), text.size(), "%FT%T.", ::gmtime_r(&seconds, &fields));
-  return text.data() + std::to_string(1000 + time.unix_ms % 1000).substr(1) + "Z";
-}
 
 /// Reports a request for /raft/snapshot when it begins. Its body is etcd's whole database, so it never reaches the
 /// handler.
@@ -153,7 +144,8 @@ void PeerPort::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpRes
     // The leader sets the cluster version to the lowest of all members, and waits for each. Its own changes nothing.
     response = {.body = R"({"etcdserver":")" + leader_version_ + R"(","etcdcluster":"not_decided"})"};
   } else if (request.target == "/raft/probing") {
-    response = {.body = R"({"OK":true,"Now":")" + utc_text(loop_.wall()) + R"("})"};
+    // etcd warns if a member's clock differs from its own by a second.
+    response = {.body = R"({"OK":true,"Now":")" + precise_utc_text(loop_.wall().unix_ms) + R"("})"};
   }
   responder->respond(std::move(response));
 }

@@ -5,9 +5,9 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <ctime>
 #include <utility>
 
+#include "base/utc_text.h"
 #include "cluster/status.h"
 #include "codec/json.h"
 #include "range/paged_reader.h"
@@ -133,11 +133,7 @@ std::string old_locks_text(const TransactionsReport& all) {
 }  // namespace
 
 std::string timestamp_text(ranges::mvcc::Timestamp ts) {
-  const auto seconds = static_cast<std::time_t>(ranges::mvcc::physical_ms_of(ts) / 1000);
-  std::tm time{};
-  char date[64] = {};
-  std::strftime(date, sizeof date, "%Y-%m-%d %H:%M:%S UTC", ::gmtime_r(&seconds, &time));
-  return std::to_string(ts) + " (" + date + ")";
+  return std::to_string(ts) + " (" + utc_text(static_cast<std::int64_t>(ranges::mvcc::physical_ms_of(ts))) + ")";
 }
 
 Status show_transactions(RangeClient& client, const Options& options) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "base/size_text.h"
 #include "base/text.h"
 #include "etcd/follow/etcd_version.h"
 #include "etcd/follow/quorum_fence.h"
@@ -34,8 +35,6 @@ Status check_cluster(Etcd& etcd, const FollowerState& state) {
   return {};
 }
 
-std::string megabytes(std::uint64_t bytes) { return std::to_string(bytes / 1'000'000 + 1) + " MB"; }
-
 }  // namespace
 
 Result<std::vector<std::string>> check_join(Etcd& etcd, const std::string& peer_url, env::DiskSpace disk,
@@ -54,8 +53,8 @@ Result<std::vector<std::string>> check_join(Etcd& etcd, const std::string& peer_
   }
   if (const std::uint64_t needed = etcd_status->database_bytes + spool.reserve_bytes;
       disk.total_bytes != 0 && disk.free_bytes <= needed) {
-    return fail(ErrorCode::no_space, "the follower's disk has " + megabytes(disk.free_bytes) + " free, but needs " +
-                                         megabytes(needed) + " for the seed and the reserve");
+    return fail(ErrorCode::no_space, "the follower's disk has " + size_text(disk.free_bytes) + " free, but needs " +
+                                         size_text(needed) + " for the seed and the reserve");
   }
   const Result<std::vector<Etcd::Member>> members = etcd.members();
   QUORATE_TRY(members);
@@ -63,7 +62,7 @@ Result<std::vector<std::string>> check_join(Etcd& etcd, const std::string& peer_
       "etcd " + etcd_status->version + " (cluster " + hex(etcd_status->cluster) + ") gets a learner at " + peer_url +
           ", which `etcdctl member list` shows as unstarted",
       "unless etcd has a raised --max-learners, no other learner can be added meanwhile; `kubeadm join` needs one",
-      "one member sends a snapshot of " + megabytes(etcd_status->database_bytes) +
+      "one member sends a snapshot of " + size_text(etcd_status->database_bytes) +
           ", and then reads its whole database for each comparison"};
   for (const Etcd::Member& member : *members) {
     if (has_url(member, peer_url)) {

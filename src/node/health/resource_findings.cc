@@ -2,16 +2,12 @@
 
 #include <string>
 
+#include "base/size_text.h"
 #include "base/text.h"
 #include "node/health/evaluation.h"
 
 namespace quorate::health {
 namespace {
-
-std::string size_text(std::uint64_t bytes) {
-  return bytes < (256U << 20) ? std::to_string(bytes >> 20) + " MiB"
-                              : decimal_text(static_cast<double>(bytes) / (1ULL << 30)) + " GiB";
-}
 
 std::string time_text(Duration span) {
   const auto minutes = span / std::chrono::minutes(1);

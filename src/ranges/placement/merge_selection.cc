@@ -5,6 +5,8 @@
 #include <span>
 #include <string>
 
+#include "base/size_text.h"
+
 namespace quorate::ranges::placement {
 namespace {
 
@@ -41,7 +43,7 @@ void merge_small_ranges(ProjectedCluster& layout) {
     if (should_merge(ranges[i - 1], ranges[i], layout.options())) {
       layout.merge(ranges[i - 1], ranges[i],
                    "range " + std::to_string(ranges[i].descriptor().id.value()) + " is cold, and has only " +
-                       size_text(ranges[i].size_bytes()));
+                       size_text(static_cast<std::uint64_t>(ranges[i].size_bytes())));
     }
   }
 }

@@ -35,16 +35,6 @@ std::string Node::name() const { return view->name.empty() ? hex(view->id.value(
 
 bool Range::has_voter(const Node& node) const { return std::ranges::find(voters, &node) != voters.end(); }
 
-std::string size_text(std::int64_t bytes) {
-  if (bytes < (10 << 10)) {
-    return std::to_string(bytes) + " bytes";
-  }
-  if (bytes < (10 << 20)) {
-    return std::to_string(bytes >> 10) + " KiB";
-  }
-  return std::to_string(bytes >> 20) + " MiB";
-}
-
 int locality_overlap(const Node& node, Nodes others, const Node* left_out) {
   int sum = 0;
   for (const Node* other : others) {

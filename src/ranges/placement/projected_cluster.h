@@ -83,9 +83,6 @@ struct Range {
 /// The step with which a search walks through candidate ranges, so that it examines at most 256 of them.
 [[nodiscard]] constexpr std::size_t sample_stride(std::size_t candidates) { return 1 + candidates / 256; }
 
-/// Formats a size for Step::reason: "512 bytes", "96 MiB".
-[[nodiscard]] std::string size_text(std::int64_t bytes);
-
 /// Scores how many zones and hosts `node` shares with `others`, excluding itself and `left_out`. A shared zone
 /// outweighs any number of shared hosts.
 [[nodiscard]] int locality_overlap(const Node& node, Nodes others, const Node* left_out = nullptr);

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/size_text.h"
 #include "ranges/placement/range_swap.h"
 #include "ranges/placement/replica_goals.h"
 
@@ -197,9 +198,9 @@ class ReplicaBalance {
     const Exchange exchange = choose_exchange(offers(movable_[from.index], from, to, &Range::size_bytes),
                                               offers(movable_[to.index], to, from, &Range::size_bytes), must_take,
                                               from.size_bytes - to.size_bytes, goals_.size_step(), keeps_load_even);
-    return begin(
-        exchange, from, to, "larger",
-        from.name() + " has " + size_text(from.size_bytes) + ", and " + to.name() + " has " + size_text(to.size_bytes));
+    return begin(exchange, from, to, "larger",
+                 from.name() + " has " + size_text(static_cast<std::uint64_t>(from.size_bytes)) + ", and " + to.name() +
+                     " has " + size_text(static_cast<std::uint64_t>(to.size_bytes)));
   }
 
   /// Plans the moves of the exchange. Returns false if it is empty.

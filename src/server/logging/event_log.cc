@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/quoting.h"
+#include "base/utc_text.h"
 #include "codec/json.h"
 
 namespace quorate::server {
@@ -53,8 +54,7 @@ std::string caller_of(const std::source_location& where) {
 }  // namespace
 
 std::string log_timestamp(std::chrono::system_clock::time_point at) {
-  const auto micros = std::chrono::duration_cast<std::chrono::microseconds>(at.time_since_epoch()).count() % 1'000'000;
-  return fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:06}Z", fmt::gmtime(std::chrono::system_clock::to_time_t(at)), micros);
+  return utc_text(std::chrono::floor<std::chrono::microseconds>(at));
 }
 
 struct EventLog::Lines {

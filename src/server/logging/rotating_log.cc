@@ -14,6 +14,8 @@
 #include <unistd.h>
 #include <zlib.h>
 
+#include "base/utc_text.h"
+
 namespace quorate::server {
 namespace {
 
@@ -23,16 +25,17 @@ constexpr std::uint64_t kMegabyte = 1U << 20;
 constexpr std::string_view kZipped = ".gz";
 constexpr std::size_t kTimeSize = std::string_view("2026-01-31T12-00-00.000").size();
 
+/// The time in the name of a rotated file, as etcd writes it: without colons and without a zone.
 std::string time_text(std::chrono::system_clock::time_point at, bool is_local) {
-  const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(at.time_since_epoch()).count();
-  const std::time_t unix_seconds = ms / 1000;
-  std::tm parts{};
-  is_local ? ::localtime_r(&unix_seconds, &parts) : ::gmtime_r(&unix_seconds, &parts);
-  char text[32];
-  const std::size_t size = std::strftime(text, sizeof(text), "%Y-%m-%dT%H-%M-%S", &parts);
-  char fraction[8];
-  std::snprintf(fraction, sizeof(fraction), ".%03d", static_cast<int>(ms % 1000));
-  return std::string(text, size) + fraction;
+  if (is_local) {
+    const std::time_t unix_seconds = std::chrono::system_clock::to_time_t(at);
+    std::tm local{};
+    ::localtime_r(&unix_seconds, &local);
+    at += std::chrono::seconds(local.tm_gmtoff);
+  }
+  std::string text = utc_text(std::chrono::floor<std::chrono::milliseconds>(at)).substr(0, kTimeSize);
+  std::ranges::replace(text, ':', '-');
+  return text;
 }
 
 /// The name of a rotated file: the time is inserted before the extension.

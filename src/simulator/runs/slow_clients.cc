@@ -6,6 +6,7 @@
 #include <deque>
 #include <utility>
 
+#include "base/size_text.h"
 #include "node/memory_plan.h"
 #include "service/service_config.h"
 #include "simulator/runs/slow_connection.h"
@@ -23,8 +24,6 @@ constexpr std::size_t kOvershootBytes = 2 * kMaxMessageBytes;
 constexpr std::size_t kWatchBatchBytes = 64U << 10;
 /// Of the data, and of the watches, in each kPoolInterval.
 constexpr std::size_t kMaxGrowthBytes = 2U << 20;
-
-std::string in_kib(std::uint64_t bytes) { return std::to_string(bytes >> 10) + " KiB"; }
 
 class SlowClients {
  public:
@@ -161,25 +160,25 @@ class SlowClients {
     // Watches that came before the data keep room for their requests, and a part of that comes from the reserve.
     const std::uint64_t borrowed_bytes = plan_.pool_bytes() / 6;
     if (total_bytes > plan_.pool_bytes() + borrowed_bytes + grown_bytes_ + kOvershootBytes) {
-      fail("CM-1: data and clients hold " + in_kib(total_bytes) + " of a pool of " + in_kib(plan_.pool_bytes()));
+      fail("CM-1: data and clients hold " + size_text(total_bytes) + " of a pool of " + size_text(plan_.pool_bytes()));
     }
     const std::uint64_t limit_bytes = memory_.limit_bytes();
     max_free_bytes_ = std::max(max_free_bytes_, limit_bytes - std::min(limit_bytes, kept_bytes));
     if (message_bytes > max_free_bytes_ + kOvershootBytes) {
-      fail("CM-2: requests and responses hold " + in_kib(message_bytes) + " of " + in_kib(max_free_bytes_));
+      fail("CM-2: requests and responses hold " + size_text(message_bytes) + " of " + size_text(max_free_bytes_));
     }
   }
 
   void disconnect() {
     connections_.clear();
     if (admission_.waiting() + memory_.waiter_count() + memory_.bytes() + memory_.bytes(Account::writes) != 0) {
-      fail("CM-3: the admission holds " + in_kib(memory_.bytes()) + " or a request after all clients have left");
+      fail("CM-3: the admission holds " + size_text(memory_.bytes()) + " or a request after all clients have left");
     }
   }
 
   void fail(const std::string& violation) {
     if (violation_.empty()) {
-      violation_ = violation + ", with a memory limit of " + in_kib(plan_.limit_bytes);
+      violation_ = violation + ", with a memory limit of " + size_text(plan_.limit_bytes);
     }
   }
 
