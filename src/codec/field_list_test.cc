@@ -1,6 +1,13 @@
 #include "codec/field_list.h"
 
+#include <chrono>
+#include <set>
+#include <variant>
+#include <vector>
+
 #include <gtest/gtest.h>
+
+#include "base/match.h"
 
 namespace quorate::codec {
 namespace {
@@ -47,6 +54,76 @@ TEST(FieldList, RefusesAMalformedMessageOrPart) {
   const std::string truncated = "\x08";
   EXPECT_FALSE(decode_message<Listed>(truncated, kListedFields));
   EXPECT_FALSE(decode_message<Listed>(FieldWriter().bytes(5, truncated).bytes(5, "").take(), kListedFields));
+}
+
+enum class Colour : std::uint8_t { red, green };
+struct Dot {
+  Colour colour = Colour::red;
+  std::optional<std::chrono::milliseconds> age;
+};
+struct Line {
+  std::set<NodeId> nodes;
+  std::vector<Dot> dots;
+};
+using Shape = std::variant<Dot, Line>;
+
+constexpr auto kDotFields = [](auto& field, Is<Dot> auto& dot) {
+  field.up_to(2, dot.colour, Colour::green);
+  field(3, dot.age);
+};
+constexpr auto kLineFields = [](auto& field, Is<Line> auto& line) {
+  field(2, line.nodes);
+  field.each_readable(3, line.dots, kDotFields);
+  field.require([&] { return !line.nodes.empty(); });
+};
+constexpr Match kTaggedFields{kDotFields, kLineFields,
+                              [](auto& field, Is<Shape> auto& shape) { field.tagged(1, shape); }};
+constexpr Match kOneOfFields{kDotFields, kLineFields, [](auto& field, Is<Shape> auto& shape) {
+                               const bool is_known = field.one_of(5, shape);
+                               field.require([is_known] { return is_known; });
+                             }};
+
+TEST(FieldList, WritesAVariantWithItsPositionOrAsOneField) {
+  const Shape line = Line{.nodes = {NodeId(4)}, .dots = {Dot{.age = std::chrono::milliseconds(0)}}};
+  const std::string own = FieldWriter().number(2, 4).bytes(3, FieldWriter().number(2, 0).number(3, 0).take()).take();
+  const auto check = [&line](const auto& fields, const std::string& bytes) {
+    EXPECT_EQ(encode_message(line, fields), bytes);
+    EXPECT_EQ(encode_message(decode_message<Shape>(bytes, fields).value_or(Shape()), fields), bytes);
+    EXPECT_EQ(encode_to_buffer(line, fields, "x").view(), "x" + bytes);
+  };
+  check(kTaggedFields, FieldWriter().number(1, 2).take() + own);
+  check(kOneOfFields, FieldWriter().bytes(6, own).take());
+}
+
+TEST(FieldList, RefusesAMissingOrUnknownAlternative) {
+  EXPECT_FALSE(decode_message<Shape>("", kTaggedFields));
+  EXPECT_FALSE(decode_message<Shape>(FieldWriter().number(1, 0).take(), kTaggedFields));
+  EXPECT_FALSE(decode_message<Shape>(FieldWriter().number(1, 3).take(), kTaggedFields));
+  EXPECT_FALSE(decode_message<Shape>(FieldWriter().bytes(4, "").bytes(7, "").take(), kOneOfFields));
+}
+
+TEST(FieldList, ChecksWhatAListRequires) {
+  const std::string truncates_to_green = FieldWriter().number(2, 257).take();
+  EXPECT_FALSE(decode_message<Dot>(truncates_to_green, kDotFields));
+  EXPECT_FALSE(decode_message<Line>("", kLineFields));
+  const std::string bytes = FieldWriter().bytes(3, truncates_to_green).bytes(3, "").number(2, 1).take();
+  EXPECT_EQ(decode_message<Line>(bytes, kLineFields).value_or(Line()).dots.size(), 1U);
+
+  const auto needs_age = [](auto& field, auto& /*dot*/) { field.require_field(3); };
+  EXPECT_FALSE(decode_message<Dot>("", needs_age));
+  EXPECT_TRUE(decode_message<Dot>(FieldWriter().number(3, 0).take(), needs_age));
+}
+
+struct StrictDotFields {
+  static constexpr FieldRules kRules{.omits_zeros = true, .refuses_other_wire_types = true};
+  void operator()(auto& field, auto& dot) const { kDotFields(field, dot); }
+};
+
+TEST(FieldList, AListMayOmitZerosAndRefuseOtherWireTypes) {
+  EXPECT_EQ(encode_message(Dot{.age = std::chrono::milliseconds(0)}, StrictDotFields()),
+            FieldWriter().number(3, 0).take());
+  EXPECT_FALSE(decode_message<Dot>(FieldWriter().bytes(3, "").take(), StrictDotFields()));
+  EXPECT_TRUE(decode_message<Dot>(FieldWriter().bytes(4, "").take(), StrictDotFields()));
 }
 
 }  // namespace

@@ -4,13 +4,13 @@
 #include <array>
 #include <utility>
 
-#include "ranges/store/field_codec.h"
+#include "ranges/store/shared_fields.h"
 
 namespace quorate::ranges {
 namespace fields {
 
 void describe(auto& field, Is<RangeState> auto& state) {
-  field(1, state.descriptor);
+  field(1, state.descriptor, kDescriptorFields);
   field(2, state.merge);
   field(3, state.absorbed_to);
 }

@@ -5,8 +5,8 @@
 #include <utility>
 #include <variant>
 
-#include "ranges/store/field_codec.h"
 #include "ranges/store/request.h"
+#include "ranges/store/shared_fields.h"
 #include "ranges/store/transaction_fields.h"
 
 namespace quorate::ranges {
@@ -68,23 +68,11 @@ void describe(auto& field, Is<Release> auto& release) { field(1, release.merge);
 /// An operation's field number is this value plus its index in the variant.
 constexpr std::uint32_t kFirstOperation = 8;
 
-void describe(Encoder& field, const Request& request) {
+void describe(auto& field, Is<Request> auto& request) {
   field(1, request.range);
   field(2, request.version);
-  describe(field, request.operation, kFirstOperation);
-}
-
-struct DecodedRequest {
-  Request request;
-  bool has_operation = false;
-};
-
-void describe(Decoder& field, DecodedRequest& decoded) {
-  field(1, decoded.request.range);
-  field(2, decoded.request.version);
-  if (field.number() >= kFirstOperation && describe(field, decoded.request.operation, kFirstOperation)) {
-    decoded.has_operation = true;
-  }
+  const bool has_operation = field.one_of(kFirstOperation, request.operation);
+  field.require([has_operation] { return has_operation; });
 }
 
 void describe(auto& field, Is<Digest> auto& digest) {
@@ -110,7 +98,7 @@ void describe_shared(Decoder& field, std::uint32_t number, std::shared_ptr<const
 void describe(auto& field, Is<Reply> auto& reply) {
   field(1, reply.code);
   field(2, reply.pairs);
-  field(3, reply.ranges);
+  field(3, reply.ranges, kDescriptorFields);
   field(4, reply.leader);
   field(5, reply.checksum);
   field(6, reply.view);
@@ -125,11 +113,7 @@ void describe(auto& field, Is<Reply> auto& reply) {
 Buffer encode_request(const Request& request) { return fields::encode(request); }
 
 std::optional<Request> decode_request(const Buffer& bytes) {
-  fields::DecodedRequest decoded;
-  if (!fields::decode(bytes, decoded) || !decoded.has_operation) {
-    return std::nullopt;
-  }
-  return std::move(decoded.request);
+  return codec::decode_message<Request>(bytes.view(), fields::Described(), &bytes);
 }
 
 Buffer encode_reply(const Reply& reply) { return fields::encode(reply); }

@@ -1,124 +1,89 @@
 #include "ranges/transactions/messages.h"
 
-#include <utility>
-
 #include "base/match.h"
-#include "codec/field_writer.h"
-#include "codec/proto_fields.h"
-#include "ranges/store/field_codec.h"
+#include "codec/field_list.h"
 
 namespace quorate::ranges {
-namespace fields {
-
-// The fields of these messages follow the common ones, 1 to 3.
-void describe(auto& field, Is<CallId> auto& one) { in_order(field, one.incarnation, one.ticket); }
-void describe(auto& field, Is<ReplicaReadRequest::Read> auto& one) { in_order(field, one.ticket, one.request); }
-void describe(auto& field, Is<ReplicaReadRequest> auto& one) { field(7, one.reads); }
-void describe(auto& field, Is<ReplicaReadResponse::Read> auto& one) { in_order(field, one.ticket, one.term); }
-void describe(auto& field, Is<ReplicaReadResponse> auto& one) { field(7, one.reads); }
-void describe(auto& field, Is<SafeTimestampRequest> auto& one) {
-  field(5, one.ts);
-  field(8, one.last_response);
-}
-void describe(auto& field, Is<SafeTimestampResponse::Range> auto& one) { in_order(field, one.id, one.term, one.last); }
-void describe(auto& field, Is<SafeTimestampResponse> auto& one) {
-  field(4, one.is_complete);
-  field(5, one.ts);
-  field(7, one.ranges);
-  field(8, one.id);
-}
-
-}  // namespace fields
-
 namespace {
 
-/// The encoded kind of a message: its position in the TransactionMessage variant, counted from 1.
-enum TransactionMessageKind : std::uint8_t {
-  kTimestampRequest = 1,
-  kTimestampResponse,
-  kBeginWait,
-  kEndWait,
-  kDeadlockDetected,
-  kReplicaReadRequest,
-  kReplicaReadResponse,
-  kSafeTimestampRequest,
-  kSafeTimestampResponse
-};
-
-void write_wait(const mvcc::Wait& wait, codec::FieldWriter& out) {
-  out.bytes(6,
-            codec::FieldWriter().number(1, wait.start_ts).number(2, wait.holder_ts).bytes(3, wait.key.view()).take());
+/// Gives the values the numbers 1, 2, 3 and so on, and omits those that are zero or empty.
+void in_order_if_set(auto& field, auto&... values) {
+  std::uint32_t number = 0;
+  (field.if_set(++number, values), ...);
 }
 
-bool read_waits(ByteView message, std::vector<mvcc::Wait>& waits) {
-  for (codec::FieldReader field(message); field.next();) {
-    if (!field.is_bytes(6)) {
-      continue;
-    }
-    mvcc::Wait& wait = waits.emplace_back();
-    ByteView key;
-    if (!codec::read_fields<1, 2, 3>(field.bytes(), wait.start_ts, wait.holder_ts, key)) {
-      return false;
-    }
-    wait.key = Buffer::copy_of(key);
-  }
-  return true;
+/// Every message has these fields after its kind.
+void describe_call(auto& field, auto& call) {
+  field(2, call.incarnation);
+  field(3, call.ticket);
 }
 
-template <class Message>
-std::optional<TransactionMessage> decode_described(const Buffer& bytes, CallId call) {
-  Message message{call};
-  return fields::decode(bytes, message) ? std::optional<TransactionMessage>(std::move(message)) : std::nullopt;
-}
+constexpr Match kTransactionMessageFields{
+    [](auto& field, codec::Is<TransactionMessage> auto& message) { field.tagged(1, message); },
+    [](auto& field, codec::Is<TimestampRequest> auto& one) {
+      describe_call(field, one.call);
+      field(4, one.count);
+      field.if_set(5, one.floor);
+    },
+    [](auto& field, codec::Is<TimestampResponse> auto& one) {
+      describe_call(field, one.call);
+      field(5, one.last);
+    },
+    [](auto& field, codec::Is<BeginWait> auto& one) {
+      describe_call(field, one.call);
+      field(4, one.lasts_ms);
+      field(6, one.wait);
+      field.require_field(6);
+    },
+    [](auto& field, codec::Is<EndWait> auto& one) { describe_call(field, one.call); },
+    [](auto& field, codec::Is<DeadlockDetected> auto& one) {
+      describe_call(field, one.call);
+      field(6, one.cycle);
+      field.require([&] { return !one.cycle.empty(); });
+    },
+    [](auto& field, codec::Is<ReplicaReadRequest> auto& one) {
+      describe_call(field, one.call);
+      field(7, one.reads);
+    },
+    [](auto& field, codec::Is<ReplicaReadResponse> auto& one) {
+      describe_call(field, one.call);
+      field(7, one.reads);
+    },
+    [](auto& field, codec::Is<SafeTimestampRequest> auto& one) {
+      describe_call(field, one.call);
+      field.if_set(5, one.ts);
+      field(8, one.last_response);
+    },
+    [](auto& field, codec::Is<SafeTimestampResponse> auto& one) {
+      describe_call(field, one.call);
+      field.if_set(4, one.is_complete);
+      field.if_set(5, one.ts);
+      field(7, one.ranges);
+      field(8, one.id);
+    },
+    // The parts of these messages:
+    [](auto& field, codec::Is<mvcc::Wait> auto& one) { field.in_order(one.start_ts, one.holder_ts, one.key); },
+    [](auto& field, codec::Is<CallId> auto& one) { in_order_if_set(field, one.incarnation, one.ticket); },
+    [](auto& field, codec::Is<ReplicaReadRequest::Read> auto& one) { in_order_if_set(field, one.ticket, one.request); },
+    [](auto& field, codec::Is<ReplicaReadResponse::Read> auto& one) { in_order_if_set(field, one.ticket, one.term); },
+    [](auto& field, codec::Is<SafeTimestampResponse::Range> auto& one) {
+      in_order_if_set(field, one.id, one.term, one.last);
+    }};
 
 }  // namespace
 
 Buffer encode_transaction_message(const TransactionMessage& message) {
-  const CallId call = std::visit([](const auto& one) { return one.call; }, message);
-  codec::FieldWriter out;
-  out.number(1, message.index() + 1).number(2, call.incarnation.value()).number(3, call.ticket);
-  Buffer described;
-  std::visit(
-      Match{[&](const TimestampRequest& one) { out.number(4, one.count).number_if_set(5, one.floor); },
-            [&](const TimestampResponse& one) { out.number(5, one.last); },
-            [&](const BeginWait& one) { write_wait(one.wait, out.number(4, one.lasts_ms)); }, [](const EndWait&) {},
-            [&](const DeadlockDetected& one) {
-              for (const mvcc::Wait& wait : one.cycle) {
-                write_wait(wait, out);
-              }
-            },
-            [&](const auto& one) { described = fields::encode(one); }},
-      message);
-  return Buffer::adopt(out.take().append(described.view()));
+  return codec::encode_to_buffer(message, kTransactionMessageFields);
 }
 
 std::optional<TransactionMessage> decode_transaction_message(const Buffer& bytes) {
-  std::uint64_t kind = 0;
-  std::uint64_t incarnation = 0;
-  CallId call;
-  std::uint64_t number = 0;
-  mvcc::Timestamp ts = 0;
-  std::vector<mvcc::Wait> waits;
-  if (!codec::read_fields<1, 2, 3, 4, 5>(bytes.view(), kind, incarnation, call.ticket, number, ts) ||
-      !read_waits(bytes.view(), waits)) {
-    return std::nullopt;
+  std::optional<TransactionMessage> message =
+      codec::decode_message<TransactionMessage>(bytes.view(), kTransactionMessageFields, &bytes);
+  // A wait is kept for seconds, and must not hold on to the block in which it was received.
+  if (auto* const begin = message ? std::get_if<BeginWait>(&*message) : nullptr) {
+    begin->wait.key = Buffer::copy_of(begin->wait.key.view());
   }
-  if (waits.empty() && (kind == kBeginWait || kind == kDeadlockDetected)) {
-    return std::nullopt;
-  }
-  call.incarnation = Incarnation(incarnation);
-  switch (kind) {
-    case kTimestampRequest: return TimestampRequest{call, static_cast<std::uint32_t>(number), ts};
-    case kTimestampResponse: return TimestampResponse{call, ts};
-    case kBeginWait: return BeginWait{call, std::move(waits.front()), number};
-    case kEndWait: return EndWait{call};
-    case kDeadlockDetected: return DeadlockDetected{call, std::move(waits)};
-    case kReplicaReadRequest: return decode_described<ReplicaReadRequest>(bytes, call);
-    case kReplicaReadResponse: return decode_described<ReplicaReadResponse>(bytes, call);
-    case kSafeTimestampRequest: return decode_described<SafeTimestampRequest>(bytes, call);
-    case kSafeTimestampResponse: return decode_described<SafeTimestampResponse>(bytes, call);
-    default: return std::nullopt;
-  }
+  return message;
 }
 
 }  // namespace quorate::ranges
