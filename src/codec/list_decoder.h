@@ -4,6 +4,7 @@
 // A list runs once for each field of the message, and the entry with that number takes it. A last run checks what the
 // list requires.
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <utility>
@@ -18,8 +19,6 @@ namespace quorate::codec {
 template <class Fields>
 class ListDecoder {
  public:
-  static constexpr bool kDecodes = true;
-
   /// See decode_into().
   template <class Message>
   [[nodiscard]] static bool decode(ByteView bytes, const Buffer* block, Message& message, const Fields& fields) {
@@ -69,6 +68,16 @@ class ListDecoder {
       read(value);
     }
   }
+  template <class Optional>
+  void presence(std::uint32_t number, Optional& value) {
+    if (is_at(number, WireType::varint) && field_.boolean()) {
+      value.emplace();
+    }
+  }
+  [[nodiscard]] bool has(std::uint32_t number, bool& is_present) {
+    is_present = is_present || is_at(number, WireType::bytes);
+    return is_present;
+  }
   template <class Messages, class Inner>
   void each_readable(std::uint32_t number, Messages& messages, const Inner& inner) {
     if (is_at(number, WireType::bytes) && !read_message(messages.emplace_back(), inner)) {
@@ -117,6 +126,10 @@ class ListDecoder {
     if (number_ == kEnd) {
       check(is_valid());
     }
+  }
+  template <class Values>
+  void limit(const Values& values, std::size_t max) {
+    check(values.size() <= max);
   }
   void require_field(std::uint32_t number) {
     require([this, number] {

@@ -18,8 +18,6 @@ namespace quorate::codec {
 template <class Fields>
 class ListEncoder {
  public:
-  static constexpr bool kDecodes = false;
-
   template <class Message>
   [[nodiscard]] static std::size_t size_of(const Message& message, const Fields& fields) {
     ListEncoder counter(fields, nullptr);
@@ -74,6 +72,14 @@ class ListEncoder {
   void up_to(std::uint32_t number, Enum value, Enum /*last*/) {
     (*this)(number, value);
   }
+  /// A flag that is set if the optional has a value. The decoder then gives it a default value, for later fields.
+  template <class Optional>
+  void presence(std::uint32_t number, const Optional& value) {
+    if_set(number, value.has_value());
+  }
+  /// For a nested message whose presence is kept in the flag `is_present`. Returns that flag, which the decoder sets
+  /// first.
+  [[nodiscard]] bool has(std::uint32_t /*number*/, bool is_present) const { return is_present; }
   /// A vector of messages. The decoder drops those that are malformed.
   template <class Messages, class Inner>
   void each_readable(std::uint32_t number, const Messages& messages, const Inner& inner) {
@@ -112,6 +118,9 @@ class ListEncoder {
   /// The decoder calls `is_valid` when it has read all fields. If it returns false, the message is malformed.
   template <class Condition>
   void require(Condition /*is_valid*/) {}
+  /// A message is malformed as soon as `values` has more than `max` elements. This bounds the decoder's memory.
+  template <class Values>
+  void limit(const Values& /*values*/, std::size_t /*max*/) {}
   /// A message without this field is malformed.
   void require_field(std::uint32_t /*number*/) {}
 

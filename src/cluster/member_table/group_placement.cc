@@ -2,10 +2,27 @@
 
 #include <algorithm>
 
-#include "codec/field_writer.h"
-#include "codec/proto_fields.h"
+#include "codec/field_list.h"
 
 namespace quorate::cluster {
+namespace {
+
+/// The numbers 1 and 11 belong to the member table, which adds its own fields to the same message.
+constexpr auto kPlacementFields = [](auto& field, auto& placement) {
+  field(2, placement.wanted.voters);
+  field(3, placement.wanted.learners);
+  field(4, placement.epoch);
+  field.if_set(5, placement.is_settled);
+  field(6, placement.sources);
+  field(7, placement.leaving);
+  field(8, placement.before.voters);
+  field(9, placement.before.learners);
+  field.if_set(10, placement.origin);
+  field.if_set(12, placement.origin_end);
+  field.if_set(13, placement.end);
+};
+
+}  // namespace
 
 void GroupPlacement::place(const consensus::Membership& target) {
   if (target.voters.empty()) {
@@ -43,44 +60,11 @@ void GroupPlacement::keep_only(const std::set<NodeId>& members) {
   place(target);
 }
 
-std::string GroupPlacement::encode() const {
-  codec::FieldWriter out;
-  const auto add = [&out](std::uint32_t field, const auto& nodes) {
-    for (const NodeId node : nodes) {
-      out.number(field, node.value());
-    }
-  };
-  add(2, wanted.voters);
-  add(3, wanted.learners);
-  out.number(4, epoch).number_if_set(5, is_settled);
-  add(6, sources);
-  add(7, leaving);
-  add(8, before.voters);
-  add(9, before.learners);
-  return out.number_if_set(10, origin.value()).number_if_set(12, origin_end.value()).bytes_if_set(13, end).take();
-}
+std::string GroupPlacement::encode() const { return codec::encode_message(*this, kPlacementFields); }
 
 GroupPlacement GroupPlacement::decode(ByteView message) {
   GroupPlacement placement;
-  for (codec::FieldReader in(message); in.next();) {
-    if (in.is_varint(2) || in.is_varint(3)) {
-      (in.number() == 2 ? placement.wanted.voters : placement.wanted.learners).emplace_back(in.value());
-    } else if (in.is_varint(4)) {
-      placement.epoch = in.value();
-    } else if (in.is_varint(5)) {
-      placement.is_settled = in.value() != 0;
-    } else if (in.is_varint(6) || in.is_varint(7)) {
-      (in.number() == 6 ? placement.sources : placement.leaving).emplace(in.value());
-    } else if (in.is_varint(8) || in.is_varint(9)) {
-      (in.number() == 8 ? placement.before.voters : placement.before.learners).emplace_back(in.value());
-    } else if (in.is_varint(10)) {
-      placement.origin = GroupId(in.value());
-    } else if (in.is_varint(12)) {
-      placement.origin_end = LogIndex(in.value());
-    } else if (in.is_bytes(13)) {
-      placement.end = in.bytes();
-    }
-  }
+  (void)codec::decode_into(message, placement, kPlacementFields);
   return placement;
 }
 

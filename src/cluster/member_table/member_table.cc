@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "codec/field_list.h"
 #include "codec/field_writer.h"
 #include "codec/proto_fields.h"
 
@@ -23,7 +24,18 @@ constexpr std::uint32_t kPlacingField = 7;
 constexpr std::uint32_t kSettlingField = 8;
 constexpr std::uint32_t kReleasingField = 9;
 constexpr std::uint32_t kReplacingField = 10;
-constexpr std::uint32_t kSuccessorField = 11;  // of a Placement
+
+// The fields of a listed group. A placement also begins with its group.
+constexpr std::uint32_t kGroupField = 1;
+constexpr std::uint32_t kFirstVoterField = 2;
+constexpr std::uint32_t kFirstLearnerField = 3;
+constexpr std::uint32_t kSuccessorField = 11;  // of a placement
+
+constexpr auto kMemberEntryFields = [](auto& field, auto& entry) {
+  field.in_order(entry.node, entry.urls, entry.published.name);
+  field(5, entry.version);
+  field(4, entry.published.client_urls);
+};
 
 /// One member, in a membership or a publication.
 struct MemberEntry {
@@ -32,52 +44,31 @@ struct MemberEntry {
   service::PublishedMember published{};
   Version version = 0;
 
-  [[nodiscard]] std::string encode() const {
-    codec::FieldWriter out;
-    out.number(1, node.value()).bytes(2, urls).bytes(3, published.name).number(5, version);
-    for (const std::string& url : published.client_urls) {
-      out.bytes(4, url);
-    }
-    return out.take();
-  }
+  [[nodiscard]] std::string encode() const { return codec::encode_message(*this, kMemberEntryFields); }
 
   [[nodiscard]] static MemberEntry decode(ByteView message) {
     MemberEntry entry;
-    for (codec::FieldReader in(message); in.next();) {
-      if (in.is_varint(1)) {
-        entry.node = NodeId(in.value());
-      } else if (in.is_bytes(2)) {
-        entry.urls = in.bytes();
-      } else if (in.is_bytes(3)) {
-        entry.published.name = in.bytes();
-      } else if (in.is_bytes(4)) {
-        entry.published.client_urls.emplace_back(in.bytes());
-      } else if (in.is_varint(5)) {
-        entry.version = static_cast<Version>(in.value());
-      }
-    }
+    (void)codec::decode_into(message, entry, kMemberEntryFields);
     return entry;
   }
 };
 
 std::string encode_listed(GroupId group, const consensus::Membership& first) {
   codec::FieldWriter out;
-  out.number(1, group.value());
+  out.number(kGroupField, group.value());
   for (const NodeId node : first.all_nodes()) {
-    out.number(first.is_voter(node) ? 2 : 3, node.value());
+    out.number(first.is_voter(node) ? kFirstVoterField : kFirstLearnerField, node.value());
   }
   return out.take();
 }
 
 std::pair<GroupId, consensus::Membership> decode_listed(ByteView message) {
   std::pair<GroupId, consensus::Membership> listed;
-  for (codec::FieldReader in(message); in.next();) {
-    if (in.is_varint(1)) {
-      listed.first = GroupId(in.value());
-    } else if (in.is_varint(2) || in.is_varint(3)) {
-      (in.number() == 2 ? listed.second.voters : listed.second.learners).emplace_back(in.value());
-    }
-  }
+  (void)codec::decode_into(message, listed, [](auto& field, auto& one) {
+    field(kGroupField, one.first);
+    field(kFirstVoterField, one.second.voters);
+    field(kFirstLearnerField, one.second.learners);
+  });
   return listed;
 }
 
@@ -92,7 +83,7 @@ GroupId successor_in(ByteView placement) {
 
 std::string encode_placed(std::uint32_t field, GroupId group, const GroupPlacement& placement, GroupId successor = {}) {
   const std::string message =
-      codec::FieldWriter().number(1, group.value()).number_if_set(kSuccessorField, successor.value()).take() +
+      codec::FieldWriter().number(kGroupField, group.value()).number_if_set(kSuccessorField, successor.value()).take() +
       placement.encode();
   return codec::FieldWriter().bytes(field, message).take();
 }

@@ -1,132 +1,112 @@
 #include "etcd/auth/messages.h"
 
 #include <algorithm>
+#include <type_traits>
+#include <utility>
 
-#include "codec/field_writer.h"
-#include "codec/proto_fields.h"
+#include "codec/field_list.h"
 
 namespace quorate::etcd::auth {
 namespace {
 
-std::string permission_fields(const Permission& permission) {
-  return codec::FieldWriter()
-      .number_if_set(1, permission.type)
-      .bytes_if_set(2, permission.key)
-      .bytes_if_set(3, permission.range_end)
-      .take();
+/// The name of a user or a role, beside its record.
+template <class Record>
+struct Named {
+  ByteView name;
+  Record& record;
+};
+
+/// Like a repeated field, but empty names are omitted.
+template <class Names>
+void describe_names(auto& field, std::uint32_t number, Names& names) {
+  if constexpr (std::is_const_v<Names>) {
+    for (const std::string& name : names) {
+      field.if_set(number, name);
+    }
+  } else {
+    field(number, names);
+  }
 }
 
-bool read_permission(ByteView bytes, Permission& out) {
-  return codec::read_fields<1, 2, 3>(bytes, out.type, out.key, out.range_end);
-}
+constexpr auto kPermissionFields = [](auto& field, auto& permission) {
+  field.if_set(1, permission.type);
+  field.if_set(2, permission.key);
+  field.if_set(3, permission.range_end);
+};
+constexpr auto kUserOptionsFields = [](auto& field, auto& no_password) { field.if_set(1, no_password); };
+constexpr auto kUserFields = [](auto& field, auto& user) {
+  field.if_set(1, user.name);
+  field.if_set(2, user.record.password);
+  describe_names(field, 3, user.record.roles);
+  field(4, user.record.no_password, kUserOptionsFields);
+};
+constexpr auto kRoleFields = [](auto& field, auto& role) {
+  field.if_set(1, role.name);
+  field(2, role.record.permissions, kPermissionFields);
+};
+constexpr auto kAuthRequestFields = [](auto& field, auto& request) {
+  field.if_set(1, request.name);
+  field.if_set(2, request.role);
+  field.if_set(3, request.no_password);
+  field.if_set(4, request.password);
+  if (field.has(5, request.has_permission)) {
+    field(5, request.permission, kPermissionFields);
+  }
+  field.if_set(6, request.token);
+};
 
 }  // namespace
 
 bool User::has_role(ByteView role) const { return std::ranges::find(roles, role) != roles.end(); }
 
 Buffer encode_user(ByteView name, const User& user) {
-  codec::FieldWriter out;
-  out.bytes_if_set(1, name);
-  out.bytes_if_set(2, user.password);
-  for (const std::string& role : user.roles) {
-    out.bytes_if_set(3, role);
-  }
-  return out.bytes(4, codec::FieldWriter().number_if_set(1, user.no_password).take()).take_buffer();
+  return codec::encode_to_buffer(Named<const User>{name, user}, kUserFields);
 }
 
 Buffer encode_role(ByteView name, const Role& role) {
-  codec::FieldWriter out;
-  out.bytes_if_set(1, name);
-  for (const Permission& permission : role.permissions) {
-    out.bytes(2, permission_fields(permission));
-  }
-  return out.take_buffer();
+  return codec::encode_to_buffer(Named<const Role>{name, role}, kRoleFields);
 }
 
 std::optional<User> read_user(ByteView value) {
   User user;
-  codec::FieldReader fields(value);
-  while (fields.next()) {
-    if (fields.is_bytes(2)) {
-      user.password = fields.bytes();
-    } else if (fields.is_bytes(3)) {
-      user.roles.emplace_back(fields.bytes());
-    } else if (fields.is_bytes(4) && !codec::read_fields<1>(fields.bytes(), user.no_password)) {
-      return std::nullopt;
-    }
+  if (Named<User> named{{}, user}; !codec::decode_into(value, named, kUserFields)) {
+    return std::nullopt;
   }
   std::ranges::sort(user.roles);
-  return fields.ok() ? std::optional(std::move(user)) : std::nullopt;
+  return user;
 }
 
 std::optional<Role> read_role(ByteView value) {
   Role role;
-  codec::FieldReader fields(value);
-  while (fields.next()) {
-    if (fields.is_bytes(2) && !read_permission(fields.bytes(), role.permissions.emplace_back())) {
-      return std::nullopt;
-    }
-  }
-  return fields.ok() ? std::optional(std::move(role)) : std::nullopt;
+  Named<Role> named{{}, role};
+  return codec::decode_into(value, named, kRoleFields) ? std::optional(std::move(role)) : std::nullopt;
 }
 
-Buffer encode_request(const Request& request) {
-  codec::FieldWriter out;
-  out.bytes_if_set(1, request.name);
-  out.bytes_if_set(2, request.role);
-  out.number_if_set(3, request.no_password);
-  out.bytes_if_set(4, request.password);
-  if (request.has_permission) {
-    out.bytes(5, permission_fields(request.permission));
-  }
-  out.bytes_if_set(6, request.token);
-  return out.take_buffer();
-}
+Buffer encode_request(const Request& request) { return codec::encode_to_buffer(request, kAuthRequestFields); }
 
 std::optional<Request> read_request(ByteView bytes) {
-  Request request;
-  codec::FieldReader fields(bytes);
-  while (fields.next()) {
-    if (fields.is_bytes(1)) {
-      request.name = fields.bytes();
-    } else if (fields.is_bytes(2)) {
-      request.role = fields.bytes();
-    } else if (fields.is_varint(3)) {
-      request.no_password = fields.boolean();
-    } else if (fields.is_bytes(4)) {
-      request.password = fields.bytes();
-    } else if (fields.is_bytes(5)) {
-      request.has_permission = true;
-      if (!read_permission(fields.bytes(), request.permission)) {
-        return std::nullopt;
-      }
-    } else if (fields.is_bytes(6)) {
-      request.token = fields.bytes();
-    }
-  }
-  return fields.ok() ? std::optional(std::move(request)) : std::nullopt;
+  return codec::decode_message<Request>(bytes, kAuthRequestFields);
 }
 
+// Field 1 of each response is its header.
+
 Buffer status_reply(bool is_enabled, std::uint64_t revision) {
-  return codec::FieldWriter().number_if_set(2, is_enabled).number_if_set(3, revision).take_buffer();
+  return codec::encode_to_buffer(std::pair(is_enabled, revision), [](auto& field, const auto& status) {
+    field.if_set(2, status.first);
+    field.if_set(3, status.second);
+  });
 }
 
 Buffer names_reply(const std::vector<std::string>& names) {
-  codec::FieldWriter out;
-  for (const std::string& name : names) {
-    out.bytes_if_set(2, name);
-  }
-  return out.take_buffer();
+  return codec::encode_to_buffer(names, [](auto& field, const auto& all) { describe_names(field, 2, all); });
 }
 
 Buffer permissions_reply(const std::vector<Permission>& permissions) {
-  codec::FieldWriter out;
-  for (const Permission& permission : permissions) {
-    out.bytes(2, permission_fields(permission));
-  }
-  return out.take_buffer();
+  return codec::encode_to_buffer(permissions, [](auto& field, const auto& all) { field(2, all, kPermissionFields); });
 }
 
-Buffer token_reply(ByteView token) { return codec::FieldWriter().bytes_if_set(2, token).take_buffer(); }
+Buffer token_reply(ByteView token) {
+  return codec::encode_to_buffer(token, [](auto& field, ByteView text) { field.if_set(2, text); });
+}
 
 }  // namespace quorate::etcd::auth

@@ -1,6 +1,7 @@
 #include "etcd/service/standby_calls.h"
 
 #include <algorithm>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -17,6 +18,14 @@ constexpr auto kSetupFields = [](auto& field, auto& setup) {
                  setup.accepts_plaintext, setup.needs_client_certificate, setup.data_bytes, setup.free_bytes,
                  setup.cluster_version);
 };
+constexpr auto kStandbyStatusFields = []<class Reported>(auto& field, Reported& status) {
+  std::conditional_t<std::is_const_v<Reported>, const store::StandbyState, store::StandbyState>& state = status;
+  field.nested(1, state, store::encode_standby_state, store::decode_standby_state);
+  field.if_set(2, status.revision);
+  field.if_set(3, status.compact_revision);
+  field(4, status.is_over_quota);
+};
+constexpr std::uint32_t kStandbyCommandField = 1;  // repeated; the only field of a request
 
 std::string encode_standby_setup(const StandbySetup& setup) { return codec::encode_message(setup, kSetupFields); }
 
@@ -27,21 +36,16 @@ std::optional<StandbySetup> decode_standby_setup(ByteView response) {
 std::string encode_standby_request(std::span<const store::StandbyCommand> commands) {
   codec::FieldWriter request;
   for (const store::StandbyCommand& command : commands) {
-    request.bytes(1, encode_standby_command(command));
+    request.bytes(kStandbyCommandField, encode_standby_command(command));
   }
   return request.take();
 }
 
 Result<StandbyStatus> decode_standby_status(ByteView response) {
-  ByteView encoded;
   StandbyStatus status;
-  const bool is_read =
-      codec::read_fields<1, 2, 3, 4>(response, encoded, status.revision, status.compact_revision, status.is_over_quota);
-  std::optional<store::StandbyState> state = store::decode_standby_state(encoded);
-  if (!is_read || !state) {
+  if (!codec::decode_into(response, status, kStandbyStatusFields)) {
     return fail(ErrorCode::invalid, "the standby's response is malformed");
   }
-  static_cast<store::StandbyState&>(status) = std::move(*state);
   return status;
 }
 
@@ -94,12 +98,9 @@ Result<std::string> StandbyCalls::result_of(Outcome outcome) const {
   }
   const store::Store& store = *context_.store;
   const std::uint64_t quota = context_.settings.quota_bytes;
-  return codec::FieldWriter()
-      .bytes(1, encode_standby_state(store.standby()))
-      .number_if_set(2, store.revision())
-      .number_if_set(3, store.compact_revision())
-      .flag(4, quota != 0 && store.size_bytes() >= quota)
-      .take();
+  const StandbyStatus status{store.standby(), store.revision(), store.compact_revision(),
+                             quota != 0 && store.size_bytes() >= quota};
+  return codec::encode_message(status, kStandbyStatusFields);
 }
 
 }  // namespace quorate::etcd

@@ -1,9 +1,9 @@
 #include "net/peer/gossip.h"
 
 #include <algorithm>
+#include <type_traits>
 
-#include "codec/field_writer.h"
-#include "codec/proto_fields.h"
+#include "codec/field_list.h"
 #include "env/address.h"
 
 namespace quorate::peer {
@@ -13,11 +13,30 @@ constexpr std::size_t kMaxLinks = 1024;
 constexpr std::size_t kMaxIpLength = 45;
 constexpr std::uint64_t kMaxMicroseconds = 1'000'000'000'000;  // 11 days; sums of such durations cannot overflow
 
-std::uint64_t microseconds_of(Duration span) { return static_cast<std::uint64_t>(span / std::chrono::microseconds(1)); }
-
-Duration duration_of(std::uint64_t microseconds) {
-  return std::chrono::microseconds(static_cast<std::int64_t>(std::min(microseconds, kMaxMicroseconds)));
+/// A Duration is sent in microseconds.
+template <class Span>
+void describe_microseconds(auto& field, std::uint32_t number, Span& span) {
+  auto microseconds = static_cast<std::uint64_t>(span / std::chrono::microseconds(1));
+  field(number, microseconds);
+  if constexpr (!std::is_const_v<Span>) {
+    span = std::chrono::microseconds(static_cast<std::int64_t>(std::min(microseconds, kMaxMicroseconds)));
+  }
 }
+
+constexpr auto kLinkSummaryFields = [](auto& field, auto& link) {
+  field.in_order(link.node, link.incarnation);
+  describe_microseconds(field, 3, link.round_trip);
+  describe_microseconds(field, 4, link.age);
+  field(5, link.can_relay);
+  field.if_set(6, link.ip);
+};
+constexpr auto kGossipFields = [](auto& field, auto& gossip) {
+  field(1, gossip.uses_detours);
+  field.if_set(2, gossip.condition);
+  field.if_set(4, gossip.ip);
+  field(3, gossip.links, kLinkSummaryFields);
+  field.limit(gossip.links, kMaxLinks);
+};
 
 /// Drops anything but a plain IP address, so that a peer cannot make this node look up a name or store a long text.
 std::string checked_ip(ByteView text) {
@@ -31,42 +50,16 @@ const LinkSummary* Gossip::find(NodeId node) const {
   return found == links.end() || found->node != node ? nullptr : &*found;
 }
 
-std::string encode_gossip(const Gossip& gossip) {
-  codec::FieldWriter out;
-  out.flag(1, gossip.uses_detours).bytes_if_set(2, gossip.condition).bytes_if_set(4, gossip.ip);
-  for (const LinkSummary& link : gossip.links) {
-    codec::FieldWriter one;
-    one.number(1, link.node.value()).number(2, link.incarnation.value()).number(3, microseconds_of(link.round_trip));
-    out.bytes(3, one.number(4, microseconds_of(link.age)).flag(5, link.can_relay).bytes_if_set(6, link.ip).take());
-  }
-  return out.take();
-}
+std::string encode_gossip(const Gossip& gossip) { return codec::encode_message(gossip, kGossipFields); }
 
 std::optional<Gossip> decode_gossip(ByteView bytes) {
   Gossip gossip;
-  ByteView condition;
-  ByteView own_ip;
-  if (!codec::read_fields<1, 2, 4>(bytes, gossip.uses_detours, condition, own_ip)) {
+  if (!codec::decode_into(bytes, gossip, kGossipFields)) {
     return std::nullopt;
   }
-  gossip.condition = condition;
-  gossip.ip = checked_ip(own_ip);
-  for (codec::FieldReader field(bytes); field.next();) {
-    if (!field.is_bytes(3)) {
-      continue;
-    }
-    std::uint64_t node = 0;
-    std::uint64_t incarnation = 0;
-    std::uint64_t round_trip = 0;
-    std::uint64_t age = 0;
-    bool can_relay = false;
-    ByteView ip;
-    if (gossip.links.size() == kMaxLinks ||
-        !codec::read_fields<1, 2, 3, 4, 5, 6>(field.bytes(), node, incarnation, round_trip, age, can_relay, ip)) {
-      return std::nullopt;
-    }
-    gossip.links.push_back(
-        {NodeId(node), Incarnation(incarnation), duration_of(round_trip), duration_of(age), can_relay, checked_ip(ip)});
+  gossip.ip = checked_ip(gossip.ip);
+  for (LinkSummary& link : gossip.links) {
+    link.ip = checked_ip(link.ip);
   }
   std::ranges::sort(gossip.links, {}, &LinkSummary::node);
   return gossip;

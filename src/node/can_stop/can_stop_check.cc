@@ -4,8 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
-#include "codec/field_writer.h"
-#include "codec/proto_fields.h"
+#include "codec/field_list.h"
 #include "group/conditions/condition_monitor.h"
 #include "service/change_safety_checks.h"
 
@@ -16,6 +15,20 @@ constexpr char kStopCheckKind = static_cast<char>(0xC0);
 constexpr std::size_t kGroupsEvaluatedPerSlice = 1024;
 constexpr int kEvaluationsPerElectionTimeout = 50;
 constexpr std::string_view kVoterLacksData = " lacks data";
+
+constexpr auto kIdPairFields = [](auto& field, auto& pair) { field.in_order(pair.first, pair.second); };
+constexpr auto kStopCheckFields = [](auto& field, auto& message) {
+  field.if_set(1, message.is_response);
+  field(2, message.process);
+  field(3, message.round);
+  field(4, message.member);
+  field.if_set(5, message.blocker);
+  field(6, message.alive);
+  field(7, message.led);
+  field(8, message.held);
+  field(9, message.unlinked, kIdPairFields);
+  field(10, message.stopped, kIdPairFields);
+};
 
 }  // namespace
 
@@ -313,25 +326,7 @@ std::string_view CanStopCheck::defect_of(NodeId voter, GroupId group, bool has_l
 bool CanStopCheck::is_message(ByteView bytes) { return bytes.starts_with(kStopCheckKind); }
 
 void CanStopCheck::send(NodeId to, const Message& message) {
-  codec::FieldWriter out;
-  out.number_if_set(1, message.is_response).number(2, message.process).number(3, message.round);
-  out.number(4, message.member.value()).bytes_if_set(5, message.blocker);
-  const auto add = [&out](std::uint32_t field, const auto& ids) {
-    for (const auto id : ids) {
-      out.number(field, id.value());
-    }
-  };
-  add(6, message.alive);
-  add(7, message.led);
-  add(8, message.held);
-  const auto add_pairs = [&out](std::uint32_t field, const auto& pairs) {
-    for (const auto& [first, second] : pairs) {
-      out.bytes(field, codec::FieldWriter().number(1, first.value()).number(2, second.value()).take());
-    }
-  };
-  add_pairs(9, message.unlinked);
-  add_pairs(10, message.stopped);
-  std::string bytes = kStopCheckKind + out.take();
+  std::string bytes = kStopCheckKind + codec::encode_message(message, kStopCheckFields);
   if (to == node_.identity().self) {
     on_message(to, bytes);
   } else {
@@ -342,24 +337,8 @@ void CanStopCheck::send(NodeId to, const Message& message) {
 void CanStopCheck::on_message(NodeId from, ByteView bytes) {
   bytes.remove_prefix(1);
   Message message;
-  std::uint64_t member = 0;
-  if (!codec::read_fields<1, 2, 3, 4, 5>(bytes, message.is_response, message.process, message.round, member,
-                                         message.blocker)) {
+  if (!codec::decode_into(bytes, message, kStopCheckFields)) {
     return;
-  }
-  message.member = NodeId(member);
-  for (codec::FieldReader field(bytes); field.next();) {
-    std::uint64_t first = 0;
-    std::uint64_t second = 0;
-    if (field.is_varint(6)) {
-      message.alive.emplace(field.value());
-    } else if (field.is_varint(7) || field.is_varint(8)) {
-      (field.number() == 7 ? message.led : message.held).emplace(field.value());
-    } else if (field.is_bytes(9) && codec::read_fields<1, 2>(field.bytes(), first, second)) {
-      message.unlinked.emplace(NodeId(first), NodeId(second));
-    } else if (field.is_bytes(10) && codec::read_fields<1, 2>(field.bytes(), first, second)) {
-      message.stopped.emplace(NodeId(first), GroupId(second));
-    }
   }
   message.is_response ? on_response(from, std::move(message)) : on_request(from, std::move(message));
 }

@@ -6,6 +6,7 @@
 
 #include "base/match.h"
 #include "codec/field_list.h"
+#include "ranges/store/descriptor_fields.h"
 
 namespace quorate::ranges {
 namespace {
@@ -17,21 +18,23 @@ void sort_unique(std::vector<NodeId>& nodes) {
 
 /// The encoding of a Step in admin calls. Messages between nodes use a different one (service/messages.cc).
 constexpr auto kOperatorStepFields = [](auto& field, auto& step) {
-  field.in_order(step.kind, step.range, step.voters, step.leader, step.source, step.reason);
+  field.up_to(1, step.kind, Step::Kind::merge);
+  field(2, step.range);
+  field(3, step.voters);
+  field(4, step.leader);
+  field(5, step.source);
+  field(6, step.reason);
+  field.require_field(1);
+  field.require([&] { return step.kind >= Step::Kind::move; });
 };
 
 std::string encode_operator_step(const Step& step) { return codec::encode_message(step, kOperatorStepFields); }
 
 std::optional<Step> decode_operator_step(ByteView bytes) {
   std::optional<Step> step = codec::decode_message<Step>(bytes, kOperatorStepFields);
-  std::uint64_t kind = 0;  // read at full width, so that the check sees no truncated value
-  if (!step || !codec::read_fields<1>(bytes, kind)) {
-    return std::nullopt;
+  if (step) {
+    sort_unique(step->voters);
   }
-  if (kind == 0 || kind > std::to_underlying(Step::Kind::merge)) {
-    return std::nullopt;
-  }
-  sort_unique(step->voters);
   return step;
 }
 
@@ -49,7 +52,8 @@ constexpr auto kListQueryFields = [](auto& field, auto& query) {
   field.in_order(query.from, query.range, query.limit);
 };
 constexpr auto kRangeReportFields = [](auto& field, auto& range) {
-  field.nested(1, range.descriptor, encode_descriptor, decode_descriptor);
+  field(1, range.descriptor, kDescriptorFields);
+  field.require_field(1);
   field(2, range.left);
   field(3, range.leader);
   field(4, range.size_bytes);
@@ -76,12 +80,19 @@ constexpr auto kSetAsideQueryFields = [](auto& field, auto& query) {
 constexpr auto kMapQueryFields = [](auto& field, auto& query) {
   field.in_order(query.first, query.count, query.columns);
 };
-constexpr auto kSplitCommandFields = [](auto& field, auto& split) { field.in_order(split.keys, split.is_manual); };
-constexpr auto kDrainCommandFields = [](auto& field, auto& drain) { field.in_order(drain.node, drain.is_draining); };
-constexpr auto kRecoverCommandFields = [](auto& field, auto& recover) {
-  field(1, recover.range);
-  field(3, recover.lost);
-};
+constexpr Match kAdminCommandFields{
+    [](auto& field, codec::Is<AdminCommand> auto& command) {
+      const bool is_known = field.one_of(1, command);
+      field.require([is_known] { return is_known; });
+    },
+    [](auto& field, codec::Is<SplitCommand> auto& split) { field.in_order(split.keys, split.is_manual); },
+    [](auto& field, codec::Is<StepCommand> auto& command) { kOperatorStepFields(field, command.step); },
+    [](auto& field, codec::Is<DrainCommand> auto& drain) { field.in_order(drain.node, drain.is_draining); },
+    [](auto& field, codec::Is<RecoverCommand> auto& recover) {
+      field(1, recover.range);
+      field(3, recover.lost);
+    },
+    [](auto& /*field*/, codec::Is<AcknowledgeRollbackCommand> auto& /*command*/) {}};
 constexpr auto kRecoveryPlanFields = [](auto& field, auto& recovery) {
   field(1, recovery.range);
   field.nested(2, recovery.copies, encode_copies, decode_copies);
@@ -119,46 +130,16 @@ std::optional<RecoveryPlan> decode_recovery_plan(ByteView bytes) {
   return codec::decode_message<RecoveryPlan>(bytes, kRecoveryPlanFields);
 }
 
-/// Encodes the command as a single field. The field number is its index in the AdminCommand variant plus 1.
-std::string encode_call(const AdminCommand& command) {
-  const std::string nested =
-      std::visit(Match{[](const SplitCommand& one) { return codec::encode_message(one, kSplitCommandFields); },
-                       [](const StepCommand& one) { return encode_operator_step(one.step); },
-                       [](const DrainCommand& one) { return codec::encode_message(one, kDrainCommandFields); },
-                       [](const RecoverCommand& one) { return codec::encode_message(one, kRecoverCommandFields); },
-                       [](const AcknowledgeRollbackCommand&) { return std::string(); }},
-                 command);
-  return codec::FieldWriter().bytes(static_cast<std::uint32_t>(command.index() + 1), nested).take();
-}
+std::string encode_call(const AdminCommand& command) { return codec::encode_message(command, kAdminCommandFields); }
 
 std::optional<AdminCommand> decode_admin_command(ByteView bytes) {
-  codec::FieldReader field(bytes);
-  if (!field.next() || field.type() != codec::WireType::bytes) {
-    return std::nullopt;
+  std::optional<AdminCommand> command = codec::decode_message<AdminCommand>(bytes, kAdminCommandFields);
+  if (command) {
+    std::visit(Match{[](StepCommand& one) { sort_unique(one.step.voters); },
+                     [](RecoverCommand& one) { sort_unique(one.lost); }, [](auto&) {}},
+               *command);
   }
-  switch (field.number()) {
-    case 1: return codec::decode_message<SplitCommand>(field.bytes(), kSplitCommandFields);
-    case 2: {
-      std::optional<Step> step = decode_operator_step(field.bytes());
-      return step ? std::optional<AdminCommand>(StepCommand{std::move(*step)}) : std::nullopt;
-    }
-    case 3: {
-      DrainCommand drain{.is_draining = false};  // a missing field means false
-      const bool is_valid = codec::ListDecoder::decode(field.bytes(), nullptr, drain, kDrainCommandFields);
-      return is_valid ? std::optional<AdminCommand>(drain) : std::nullopt;
-    }
-    case 4: {
-      std::optional<RecoverCommand> recover =
-          codec::decode_message<RecoverCommand>(field.bytes(), kRecoverCommandFields);
-      if (!recover) {
-        return std::nullopt;
-      }
-      sort_unique(recover->lost);
-      return AdminCommand(std::move(*recover));
-    }
-    case 5: return AcknowledgeRollbackCommand();
-    default: return std::nullopt;
-  }
+  return command;
 }
 
 }  // namespace quorate::ranges

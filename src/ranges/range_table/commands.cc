@@ -1,164 +1,78 @@
 #include "ranges/range_table/commands.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "base/match.h"
-#include "codec/field_writer.h"
-#include "codec/proto_fields.h"
+#include "codec/field_list.h"
+#include "ranges/range_table/transaction_state.h"
+#include "ranges/store/descriptor_fields.h"
 
 namespace quorate::ranges {
 namespace {
 
-/// The number of a command's field is its position in RangeTableCommand, from 1.
-enum CommandField : std::uint32_t {
-  kRegisterNode = 1,
-  kSetDraining,
-  kBootstrapFirstRange,
-  kReportDescriptors,
-  kAllocateIds,
-  kReplaceRange,
-  kFillGap,
-  kOfTransactions,
-  kRecordEnd,
-  kNoteRollback
+constexpr auto kNodeEntryFields = [](auto& field, auto& node) {
+  field.in_order(node.id, node.name, node.address);
+  field.if_set(4, node.zone);
+  field.if_set(5, node.host);
+  field.if_set(6, node.is_draining);
+  field.if_set(7, node.is_new);
+  field.if_set(8, node.has_seen_rollback);
+  field.require([&] { return !node.id.is_none(); });
+};
+constexpr auto kReplacementFields = [](auto& field, auto& replacement) {
+  field.in_order(replacement.start, replacement.node);
+  field.require([&] { return !replacement.node.is_none(); });
+};
+/// ReplaceRange and FillGap have the same layout.
+constexpr auto kNewRangesFields = [](auto& field, auto& range, auto& first_node, auto& further) {
+  field(1, range, kDescriptorFields);
+  field(2, first_node);
+  field.each_readable(3, further, kReplacementFields);
+  field.require([&] { return !range.id.is_none() && !first_node.is_none(); });
 };
 
-std::optional<RangeTableCommand> decode_bootstrap_first_range(ByteView bytes) {
-  BootstrapFirstRange found;
-  for (codec::FieldReader field(bytes); field.next();) {
-    if (field.is_varint(1)) {
-      found.voters.emplace_back(field.value());
-    } else if (field.is_varint(2)) {
-      found.founding_id = field.value();
-    }
-  }
-  if (found.voters.empty() || !std::ranges::is_sorted(found.voters)) {
-    return std::nullopt;
-  }
-  return found;
-}
-
-std::optional<RangeTableCommand> decode_range_report(ByteView bytes) {
-  ReportDescriptors report;
-  for (codec::FieldReader field(bytes); field.next();) {
-    if (!field.is_bytes(1)) {
-      continue;
-    }
-    std::optional<Descriptor> range = decode_descriptor(field.bytes());
-    if (!range) {
-      return std::nullopt;
-    }
-    report.ranges.push_back(std::move(*range));
-  }
-  return report;
-}
-
-void write_replacements(const Descriptor& range, NodeId first, const std::vector<Replacement>& further,
-                        codec::FieldWriter& out) {
-  out.bytes(1, encode_descriptor(range)).number(2, first.value());
-  for (const Replacement& replacement : further) {
-    out.bytes(3, codec::FieldWriter().bytes(1, replacement.start).number(2, replacement.node.value()).take());
-  }
-}
-
-std::vector<Replacement> read_further_replacements(ByteView bytes) {
-  std::vector<Replacement> replacements;
-  for (codec::FieldReader field(bytes); field.next();) {
-    std::string start;
-    std::uint64_t node = 0;
-    if (field.is_bytes(3) && codec::read_fields<1, 2>(field.bytes(), start, node) && node != 0) {
-      replacements.push_back({std::move(start), NodeId(node)});
-    }
-  }
-  return replacements;
-}
+constexpr Match kRangeTableCommandFields{
+    [](auto& field, codec::Is<RangeTableCommand> auto& command) {
+      const bool is_known = field.one_of(1, command);
+      field.require([is_known] { return is_known; });
+    },
+    [](auto& field, codec::Is<RegisterNode> auto& one) {
+      field(1, one.node, kNodeEntryFields);
+      field.if_set(2, one.has_joined);
+      field.require_field(1);
+    },
+    [](auto& field, codec::Is<SetDraining> auto& one) { field.in_order(one.node, one.is_draining); },
+    [](auto& field, codec::Is<BootstrapFirstRange> auto& one) {
+      field(1, one.voters);
+      field.if_set(2, one.founding_id);
+      field.require([&] { return !one.voters.empty() && std::ranges::is_sorted(one.voters); });
+    },
+    [](auto& field, codec::Is<ReportDescriptors> auto& one) { field(1, one.ranges, kDescriptorFields); },
+    [](auto& field, codec::Is<AllocateIds> auto& one) { field(1, one.count); },
+    [](auto& field, codec::Is<ReplaceRange> auto& one) {
+      kNewRangesFields(field, one.lost, one.survivor, one.further);
+    },
+    [](auto& field, codec::Is<FillGap> auto& one) { kNewRangesFields(field, one.left, one.node, one.further); },
+    [](auto& field, codec::Is<TransactionCommand> auto& one) {
+      field.nested(1, one, encode_transaction_command, decode_transaction_command);
+    },
+    [](auto& field, codec::Is<RecordEnd> auto& one) { field.in_order(one.history, one.range); },
+    [](auto& field, codec::Is<NoteRollback> auto& one) { field(1, one.node); }};
 
 }  // namespace
 
-std::string encode_node(const NodeEntry& node) {
-  codec::FieldWriter out;
-  out.number(1, node.id.value()).bytes(2, node.name).bytes(3, node.address).bytes_if_set(4, node.zone);
-  out.bytes_if_set(5, node.host).number_if_set(6, node.is_draining).number_if_set(7, node.is_new);
-  return out.number_if_set(8, node.has_seen_rollback).take();
-}
+std::string encode_node(const NodeEntry& node) { return codec::encode_message(node, kNodeEntryFields); }
 
 std::optional<NodeEntry> decode_node(ByteView bytes) {
-  NodeEntry node;
-  std::uint64_t id = 0;
-  if (!codec::read_fields<1, 2, 3, 4, 5, 6, 7, 8>(bytes, id, node.name, node.address, node.zone, node.host,
-                                                  node.is_draining, node.is_new, node.has_seen_rollback) ||
-      id == 0) {
-    return std::nullopt;
-  }
-  node.id = NodeId(id);
-  return node;
+  return codec::decode_message<NodeEntry>(bytes, kNodeEntryFields);
 }
 
 Buffer encode_range_table_command(const RangeTableCommand& command) {
-  codec::FieldWriter out;
-  std::visit(
-      Match{[&](const RegisterNode& one) { out.bytes(1, encode_node(one.node)).number_if_set(2, one.has_joined); },
-            [&](const SetDraining& one) { out.number(1, one.node.value()).flag(2, one.is_draining); },
-            [&](const BootstrapFirstRange& one) {
-              for (const NodeId voter : one.voters) {
-                out.number(1, voter.value());
-              }
-              out.number_if_set(2, one.founding_id);
-            },
-            [&](const ReportDescriptors& one) {
-              for (const Descriptor& range : one.ranges) {
-                out.bytes(1, encode_descriptor(range));
-              }
-            },
-            [&](const AllocateIds& one) { out.number(1, one.count); },
-            [&](const ReplaceRange& one) { write_replacements(one.lost, one.survivor, one.further, out); },
-            [&](const FillGap& one) { write_replacements(one.left, one.node, one.further, out); },
-            [&](const TransactionCommand& one) { out.bytes(1, encode_transaction_command(one)); },
-            [&](const RecordEnd& one) { out.bytes(1, one.history).number(2, one.range.value()); },
-            [&](const NoteRollback& one) { out.number(1, one.node.value()); }},
-      command);
-  return codec::FieldWriter().bytes(static_cast<std::uint32_t>(command.index() + 1), out.take()).take_buffer();
+  return codec::encode_to_buffer(command, kRangeTableCommandFields);
 }
 
 std::optional<RangeTableCommand> decode_range_table_command(ByteView bytes) {
-  codec::FieldReader command(bytes);
-  ByteView nested;
-  std::uint64_t first = 0;
-  std::uint64_t second = 0;
-  if (!command.next() || command.type() != codec::WireType::bytes ||
-      !codec::read_fields<1, 1, 2>(command.bytes(), nested, first, second)) {
-    return std::nullopt;
-  }
-  switch (command.number()) {
-    case kRegisterNode:
-      if (std::optional<NodeEntry> node = decode_node(nested)) {
-        return RegisterNode{std::move(*node), second != 0};
-      }
-      return std::nullopt;
-    case kSetDraining: return SetDraining{NodeId(first), second != 0};
-    case kBootstrapFirstRange: return decode_bootstrap_first_range(command.bytes());
-    case kReportDescriptors: return decode_range_report(command.bytes());
-    case kAllocateIds: return AllocateIds{first};
-    case kReplaceRange:
-      if (std::optional<Descriptor> lost = decode_descriptor(nested); lost && second != 0) {
-        return ReplaceRange{std::move(*lost), NodeId(second), read_further_replacements(command.bytes())};
-      }
-      return std::nullopt;
-    case kFillGap:
-      if (std::optional<Descriptor> left = decode_descriptor(nested); left && second != 0) {
-        return FillGap{std::move(*left), NodeId(second), read_further_replacements(command.bytes())};
-      }
-      return std::nullopt;
-    case kOfTransactions:
-      if (std::optional<TransactionCommand> one = decode_transaction_command(nested)) {
-        return RangeTableCommand(std::move(*one));
-      }
-      return std::nullopt;
-    case kRecordEnd: return RecordEnd{RangeId(second), std::string(nested)};
-    case kNoteRollback: return NoteRollback{NodeId(first)};
-    default: return std::nullopt;
-  }
+  return codec::decode_message<RangeTableCommand>(bytes, kRangeTableCommandFields);
 }
 
 }  // namespace quorate::ranges

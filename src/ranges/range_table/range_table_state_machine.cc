@@ -5,10 +5,9 @@
 
 #include "base/match.h"
 #include "codec/field_list.h"
-#include "codec/field_writer.h"
-#include "codec/proto_fields.h"
 #include "codec/reader.h"
 #include "codec/writer.h"
+#include "ranges/store/descriptor_fields.h"
 
 namespace quorate::ranges {
 namespace {
@@ -20,13 +19,21 @@ constexpr char kNodeRecord = 'n';
 constexpr char kRangeRecord = 'r';
 constexpr char kTransactionsRecord = 't';
 
+constexpr auto kAppliedFields = [](auto& field, auto& index) { field(1, index); };
 constexpr auto kEndsFields = [](auto& field, auto& histories) { field(2, histories); };
+constexpr auto kNextIdFields = [](auto& field, auto& range_table) {
+  field(1, range_table.next_id);
+  field.if_set(2, range_table.founding_id);
+};
+constexpr auto kRangeEntryFields = [](auto& field, auto& entry) {
+  field(1, entry.descriptor, kDescriptorFields);
+  field.if_set(2, entry.is_bootstrapped);
+  field.if_set(3, entry.replaced_range);
+};
+/// Takes the place of the entry when a range is gone.
+constexpr auto kGoneRangeFields = [](auto& field, auto& is_replaced) { field(4, is_replaced); };
 
-std::string encode_entry(const RangeEntry& entry) {
-  codec::FieldWriter out;
-  out.bytes(1, encode_descriptor(entry.descriptor));
-  return out.number_if_set(2, entry.is_bootstrapped).number_if_set(3, entry.replaced_range.value()).take();
-}
+std::string encode_entry(const RangeEntry& entry) { return codec::encode_message(entry, kRangeEntryFields); }
 
 void insert_entry(RangeEntry entry, RangeTable& range_table) {
   const RangeId id = entry.descriptor.id;
@@ -36,26 +43,22 @@ void insert_entry(RangeEntry entry, RangeTable& range_table) {
 }
 
 bool load_range(RangeId id, ByteView value, RangeTable& range_table) {
-  ByteView encoded;
   RangeEntry entry;
-  std::uint64_t replaced_range = 0;
   bool is_replaced = false;
-  if (!codec::read_fields<1, 2, 3, 4>(value, encoded, entry.is_bootstrapped, replaced_range, is_replaced)) {
+  if (!codec::decode_into(value, entry, kRangeEntryFields) ||
+      !codec::decode_into(value, is_replaced, kGoneRangeFields)) {
     return false;
   }
-  if (encoded.empty()) {
+  if (entry.descriptor.id.is_none()) {
     range_table.gone.insert(id);
     if (is_replaced) {
       range_table.replaced.insert(id);
     }
     return true;
   }
-  std::optional<Descriptor> descriptor = decode_descriptor(encoded);
-  if (!descriptor || descriptor->id != id || range_table.ranges.contains(descriptor->start)) {
+  if (entry.descriptor.id != id || range_table.ranges.contains(entry.descriptor.start)) {
     return false;
   }
-  entry.descriptor = std::move(*descriptor);
-  entry.replaced_range = RangeId(replaced_range);
   insert_entry(std::move(entry), range_table);
   return true;
 }
@@ -231,8 +234,7 @@ RangeId RangeTableStateMachine::allocate_ids(std::uint64_t count) {
     return {};
   }
   const RangeId first = std::exchange(next, RangeId(next.value() + count));
-  save(kNextIdRecord, 0,
-       codec::FieldWriter().number(1, next.value()).number_if_set(2, live_.range_table.founding_id).take());
+  save(kNextIdRecord, 0, codec::encode_message(live_.range_table, kNextIdFields));
   return first;
 }
 
@@ -254,7 +256,7 @@ void RangeTableStateMachine::set_gone(RangeId range, bool is_replaced) {
   if (is_replaced) {
     range_table.replaced.insert(range);
   }
-  save(kRangeRecord, range.value(), codec::FieldWriter().flag(4, is_replaced).take());
+  save(kRangeRecord, range.value(), codec::encode_message(is_replaced, kGoneRangeFields));
   observer_.on_entry_changed(range);
 }
 
@@ -276,7 +278,7 @@ LogIndex RangeTableStateMachine::collect(LogIndex durable, env::RecordBatch& bat
   for (; !unsaved_.empty() && unsaved_.front().first <= durable; unsaved_.pop_front()) {
     batch.ops.push_back(std::move(unsaved_.front().second));
   }
-  batch.put(key_of(kAppliedRecord, 0), codec::FieldWriter().number(1, durable.value()).take_buffer());
+  batch.put(key_of(kAppliedRecord, 0), codec::encode_to_buffer(durable, kAppliedFields));
   return durable;
 }
 
@@ -284,17 +286,15 @@ Status RangeTableStateMachine::load(ByteView key, ByteView value, State& state) 
   codec::Reader in(key);
   const auto kind = static_cast<char>(in.u8());
   const std::uint64_t id = in.u64();
-  std::uint64_t number = 0;
-  bool is_valid = in.ok() && codec::read_fields<1>(value, number);
+  bool is_valid = in.ok();
   if (kind == kAppliedRecord) {
-    state.applied = LogIndex(number);
+    is_valid = is_valid && codec::decode_into(value, state.applied, kAppliedFields);
   } else if (kind == kNextIdRecord) {
-    state.range_table.next_id = RangeId(number);
-    is_valid = is_valid && codec::read_fields<2>(value, state.range_table.founding_id);
+    is_valid = is_valid && codec::decode_into(value, state.range_table, kNextIdFields);
   } else if (kind == kRangeRecord) {
     is_valid = is_valid && load_range(RangeId(id), value, state.range_table);
   } else if (kind == kEndsRecord) {
-    is_valid = is_valid && codec::ListDecoder::decode(value, nullptr, state.range_table.ends[RangeId(id)], kEndsFields);
+    is_valid = is_valid && codec::decode_into(value, state.range_table.ends[RangeId(id)], kEndsFields);
   } else if (kind == kTransactionsRecord) {
     std::optional<TransactionState> transactions = decode_transaction_state(value);
     is_valid = is_valid && transactions.has_value();

@@ -5,20 +5,9 @@
 
 #include "base/match.h"
 #include "codec/field_list.h"
-#include "codec/field_writer.h"
-#include "codec/proto_fields.h"
 
 namespace quorate::ranges {
 namespace {
-
-/// The encoded kind of a command: its position in the TransactionCommand variant, counted from 1.
-enum TransactionCommandKind : std::uint8_t {
-  kReserveWindow = 1,
-  kSetServiceSafePoint,
-  kRequestSafePoint,
-  kRaiseTxnSafePoint,
-  kRaiseSafePoint
-};
 
 void reserve_window(const ReserveWindow& take, TimestampWindow& window) {
   if (take.time_ms < window.time_ms) {
@@ -64,6 +53,30 @@ void raise_txn_safe_point(const RaiseTxnSafePoint& raise, TransactionState& stat
       std::max(state.txn_safe_point, is_held ? std::min(raise.to, state.service_safe_points.front().at) : raise.to);
 }
 
+constexpr Match kTransactionCommandFields{
+    [](auto& field, codec::Is<TransactionCommand> auto& command) { field.tagged(1, command); },
+    [](auto& field, codec::Is<ReserveWindow> auto& one) {
+      field(2, one.time_ms);
+      field(4, one.length_ms);
+      field(5, one.node);
+      field(6, one.incarnation);
+    },
+    [](auto& field, codec::Is<SetServiceSafePoint> auto& one) {
+      field(2, one.time_ms);
+      field(3, one.service_safe_point.at);
+      field(4, one.service_safe_point.expires_ms);
+      field(7, one.service_safe_point.name);
+    },
+    [](auto& field, codec::Is<RequestSafePoint> auto& one) {
+      field(2, one.time_ms);
+      field(3, one.at);
+    },
+    [](auto& field, codec::Is<RaiseTxnSafePoint> auto& one) {
+      field(2, one.time_ms);
+      field(3, one.to);
+    },
+    [](auto& field, codec::Is<RaiseSafePoint> auto& one) { field(3, one.to); }};
+
 constexpr auto kServiceSafePointFields = [](auto& field, auto& service_safe_point) {
   field.in_order(service_safe_point.name, service_safe_point.at, service_safe_point.expires_ms);
 };
@@ -107,42 +120,11 @@ const ServiceSafePoint* TransactionState::min_service_safe_point(std::uint64_t t
 // ---- formats ------------------------------------------------------------------------------------------------
 
 std::string encode_transaction_command(const TransactionCommand& command) {
-  codec::FieldWriter out;
-  out.number(1, command.index() + 1);
-  std::visit(Match{[&](const ReserveWindow& one) {
-                     out.number(2, one.time_ms).number(4, one.length_ms);
-                     out.number(5, one.node.value()).number(6, one.incarnation.value());
-                   },
-                   [&](const SetServiceSafePoint& one) {
-                     out.number(2, one.time_ms).number(3, one.service_safe_point.at);
-                     out.number(4, one.service_safe_point.expires_ms).bytes(7, one.service_safe_point.name);
-                   },
-                   [&](const RequestSafePoint& one) { out.number(2, one.time_ms).number(3, one.at); },
-                   [&](const RaiseTxnSafePoint& one) { out.number(2, one.time_ms).number(3, one.to); },
-                   [&](const RaiseSafePoint& one) { out.number(3, one.to); }},
-             command);
-  return out.take();
+  return codec::encode_message(command, kTransactionCommandFields);
 }
 
 std::optional<TransactionCommand> decode_transaction_command(ByteView bytes) {
-  std::uint64_t kind = 0;
-  std::uint64_t time_ms = 0;
-  mvcc::Timestamp ts = 0;
-  std::uint64_t more_ms = 0;
-  std::uint64_t node = 0;
-  std::uint64_t incarnation = 0;
-  std::string name;
-  if (!codec::read_fields<1, 2, 3, 4, 5, 6, 7>(bytes, kind, time_ms, ts, more_ms, node, incarnation, name)) {
-    return std::nullopt;
-  }
-  switch (kind) {
-    case kReserveWindow: return ReserveWindow{NodeId(node), Incarnation(incarnation), time_ms, more_ms};
-    case kSetServiceSafePoint: return SetServiceSafePoint{{std::move(name), ts, more_ms}, time_ms};
-    case kRequestSafePoint: return RequestSafePoint{ts, time_ms};
-    case kRaiseTxnSafePoint: return RaiseTxnSafePoint{ts, time_ms};
-    case kRaiseSafePoint: return RaiseSafePoint{ts};
-    default: return std::nullopt;
-  }
+  return codec::decode_message<TransactionCommand>(bytes, kTransactionCommandFields);
 }
 
 std::string encode_transaction_state(const TransactionState& state) {

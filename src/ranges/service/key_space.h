@@ -43,7 +43,7 @@ struct StepCommand {
 /// Succeeds when the range table has the node's new state. Its replicas move afterwards.
 struct DrainCommand {
   NodeId node{};
-  bool is_draining = true;
+  bool is_draining = false;
 };
 /// Replaces a range that cannot elect a leader any more: too many voters are among `lost`, were removed from the
 /// cluster, or lack its data. If `range` does have a leader, the command instead replaces the child that split off from

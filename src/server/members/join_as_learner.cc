@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "base/text.h"
+#include "codec/field_list.h"
 #include "codec/field_writer.h"
-#include "codec/proto_fields.h"
 #include "net/client/rpc_client.h"
 #include "server/members/peer_queries.h"
 
@@ -35,24 +35,14 @@ struct DescribedMember {
   std::vector<std::string> peer_urls;
   std::vector<std::string> client_urls;
 };
+constexpr auto kDescribedMemberFields = [](auto& field, auto& member) {
+  field.in_order(member.id, member.name, member.peer_urls, member.client_urls);
+};
 
 std::vector<DescribedMember> read_described_members(ByteView describe_response) {
   std::vector<DescribedMember> members;
-  for (codec::FieldReader fields(describe_response); fields.next();) {
-    if (!fields.is_bytes(6)) {
-      continue;
-    }
-    DescribedMember& member = members.emplace_back();
-    for (codec::FieldReader field(fields.bytes()); field.next();) {
-      if (field.is_varint(1)) {
-        member.id = NodeId(field.value());
-      } else if (field.is_bytes(2)) {
-        member.name = field.bytes();
-      } else if (field.is_bytes(3) || field.is_bytes(4)) {
-        (field.number() == 3 ? member.peer_urls : member.client_urls).emplace_back(field.bytes());
-      }
-    }
-  }
+  (void)codec::decode_into(describe_response, members,
+                           [](auto& field, auto& all) { field(6, all, kDescribedMemberFields); });
   return members;
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "codec/crc32c.h"
+#include "codec/field_list.h"
 #include "codec/proto_fields.h"
 
 namespace quorate::etcd::backup {
@@ -19,6 +20,16 @@ constexpr std::int64_t kEntryRecord = 2;
 constexpr std::int64_t kStateRecord = 3;
 constexpr std::int64_t kChecksumRecord = 4;
 constexpr std::int64_t kSnapshotRecord = 5;
+
+// The fields of raftpb.HardState, walpb.Snapshot, etcdserverpb.Metadata and raftpb.ConfChange
+constexpr std::uint32_t kStateTermField = 1;
+constexpr std::uint32_t kStateCommitField = 3;
+constexpr std::uint32_t kSnapshotIndexField = 1;
+constexpr std::uint32_t kSnapshotTermField = 2;
+constexpr std::uint32_t kMemberIdField = 1;
+constexpr std::uint32_t kClusterIdField = 2;
+constexpr std::uint32_t kChangeTypeField = 2;
+constexpr std::uint32_t kChangeNodeField = 3;
 
 /// Returns a varint field of a protobuf message, or 0 if the field is absent.
 std::uint64_t number_in(ByteView message, std::uint32_t field) {
@@ -62,16 +73,27 @@ bool has_empty_sector(ByteView file, std::size_t offset, std::size_t size) {
 
 std::unexpected<Error> damaged_log(const std::string& what) { return fail(ErrorCode::corrupt, "etcd's log: " + what); }
 
-/// Parses a raftpb.ConfState. Its lists 3 and 4 are the outgoing voters of a joint configuration.
+/// A walpb.Record.
+struct WalRecord {
+  std::int64_t type = 0;
+  std::uint32_t checksum = 0;
+  ByteView data;
+};
+constexpr auto kWalRecordFields = [](auto& field, auto& record) {
+  field.in_order(record.type, record.checksum, record.data);
+};
+/// A raftpb.Entry. Both of its types other than 0 change the members.
+constexpr auto kRaftEntryFields = [](auto& field, auto& entry) {
+  field.in_order(entry.changes_members, entry.term, entry.index, entry.data);
+};
+/// A raftpb.ConfState. Its lists 3 and 4 are the outgoing voters of a joint configuration.
+constexpr auto kConfStateFields = [](auto& field, auto& members) {
+  field.in_order(members.voters, members.learners, members.voters, members.voters);
+};
+
 EtcdMembers parse_conf_state(ByteView state) {
   EtcdMembers members;
-  for (codec::FieldReader fields(state); fields.next();) {
-    if (fields.is_varint(2)) {
-      members.learners.insert(fields.value());
-    } else if (fields.is_varint(1) || fields.is_varint(3) || fields.is_varint(4)) {
-      members.voters.insert(fields.value());
-    }
-  }
+  (void)codec::decode_into(state, members, kConfStateFields);
   return members;
 }
 
@@ -107,16 +129,10 @@ Status EtcdWal::add_file(ByteView bytes, bool is_last) {
 }
 
 Status EtcdWal::add_record(ByteView record) {
-  codec::FieldReader fields(record);
-  std::int64_t type = 0;
-  std::uint32_t checksum = 0;
-  ByteView data;
-  while (fields.next()) {
-    type = fields.is_varint(1) ? fields.int64() : type;
-    checksum = fields.is_varint(2) ? static_cast<std::uint32_t>(fields.value()) : checksum;
-    data = fields.is_bytes(3) ? fields.bytes() : data;
-  }
-  if (!fields.ok()) {
+  WalRecord decoded;
+  const bool is_readable = codec::decode_into(record, decoded, kWalRecordFields);
+  const auto [type, checksum, data] = decoded;
+  if (!is_readable) {
     return fail(ErrorCode::corrupt, "a record is not readable");
   }
   if (type == kChecksumRecord) {  // each file begins with the running checksum of the previous files
@@ -131,18 +147,18 @@ Status EtcdWal::add_record(ByteView record) {
   switch (type) {
     case kEntryRecord: return add_entry(data);
     case kStateRecord:
-      current_term_ = number_in(data, 1);
-      commit_ = number_in(data, 3);
+      current_term_ = number_in(data, kStateTermField);
+      commit_ = number_in(data, kStateCommitField);
       break;
     case kSnapshotRecord:
-      snapshot_index_ = number_in(data, 1);
-      snapshot_term_ = number_in(data, 2);
+      snapshot_index_ = number_in(data, kSnapshotIndexField);
+      snapshot_term_ = number_in(data, kSnapshotTermField);
       snapshot_members_ = bytes_in(data, 3);
       began_with_restore_ = began_with_restore_ || snapshot_term_ == 1;
       break;
     case kIdsRecord:
-      member_id_ = number_in(data, 1);
-      cluster_id_ = number_in(data, 2);
+      member_id_ = number_in(data, kMemberIdField);
+      cluster_id_ = number_in(data, kClusterIdField);
       break;
     default: break;
   }
@@ -168,8 +184,8 @@ std::optional<EtcdMembers> EtcdWal::members(ByteView snapshot_file) const {
     if (index <= snapshot_index_) {
       continue;
     }
-    const std::uint64_t type = number_in(change, 2);
-    const std::uint64_t id = number_in(change, 3);
+    const std::uint64_t type = number_in(change, kChangeTypeField);
+    const std::uint64_t id = number_in(change, kChangeNodeField);
     if (type == kAddVoter) {
       members.voters.insert(id);
       members.learners.erase(id);
@@ -185,9 +201,12 @@ std::optional<EtcdMembers> EtcdWal::members(ByteView snapshot_file) const {
 
 // The keys of clients are under /1 in the v2 store. etcd keeps its members under /0.
 void EtcdWal::track_v2_request(const EtcdEntry& entry) {
+  constexpr std::uint32_t kMethodField = 2;  // of etcdserverpb.Request
+  constexpr std::uint32_t kPathField = 3;
   ByteView method;
   ByteView path;
-  const bool is_client_key = codec::read_fields<2, 3>(entry.data, method, path) && path.starts_with("/1/");
+  const bool is_client_key =
+      codec::read_fields<kMethodField, kPathField>(entry.data, method, path) && path.starts_with("/1/");
   if (is_client_key && (method == "PUT" || method == "POST")) {
     last_v2_write_ = entry.index;
   }
@@ -198,17 +217,8 @@ bool EtcdWal::has_v2_keys(ByteView snapshot_file) const {
 }
 
 Status EtcdWal::add_entry(ByteView message) {
-  codec::FieldReader fields(message);
   EtcdEntry entry;
-  while (fields.next()) {
-    entry.changes_members = fields.is_varint(1) ? fields.value() != 0 : entry.changes_members;
-    entry.term = fields.is_varint(2) ? fields.value() : entry.term;
-    entry.index = fields.is_varint(3) ? fields.value() : entry.index;
-    if (fields.is_bytes(4)) {
-      entry.data = fields.bytes();
-    }
-  }
-  if (!fields.ok()) {
+  if (!codec::decode_into(message, entry, kRaftEntryFields)) {
     return fail(ErrorCode::corrupt, "an entry is not readable");
   }
   member_changes_.erase(member_changes_.lower_bound(entry.index), member_changes_.end());

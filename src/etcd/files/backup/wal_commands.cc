@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "codec/field_list.h"
 #include "codec/proto_fields.h"
 #include "codec/sha256.h"
 #include "etcd/auth/caller.h"
@@ -59,13 +60,9 @@ struct Header {
 };
 
 Header read_header(ByteView bytes) {
-  codec::FieldReader fields(bytes);
   Header header;
-  while (fields.next()) {
-    header.id = fields.is_varint(1) ? fields.value() : header.id;
-    header.caller.user = fields.is_bytes(2) ? fields.bytes() : header.caller.user;
-    header.caller.revision = fields.is_varint(3) ? fields.value() : header.caller.revision;
-  }
+  (void)codec::decode_into(
+      bytes, header, [](auto& field, auto& one) { field.in_order(one.id, one.caller.user, one.caller.revision); });
   if (!header.caller.user.empty()) {
     header.caller.kind = auth::Caller::Kind::user;
   }

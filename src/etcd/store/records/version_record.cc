@@ -5,6 +5,7 @@
 #include <string>
 
 #include "codec/added_fields.h"
+#include "codec/field_list.h"
 #include "codec/field_writer.h"
 #include "codec/proto_fields.h"
 #include "codec/reader.h"
@@ -18,6 +19,11 @@ namespace {
 constexpr std::uint32_t kVersionOfMember = 1000;
 // The field number under which VersionRecord::next_version_marks is encoded (codec/added_fields.h).
 constexpr std::uint64_t kNextVersionMarks = 63;
+
+constexpr auto kVersionRaiseFields = [](auto& field, auto& raise) {
+  field.in_order(raise.version, raise.members);
+  field.require([&] { return raise.version != 0 && !raise.members.empty(); });
+};
 
 }  // namespace
 
@@ -36,26 +42,10 @@ quorate::Version published_version(ByteView member) {
   return version;
 }
 
-Buffer encode_version_raise(const VersionRaise& raise) {
-  codec::FieldWriter out;
-  out.number(1, raise.version);
-  for (const NodeId member : raise.members) {
-    out.number(2, member.value());
-  }
-  return out.take_buffer();
-}
+Buffer encode_version_raise(const VersionRaise& raise) { return codec::encode_to_buffer(raise, kVersionRaiseFields); }
 
 std::optional<VersionRaise> read_version_raise(ByteView request) {
-  VersionRaise raise;
-  codec::FieldReader fields(request);
-  while (fields.next()) {
-    if (fields.is_varint(1)) {
-      raise.version = static_cast<quorate::Version>(fields.value());
-    } else if (fields.is_varint(2)) {
-      raise.members.emplace_back(fields.value());
-    }
-  }
-  return fields.ok() && raise.version != 0 && !raise.members.empty() ? std::optional(std::move(raise)) : std::nullopt;
+  return codec::decode_message<VersionRaise>(request, kVersionRaiseFields);
 }
 
 Buffer encode_version_record(const VersionRecord& record) {

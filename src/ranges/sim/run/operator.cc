@@ -232,7 +232,7 @@ void Operator::send_invalid_command(const Server& server, KeySpace& key_space) {
       StepCommand{{.kind = Step::Kind::move, .range = range, .voters = {unknown_node}}},
       StepCommand{{.kind = Step::Kind::merge, .range = range, .source = unknown_range}},
       StepCommand{{.kind = Step::Kind::merge, .range = range, .source = range}},
-      DrainCommand{unknown_node},
+      DrainCommand{unknown_node, /*is_draining=*/true},
       RecoverCommand{unknown_range}};
   const AdminCommand& command = invalid[random_.between(0, invalid.size() - 1)];
   log_command(server, "invalid: " + command_text(command).substr(0, 40));
