@@ -196,7 +196,8 @@ void Api::on_message(rpc::Call& call, Buffer message) {
     return;
   }
   const auto respond_with = [&](std::uint64_t number) {
-    finish_call(call, codec::FieldWriter().number(1, number).take());
+    constexpr std::uint32_t kOnlyField = 1;
+    finish_call(call, codec::FieldWriter().number(kOnlyField, number).take());
   };
   constexpr std::uint64_t kServing = 1, kNotServing = 2;
   std::visit(

@@ -7,6 +7,7 @@
 
 #include "codec/field_writer.h"
 #include "codec/varint.h"
+#include "ranges/tikv/kv_fields.h"
 #include "ranges/tikv/request_reader.h"
 
 namespace quorate::ranges::tikv {
@@ -50,7 +51,7 @@ constexpr std::uint32_t bytes_tag(std::uint32_t field) { return field << 3 | 2U;
 
 /// Appends the bytes of a BatchCommandsResponse that precede a command's response of `size` bytes.
 void append_head(std::string& out, std::uint32_t kind, std::size_t size) {
-  codec::append_varint(out, bytes_tag(1));
+  codec::append_varint(out, bytes_tag(tikvpb::BatchCommandsResponse::kResponses));
   codec::append_varint(out, codec::varint_size(bytes_tag(kind)) + codec::varint_size(size) + size);
   codec::append_varint(out, bytes_tag(kind));
   codec::append_varint(out, size);
@@ -70,14 +71,18 @@ std::string_view unsupported_reason(std::uint32_t kind) {
 
 /// The response to a command that has no handler in kCommands: empty, an echo, or a "not implemented" error.
 std::string response_to_other(std::uint32_t kind, ByteView request) {
-  if (std::uint64_t test_id = 0; kind == kEmpty && codec::read_fields<1>(request, test_id)) {
-    return codec::FieldWriter().number(1, test_id).take();
+  if (std::uint64_t test_id = 0;
+      kind == kEmpty && codec::read_fields<tikvpb::BatchCommandsEmptyRequest::kTestId>(request, test_id)) {
+    return codec::FieldWriter().number(tikvpb::BatchCommandsEmptyResponse::kTestId, test_id).take();
   }
   // Advisory commands: an empty response is enough.
   if (kind == kEmpty || kind == kHealthFeedback || kind == kBroadcastTxnStatus) {
     return {};
   }
-  return codec::FieldWriter().bytes(kind == kCoprocessor ? 2 : 1, fatal_error(unsupported_reason(kind)).bytes).take();
+  return codec::FieldWriter()
+      .bytes(kind == kCoprocessor ? tikvpb::CoprocessorResponse::kRegionError : kvrpcpb::AnyResponse::kRegionError,
+             fatal_error(unsupported_reason(kind)).bytes)
+      .take();
 }
 
 }  // namespace
@@ -103,7 +108,7 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDis
         std::make_shared<MessageCharge>(requests_, message.size() + streams_.ids_.size() * kBytesBesideCommand);
     auto id = streams_.ids_.begin();
     for (codec::FieldReader field(message.view()); field.next();) {
-      if (field.is_bytes(1)) {
+      if (field.is_bytes(tikvpb::BatchCommandsRequest::kRequests)) {
         start(*id++, message, field.bytes(), charge);
       }
     }
@@ -125,7 +130,7 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDis
     }
     send();
     is_sending_slices_ = true;
-    std::string head = codec::FieldWriter().number(2, id).take();
+    std::string head = codec::FieldWriter().number(tikvpb::BatchCommandsResponse::kRequestIds, id).take();
     append_head(head, command.batch_field, size);
     call_.begin_message(head.size() + size);
     call_.add_part(Buffer::adopt(std::move(head)));
@@ -181,9 +186,10 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDis
     ids.clear();
     std::size_t commands = 0;
     for (codec::FieldReader field(message); field.next();) {
-      commands += field.is_bytes(1) ? 1 : 0;
+      commands += field.is_bytes(tikvpb::BatchCommandsRequest::kRequests) ? 1 : 0;
     }
-    return read_numbers(message, 2, kMaxCommandsInMessage, ids) && commands == ids.size();
+    return read_numbers(message, tikvpb::BatchCommandsRequest::kRequestIds, kMaxCommandsInMessage, ids) &&
+           commands == ids.size();
   }
 
   void start(std::uint64_t id, const Buffer& message, ByteView request, const std::shared_ptr<const void>& charge) {
@@ -225,7 +231,7 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDis
     if (ids_.empty() || is_sending_slices_) {
       return;
     }
-    codec::append_varint(small_, bytes_tag(2));
+    codec::append_varint(small_, bytes_tag(tikvpb::BatchCommandsResponse::kRequestIds));
     codec::append_varint(small_, ids_.size());
     small_ += ids_;
     end_small_part();

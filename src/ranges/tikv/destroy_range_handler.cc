@@ -9,6 +9,7 @@
 #include "codec/proto_fields.h"
 #include "ranges/mvcc/key_encoding.h"
 #include "ranges/tikv/command.h"
+#include "ranges/tikv/kv_fields.h"
 #include "ranges/tikv/pd_responses.h"
 
 namespace quorate::ranges::tikv {
@@ -17,7 +18,9 @@ namespace {
 constexpr Duration kTimeForOneRange = std::chrono::seconds(20);
 constexpr Duration kPauseOfWalk = std::chrono::milliseconds(50);
 
-std::string destroy_response(std::string_view error) { return codec::FieldWriter().bytes_if_set(2, error).take(); }
+std::string destroy_response(std::string_view error) {
+  return codec::FieldWriter().bytes_if_set(kvrpcpb::AnyResponse::kError, error).take();
+}
 
 }  // namespace
 
@@ -28,6 +31,7 @@ DestroyRangeHandler::~DestroyRangeHandler() {
 }
 
 void DestroyRangeHandler::serve(rpc::Call& call, ByteView message) {
+  using Field = kvrpcpb::UnsafeDestroyRangeRequest;
   if (const auto refusal = check_store_cluster(requested_cluster(message), context_.pd_cluster())) {
     call.finish(refusal->code, refusal->text);
     return;
@@ -36,7 +40,8 @@ void DestroyRangeHandler::serve(rpc::Call& call, ByteView message) {
   ByteView context, from, to;
   std::uint64_t api = 0;
   std::string error;
-  if (!codec::read_fields<1, 2, 3>(message, context, from, to) || !codec::read_fields<21>(context, api)) {
+  if (!codec::read_fields<Field::kContext, Field::kStartKey, Field::kEndKey>(message, context, from, to) ||
+      !codec::read_fields<kvrpcpb::Context::kApiVersion>(context, api)) {
     error = kMalformed;
   } else if (api >= kApiV2) {
     error = kNoApiV2;

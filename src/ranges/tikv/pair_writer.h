@@ -9,23 +9,24 @@
 
 #include "base/bytes.h"
 #include "codec/varint.h"
+#include "ranges/tikv/kv_fields.h"
 
 namespace quorate::ranges::tikv {
 
 /// Maximum encoding overhead of a pair, beyond its key, its value and its other fields.
 inline constexpr std::size_t kPairOverhead = 15;
 
-/// Appends a kvrpcpb.KvPair as field 2. `others` holds the pair's other fields, already encoded.
+/// Appends a kvrpcpb.KvPair to a response. `others` holds the pair's other fields, already encoded.
 inline void append_pair(std::string& out, ByteView key, ByteView value, ByteView others = {}) {
   const auto append_head = [&out](std::uint32_t field, std::size_t content) {
     codec::append_varint(out, field << 3 | 2U);
     codec::append_varint(out, content);
   };
   const auto field_size = [](ByteView content) { return 1 + codec::varint_size(content.size()) + content.size(); };
-  append_head(2, field_size(key) + field_size(value) + others.size());
-  append_head(2, key.size());
+  append_head(kvrpcpb::PairsResponse::kPairs, field_size(key) + field_size(value) + others.size());
+  append_head(kvrpcpb::KvPair::kKey, key.size());
   out += key;
-  append_head(3, value.size());
+  append_head(kvrpcpb::KvPair::kValue, value.size());
   out += value;
   out += others;
 }

@@ -10,6 +10,7 @@
 #include "codec/proto_fields.h"
 #include "ranges/mvcc/key_encoding.h"
 #include "ranges/tikv/command.h"
+#include "ranges/tikv/kv_fields.h"
 
 namespace quorate::ranges::tikv {
 namespace {
@@ -54,7 +55,7 @@ std::optional<Refusal> Pd::check(PdCall kind, ByteView message) const {
   }
   if (kind == PdCall::store_split) {
     bool is_raw = false;
-    if (!codec::read_fields<4>(message, is_raw)) {
+    if (!codec::read_fields<kvrpcpb::SplitRegionRequest::kIsRawKv>(message, is_raw)) {
       return Refusal{rpc::Code::invalid_argument, std::string(kMalformed)};
     }
     if (is_raw != (context_.kind == KeySpaceKind::raw)) {

@@ -9,6 +9,8 @@
 #include "codec/proto_fields.h"
 #include "ranges/mvcc/key_encoding.h"
 #include "ranges/tikv/command.h"
+#include "ranges/tikv/kv_fields.h"
+#include "ranges/tikv/pd_fields.h"
 #include "ranges/tikv/regions.h"
 #include "ranges/tikv/request_reader.h"
 
@@ -27,17 +29,18 @@ bool is_up(const std::vector<NodeView>& nodes, NodeId id) {
 /// The first two fields of pdpb.Region and pdpb.RegionResponse.
 std::string encode_with_leader(const RangeView& view, const std::vector<NodeView>& nodes) {
   return FieldWriter()
-      .bytes(1, encode_region(*view.descriptor))
-      .bytes(2, encode_peer(reported_leader_of(view, nodes)))
+      .bytes(pdpb::Region::kRegion, encode_region(*view.descriptor))
+      .bytes(pdpb::Region::kLeader, encode_peer(reported_leader_of(view, nodes)))
       .take();
 }
 
 std::string encode_member(const PdMemberUrl& member) {
+  using Field = pdpb::Member;
   return FieldWriter()
-      .bytes(1, member.name)
-      .number(2, member.id.value())
-      .bytes(3, member.url)
-      .bytes(4, member.url)
+      .bytes(Field::kName, member.name)
+      .number(Field::kMemberId, member.id.value())
+      .bytes(Field::kPeerUrls, member.url)
+      .bytes(Field::kClientUrls, member.url)
       .take();
 }
 
@@ -50,29 +53,36 @@ Scanned scanned_by(PdCall kind, ByteView message) {
   Scanned scanned;
   if (kind == PdCall::scan_regions) {
     auto& [start, end] = scanned.intervals.emplace_back();
-    static_cast<void>(codec::read_fields<2, 3, 4>(message, start, scanned.limit, end));
+    static_cast<void>(codec::read_fields<pdpb::ScanRegionsRequest::kStartKey, pdpb::ScanRegionsRequest::kLimit,
+                                         pdpb::ScanRegionsRequest::kEndKey>(message, start, scanned.limit, end));
     return scanned;
   }
-  static_cast<void>(codec::read_fields<4>(message, scanned.limit));
+  static_cast<void>(codec::read_fields<pdpb::BatchScanRegionsRequest::kLimit>(message, scanned.limit));
   for (codec::FieldReader field(message); scanned.intervals.size() < PdResponses::kMaxLookups && field.next();) {
-    if (field.is_bytes(3)) {
+    if (field.is_bytes(pdpb::BatchScanRegionsRequest::kRanges)) {
       auto& [start, end] = scanned.intervals.emplace_back();
-      static_cast<void>(codec::read_fields<1, 2>(field.bytes(), start, end));
+      static_cast<void>(
+          codec::read_fields<kvrpcpb::KeyRange::kStartKey, kvrpcpb::KeyRange::kEndKey>(field.bytes(), start, end));
     }
   }
   return scanned;
 }
 
 std::string encode_store(const NodeEntry& node) {
+  using Field = metapb::Store;
   constexpr std::uint64_t kServing = 1;
   FieldWriter store;
-  store.number(1, node.id.value()).bytes(2, node.address);
+  store.number(Field::kId, node.id.value()).bytes(Field::kAddress, node.address);
   for (const auto& [label, value] : {std::pair("zone", node.zone), std::pair("host", node.host)}) {
     if (!value.empty()) {
-      store.bytes(4, FieldWriter().bytes(1, label).bytes(2, value).take());
+      store.bytes(Field::kLabels,
+                  FieldWriter().bytes(metapb::StoreLabel::kKey, label).bytes(metapb::StoreLabel::kValue, value).take());
     }
   }
-  return store.bytes(5, kTikvVersion).bytes(7, node.address).number(13, kServing).take();
+  return store.bytes(Field::kVersion, kTikvVersion)
+      .bytes(Field::kStatusAddress, node.address)
+      .number(Field::kNodeState, kServing)
+      .take();
 }
 
 }  // namespace
@@ -100,7 +110,8 @@ void finish_with(rpc::Call& call, const Error& error) {
 std::optional<Refusal> check_pd_request(ByteView message, ClusterId cluster) {
   ByteView header;
   std::uint64_t requested = 0;
-  if (!codec::read_fields<1>(message, header) || !codec::read_fields<1>(header, requested)) {
+  if (!codec::read_fields<pdpb::AnyRequest::kHeader>(message, header) ||
+      !codec::read_fields<pdpb::RequestHeader::kClusterId>(header, requested)) {
     return Refusal{rpc::Code::invalid_argument, std::string(kMalformed)};
   }
   if (requested != 0 && cluster.is_none()) {
@@ -125,17 +136,28 @@ std::optional<Refusal> check_store_cluster(ClusterId requested, ClusterId cluste
 ClusterId requested_cluster(ByteView message) {
   ByteView context;
   std::uint64_t id = 0;
-  return codec::read_fields<1>(message, context) && codec::read_fields<35>(context, id) ? ClusterId(id) : ClusterId();
+  return codec::read_fields<kvrpcpb::AnyRequest::kContext>(message, context) &&
+                 codec::read_fields<kvrpcpb::Context::kClusterId>(context, id)
+             ? ClusterId(id)
+             : ClusterId();
 }
 
 std::string pd_error(ClusterId cluster, std::string_view text) {
   constexpr std::uint64_t kUnknownError = 1;
-  const std::string error = FieldWriter().number(1, kUnknownError).bytes(2, text).take();
-  return FieldWriter().bytes(1, FieldWriter().number(1, cluster.value()).bytes(2, error).take()).take();
+  const std::string error =
+      FieldWriter().number(pdpb::Error::kType, kUnknownError).bytes(pdpb::Error::kMessage, text).take();
+  return FieldWriter()
+      .bytes(pdpb::AnyResponse::kHeader, FieldWriter()
+                                             .number(pdpb::ResponseHeader::kClusterId, cluster.value())
+                                             .bytes(pdpb::ResponseHeader::kError, error)
+                                             .take())
+      .take();
 }
 
 std::string pd_header(ClusterId cluster) {
-  return FieldWriter().bytes(1, FieldWriter().number(1, cluster.value()).take()).take();
+  return FieldWriter()
+      .bytes(pdpb::AnyResponse::kHeader, FieldWriter().number(pdpb::ResponseHeader::kClusterId, cluster.value()).take())
+      .take();
 }
 
 std::vector<std::string> split_keys_of(PdCall kind, ByteView message, KeySpaceKind key_space) {
@@ -143,7 +165,9 @@ std::vector<std::string> split_keys_of(PdCall kind, ByteView message, KeySpaceKi
   const bool encodes = is_of_store && key_space == KeySpaceKind::transactional;
   std::vector<std::string> keys;
   for (codec::FieldReader field(message); field.next();) {
-    const bool is_key_field = field.is_bytes(2) || (is_of_store && field.is_bytes(3));
+    const bool is_key_field = is_of_store ? field.is_bytes(kvrpcpb::SplitRegionRequest::kSplitKey) ||
+                                                field.is_bytes(kvrpcpb::SplitRegionRequest::kSplitKeys)
+                                          : field.is_bytes(pdpb::SplitRegionsRequest::kSplitKeys);
     if (is_key_field && !field.bytes().empty()) {
       keys.push_back(encodes ? mvcc::encode_key(field.bytes()) : std::string(field.bytes()));
     }
@@ -159,10 +183,13 @@ std::optional<std::string> PdResponses::respond(PdCall kind, ByteView message, b
   constexpr std::uint64_t kPdServesTimestamps = 1;  // PD itself, not a separate TSO service
   ByteView key;
   std::uint64_t id = 0;
-  static_cast<void>(codec::read_fields<2, 2>(message, key, id));
+  // The other requests that have an id use the same field for it.
+  static_cast<void>(
+      codec::read_fields<pdpb::GetRegionRequest::kRegionKey, pdpb::GetRegionByIDRequest::kRegionId>(message, key, id));
   switch (kind) {
     case PdCall::members: return members(is_last);
-    case PdCall::cluster_info: return header() + FieldWriter().number(2, kPdServesTimestamps).take();
+    case PdCall::cluster_info:
+      return header() + FieldWriter().number(pdpb::GetClusterInfoResponse::kServiceModes, kPdServesTimestamps).take();
     case PdCall::region: return region(context_.ranges.locate(key), is_last);
     case PdCall::previous_region: return previous_region(key, is_last);
     case PdCall::region_by_id: return region_by_id(RangeId(id), is_last);
@@ -175,8 +202,13 @@ std::optional<std::string> PdResponses::respond(PdCall kind, ByteView message, b
     case PdCall::split_and_scatter: return split_result(kind, message);
     case PdCall::store_split: return store_split_result(message);
     // Placement spreads new ranges by itself, so scattering is always reported as finished.
-    case PdCall::scatter: return header() + FieldWriter().number(2, kAllDone).take();
-    case PdCall::get_operator: return header() + FieldWriter().number(2, id).bytes(3, "scatter-region").take();
+    case PdCall::scatter:
+      return header() + FieldWriter().number(pdpb::ScatterRegionResponse::kFinishedPercentage, kAllDone).take();
+    case PdCall::get_operator:
+      return header() + FieldWriter()
+                            .number(pdpb::GetOperatorResponse::kRegionId, id)
+                            .bytes(pdpb::GetOperatorResponse::kDesc, "scatter-region")
+                            .take();
     case PdCall::get_metadata: break;  // no keys: they would name PD's microservices, or resource groups
     case PdCall::etcd_members: return etcd_members();
   }
@@ -203,10 +235,15 @@ NodeId PdResponses::leader() const {
 /// Clients replace their endpoints with these URLs, and would skip a learner. PD's response header starts with the same
 /// field as etcd's.
 std::string PdResponses::etcd_members() const {
+  using Field = etcdpb::Member;
   FieldWriter response;
   for (const PdMemberUrl& one : member_urls()) {
-    response.bytes(
-        2, FieldWriter().number(1, one.id.value()).bytes(2, one.name).bytes(3, one.url).bytes(4, one.url).take());
+    response.bytes(etcdpb::MemberListResponse::kMembers, FieldWriter()
+                                                             .number(Field::kId, one.id.value())
+                                                             .bytes(Field::kName, one.name)
+                                                             .bytes(Field::kPeerUrls, one.url)
+                                                             .bytes(Field::kClientUrls, one.url)
+                                                             .take());
   }
   return header() + response.take();
 }
@@ -214,27 +251,29 @@ std::string PdResponses::etcd_members() const {
 /// Lists all members, so that clients can fail over to another node. If a response names no leader, client-go asks the
 /// next node.
 std::optional<std::string> PdResponses::members(bool is_last) const {
+  using Field = pdpb::GetMembersResponse;
   FieldWriter response;
   std::string named;
   for (const PdMemberUrl& member : member_urls()) {
-    response.bytes(2, encode_member(member));
+    response.bytes(Field::kMembers, encode_member(member));
     named = member.id == leader() ? encode_member(member) : named;
   }
   if (named.empty() && !is_last) {
     return std::nullopt;
   }
-  return header() + response.bytes_if_set(3, named).bytes_if_set(4, named).take();
+  return header() + response.bytes_if_set(Field::kLeader, named).bytes_if_set(Field::kEtcdLeader, named).take();
 }
 
 /// Builds a GetRegion response. If the range is still unknown at the last attempt, the response has no region, which
 /// makes the client retry.
 std::optional<std::string> PdResponses::region(const std::optional<RangeView>& view, bool is_last) const {
+  using Field = pdpb::GetRegionResponse;
   if (!view) {
     return is_last ? std::optional(header()) : std::nullopt;
   }
   FieldWriter response;
-  response.bytes(2, encode_region(*view->descriptor))
-      .bytes(3, encode_peer(reported_leader_of(*view, context_.ranges.nodes())));
+  response.bytes(Field::kRegion, encode_region(*view->descriptor))
+      .bytes(Field::kLeader, encode_peer(reported_leader_of(*view, context_.ranges.nodes())));
   return header() + response.take();
 }
 
@@ -265,31 +304,33 @@ std::optional<std::string> PdResponses::previous_region(ByteView key, bool is_la
 /// Responds to a batch of lookups. A region that is not known has the id 0, which makes the client retry. So has one
 /// that does not fit into the response.
 std::string PdResponses::query_regions(ByteView message) const {
+  using Field = pdpb::QueryRegionRequest;
   const std::vector<NodeView> nodes = context_.ranges.nodes();
   std::set<RangeId> listed;
   std::string response = header();
   const auto list = [&](const std::optional<RangeView>& view) -> std::uint64_t {
     if (view && response.size() < kMaxScanBytes && listed.insert(view->descriptor->id).second) {
       FieldWriter entry;
-      entry.number(1, view->descriptor->id.value()).bytes(2, encode_with_leader(*view, nodes));
-      response += FieldWriter().bytes(4, entry.take()).take();
+      entry.number(pdpb::RegionsByIdEntry::kKey, view->descriptor->id.value())
+          .bytes(pdpb::RegionsByIdEntry::kValue, encode_with_leader(*view, nodes));
+      response += FieldWriter().bytes(pdpb::QueryRegionResponse::kRegionsById, entry.take()).take();
     }
     return view && listed.contains(view->descriptor->id) ? view->descriptor->id.value() : 0;
   };
   std::size_t lookups = 0;
   FieldWriter ids;
   for (codec::FieldReader field(message); lookups <= kMaxLookups && field.next();) {
-    if (field.is_bytes(4) || field.is_bytes(5)) {
+    if (field.is_bytes(Field::kKeys) || field.is_bytes(Field::kPrevKeys)) {
       ++lookups;
       const std::optional<RangeView> view = context_.ranges.locate(field.bytes());
-      if (field.is_bytes(4)) {
-        ids.number(2, list(view));
+      if (field.is_bytes(Field::kKeys)) {
+        ids.number(pdpb::QueryRegionResponse::kKeyIdMap, list(view));
       } else {
-        ids.number(3, list(view ? range_before(*view) : view));
+        ids.number(pdpb::QueryRegionResponse::kPrevKeyIdMap, list(view ? range_before(*view) : view));
       }
     }
   }
-  const bool is_valid = for_each_number(message, 3, [&](std::uint64_t id) {
+  const bool is_valid = for_each_number(message, Field::kIds, [&](std::uint64_t id) {
     if (const RangeEntry* const entry = context_.ranges.range_table().find(RangeId(id)); entry != nullptr) {
       list(context_.ranges.view_of(*entry));
     }
@@ -311,6 +352,7 @@ std::optional<std::string> PdResponses::region_by_id(RangeId id, bool is_last) c
 /// Lists the regions that cover the intervals, without gaps. If the list is truncated, the client continues from its
 /// end.
 std::optional<std::string> PdResponses::scan_regions(PdCall kind, ByteView message, bool is_last) const {
+  using Field = pdpb::ScanRegionsResponse;
   const auto [intervals, limit] = scanned_by(kind, message);
   const std::vector<NodeView> nodes = context_.ranges.nodes();
   std::string response = header();
@@ -325,9 +367,13 @@ std::optional<std::string> PdResponses::scan_regions(PdCall kind, ByteView messa
       }
       FieldWriter region;
       if (kind == PdCall::scan_regions) {  // for old clients
-        region.bytes(2, encode_region(*view->descriptor)).bytes(3, encode_peer(reported_leader_of(*view, nodes)));
+        region.bytes(Field::kRegionMetas, encode_region(*view->descriptor))
+            .bytes(Field::kLeaders, encode_peer(reported_leader_of(*view, nodes)));
       }
-      response += region.bytes(kind == PdCall::scan_regions ? 4 : 2, encode_with_leader(*view, nodes)).take();
+      response += region
+                      .bytes(kind == PdCall::scan_regions ? Field::kRegions : pdpb::BatchScanRegionsResponse::kRegions,
+                             encode_with_leader(*view, nodes))
+                      .take();
       key = view->descriptor->end;
       if (key.empty() || ++count == limit || response.size() >= kMaxScanBytes) {
         return response;
@@ -340,7 +386,7 @@ std::optional<std::string> PdResponses::scan_regions(PdCall kind, ByteView messa
 std::optional<std::string> PdResponses::store(NodeId id, bool is_last) const {
   const std::vector<const NodeEntry*> nodes = member_entries();
   if (const auto node = std::ranges::find(nodes, id, &NodeEntry::id); node != nodes.end()) {
-    return header() + FieldWriter().bytes(2, encode_store(**node)).take();
+    return header() + FieldWriter().bytes(pdpb::GetStoreResponse::kStore, encode_store(**node)).take();
   }
   if (!is_last) {
     return std::nullopt;
@@ -352,7 +398,7 @@ std::optional<std::string> PdResponses::store(NodeId id, bool is_last) const {
 std::string PdResponses::all_stores() const {
   FieldWriter response;
   for (const NodeEntry* node : member_entries()) {
-    response.bytes(2, encode_store(*node));
+    response.bytes(pdpb::GetAllStoresResponse::kStores, encode_store(*node));
   }
   return header() + response.take();
 }
@@ -370,10 +416,13 @@ std::vector<const NodeEntry*> PdResponses::member_entries() const {
 std::string PdResponses::split_result(PdCall kind, ByteView message) const {
   const bool scatters = kind == PdCall::split_and_scatter;
   FieldWriter response;
-  response.number(2, kAllDone).number_if_set(3, scatters ? kAllDone : 0);
+  response.number(pdpb::SplitRegionsResponse::kFinishedPercentage, kAllDone)
+      .number_if_set(pdpb::SplitAndScatterRegionsResponse::kScatterFinishedPercentage, scatters ? kAllDone : 0);
   for (const std::string& key : split_keys_of(PdCall::split_regions, message, context_.kind)) {
     if (const RangeEntry* const entry = context_.ranges.range_table().find(key)) {
-      response.number(scatters ? 4 : 3, entry->descriptor.id.value());
+      response.number(
+          scatters ? pdpb::SplitAndScatterRegionsResponse::kRegionsId : pdpb::SplitRegionsResponse::kRegionsId,
+          entry->descriptor.id.value());
     }
   }
   return header() + response.take();
@@ -386,10 +435,12 @@ std::string PdResponses::store_split_result(ByteView message) const {
   FieldWriter response;
   for (const std::string& key : split_keys_of(PdCall::store_split, message, context_.kind)) {
     if (right = entries.lower_bound(key); right != entries.begin()) {
-      response.bytes(4, encode_region(std::prev(right)->second.descriptor));
+      response.bytes(kvrpcpb::SplitRegionResponse::kRegions, encode_region(std::prev(right)->second.descriptor));
     }
   }
-  return right == entries.end() ? response.take() : response.bytes(4, encode_region(right->second.descriptor)).take();
+  return right == entries.end()
+             ? response.take()
+             : response.bytes(kvrpcpb::SplitRegionResponse::kRegions, encode_region(right->second.descriptor)).take();
 }
 
 }  // namespace quorate::ranges::tikv

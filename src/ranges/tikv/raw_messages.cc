@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "codec/field_writer.h"
+#include "ranges/tikv/kv_fields.h"
 #include "ranges/tikv/pair_writer.h"
 #include "ranges/tikv/request_reader.h"
 
@@ -28,9 +29,9 @@ class RawReader : RequestReader {
     switch (command) {
       case RawCommand::get:
       case RawCommand::get_ttl: return with_keys<Get>(one_key());
-      case RawCommand::batch_get: return with_keys<Get>(all_keys(2));
+      case RawCommand::batch_get: return with_keys<Get>(all_keys(kvrpcpb::RawBatchGetRequest::kKeys));
       case RawCommand::erase: return with_keys<Erase>(one_key());
-      case RawCommand::batch_erase: return with_keys<Erase>(all_keys(2));
+      case RawCommand::batch_erase: return with_keys<Erase>(all_keys(kvrpcpb::RawBatchDeleteRequest::kKeys));
       case RawCommand::put: return put();
       case RawCommand::batch_put: return batch_put();
       case RawCommand::scan: return scan();
@@ -41,29 +42,32 @@ class RawReader : RequestReader {
     return {};
   }
 
+  /// All requests that have only keys use the same field for the column family.
   template <class Operation>
   Operation with_keys(std::vector<Buffer> keys) {
-    read<3>(family_);
+    read<kvrpcpb::RawGetRequest::kCf>(family_);
     return {std::move(keys)};
   }
 
   Put put() {
+    using Field = kvrpcpb::RawPutRequest;
     ByteView key, value;
     std::uint64_t ttl_s = 0;
-    read<2, 3, 4, 5>(key, value, family_, ttl_s);
+    read<Field::kKey, Field::kValue, Field::kCf, Field::kTtl>(key, value, family_, ttl_s);
     Put one;
     one.pairs.push_back({shared(key), shared(value), ttl_s});
     return one;
   }
 
   Put batch_put() {
+    using Field = kvrpcpb::RawBatchPutRequest;
     std::uint64_t ttl_of_old_clients = 0;
-    read<3, 4>(family_, ttl_of_old_clients);
-    const std::vector<std::uint64_t> ttls = all_numbers(message_.view(), 6);
+    read<Field::kCf, Field::kTtl>(family_, ttl_of_old_clients);
+    const std::vector<std::uint64_t> ttls = all_numbers(message_.view(), Field::kTtls);
     Put all;
-    for_each(2, [&](ByteView pair) {
+    for_each(Field::kPairs, [&](ByteView pair) {
       ByteView key, value;
-      read_in<2, 3>(pair, key, value);
+      read_in<kvrpcpb::KvPair::kKey, kvrpcpb::KvPair::kValue>(pair, key, value);
       const std::size_t own = all.pairs.size() < ttls.size() ? all.pairs.size() : 0;
       all.pairs.push_back({shared(key), shared(value), ttls.empty() ? ttl_of_old_clients : ttls[own]});
     });
@@ -74,35 +78,43 @@ class RawReader : RequestReader {
 
   /// Parses a scan request. In a reverse scan, the start key is the exclusive upper bound.
   Scan scan() {
+    using Field = kvrpcpb::RawScanRequest;
     ByteView start, end;
     Scan wanted;
-    read<2, 3, 4, 5, 6, 7>(start, wanted.limit, wanted.keys_only, family_, wanted.is_backward, end);
+    read<Field::kStartKey, Field::kLimit, Field::kKeyOnly, Field::kCf, Field::kReverse, Field::kEndKey>(
+        start, wanted.limit, wanted.keys_only, family_, wanted.is_backward, end);
     wanted.from = shared(wanted.is_backward ? end : start);
     wanted.to = shared(wanted.is_backward ? start : end);
     return wanted;
   }
 
   EraseRange erase_range() {
+    using Field = kvrpcpb::RawDeleteRangeRequest;
     ByteView from, to;
-    read<2, 3, 4>(from, to, family_);
+    read<Field::kStartKey, Field::kEndKey, Field::kCf>(from, to, family_);
     return {shared(from), shared(to)};
   }
 
   CompareAndSwap compare_and_swap() {
+    using Field = kvrpcpb::RawCASRequest;
     ByteView key, value, expected;
     bool expects_nothing = false, erases = false;
     std::uint64_t ttl_s = 0;
-    read<2, 3, 4, 5, 6, 7, 8>(key, value, expects_nothing, expected, family_, ttl_s, erases);
+    read<Field::kKey, Field::kValue, Field::kPreviousNotExist, Field::kPreviousValue, Field::kCf, Field::kTtl,
+         Field::kDelete>(key, value, expects_nothing, expected, family_, ttl_s, erases);
     // Newer kvproto versions can request a delete here. Ignoring that flag would write an empty value instead.
     refuse_if(erases, "quorate: compare-and-delete is not implemented");
     return {{shared(key), shared(value), ttl_s}, expects_nothing ? std::nullopt : std::optional(shared(expected))};
   }
 
   Checksum checksum() {
+    using Field = kvrpcpb::RawChecksumRequest;
     std::uint64_t algorithm = 0;
-    read<2>(algorithm);
+    read<Field::kAlgorithm>(algorithm);
     ByteView from, to;
-    const std::size_t intervals = for_each(3, [&](ByteView interval) { read_in<1, 2>(interval, from, to); });
+    const std::size_t intervals = for_each(Field::kRanges, [&](ByteView interval) {
+      read_in<kvrpcpb::KeyRange::kStartKey, kvrpcpb::KeyRange::kEndKey>(interval, from, to);
+    });
     refuse_if(algorithm != 0 || intervals != 1,
               "quorate: a checksum needs the algorithm Crc64_Xor, and exactly one interval");
     return {shared(from), shared(to)};
@@ -137,14 +149,23 @@ std::string encode_result(RawCommand command, const Reply& reply) {
     case RawCommand::erase_range: break;
     case RawCommand::batch_get:
     case RawCommand::scan: return encode_pairs(reply);
-    case RawCommand::get: pair == nullptr ? out.flag(4, true) : out.bytes(3, pair->value.view()); break;
-    case RawCommand::get_ttl: pair == nullptr ? out.flag(4, true) : out.number(3, pair->ttl_s); break;
+    case RawCommand::get:
+      pair == nullptr ? out.flag(kvrpcpb::RawGetResponse::kNotFound, true)
+                      : out.bytes(kvrpcpb::RawGetResponse::kValue, pair->value.view());
+      break;
+    case RawCommand::get_ttl:
+      pair == nullptr ? out.flag(kvrpcpb::RawGetKeyTTLResponse::kNotFound, true)
+                      : out.number(kvrpcpb::RawGetKeyTTLResponse::kTtl, pair->ttl_s);
+      break;
     case RawCommand::compare_and_swap:
-      out.flag(3, reply.code == ReplyCode::done);
-      pair == nullptr ? out.flag(4, true) : out.bytes(5, pair->value.view());
+      out.flag(kvrpcpb::RawCASResponse::kSucceed, reply.code == ReplyCode::done);
+      pair == nullptr ? out.flag(kvrpcpb::RawCASResponse::kPreviousNotExist, true)
+                      : out.bytes(kvrpcpb::RawCASResponse::kPreviousValue, pair->value.view());
       break;
     case RawCommand::checksum:
-      out.number(3, reply.checksum.crc).number(4, reply.checksum.pairs).number(5, reply.checksum.bytes);
+      out.number(kvrpcpb::RawChecksumResponse::kChecksum, reply.checksum.crc)
+          .number(kvrpcpb::RawChecksumResponse::kTotalKvs, reply.checksum.pairs)
+          .number(kvrpcpb::RawChecksumResponse::kTotalBytes, reply.checksum.bytes);
       break;
   }
   return out.take();
@@ -154,7 +175,7 @@ std::optional<std::string> encode_failure(RawCommand command, std::string_view t
   if (command == RawCommand::batch_get || command == RawCommand::scan) {
     return std::nullopt;
   }
-  return codec::FieldWriter().bytes(2, text).take();
+  return codec::FieldWriter().bytes(kvrpcpb::AnyResponse::kError, text).take();
 }
 
 }  // namespace quorate::ranges::tikv

@@ -1,6 +1,7 @@
 #include "ranges/tikv/regions.h"
 
 #include "codec/field_writer.h"
+#include "ranges/tikv/kv_fields.h"
 
 namespace quorate::ranges::tikv {
 namespace {
@@ -8,76 +9,103 @@ namespace {
 using codec::FieldWriter;
 
 RegionError region_error(std::string_view name, std::uint32_t field, FieldWriter& details, std::string_view text = {}) {
-  return {name, FieldWriter().bytes(1, text.empty() ? name : text).bytes(field, details.take()).take()};
+  return {
+      name,
+      FieldWriter().bytes(errorpb::Error::kMessage, text.empty() ? name : text).bytes(field, details.take()).take()};
 }
 
 }  // namespace
 
-std::string encode_peer(NodeId node) { return FieldWriter().number(1, node.value()).number(2, node.value()).take(); }
+std::string encode_peer(NodeId node) {
+  return FieldWriter().number(metapb::Peer::kId, node.value()).number(metapb::Peer::kStoreId, node.value()).take();
+}
 
 std::string encode_region(const Descriptor& range) {
+  using Field = metapb::Region;
   constexpr std::uint64_t kLearnerRole = 1;
   FieldWriter region;
-  region.number(1, range.id.value()).bytes_if_set(2, range.start).bytes_if_set(3, range.end);
-  region.bytes(4, FieldWriter().number(1, range.members_index.value()).number(2, range.version).take());
+  region.number(Field::kId, range.id.value())
+      .bytes_if_set(Field::kStartKey, range.start)
+      .bytes_if_set(Field::kEndKey, range.end);
+  region.bytes(Field::kRegionEpoch, FieldWriter()
+                                        .number(metapb::RegionEpoch::kConfVer, range.members_index.value())
+                                        .number(metapb::RegionEpoch::kVersion, range.version)
+                                        .take());
   for (const NodeId voter : range.voters) {
-    region.bytes(5, encode_peer(voter));
+    region.bytes(Field::kPeers, encode_peer(voter));
   }
   for (const NodeId learner : range.learners) {
-    region.bytes(5, encode_peer(learner) + FieldWriter().number(3, kLearnerRole).take());
+    region.bytes(Field::kPeers, encode_peer(learner) + FieldWriter().number(metapb::Peer::kRole, kLearnerRole).take());
   }
   return region.take();
 }
 
 RegionError not_leader(RangeId range, NodeId leader, std::string_view reason) {
+  using Field = errorpb::NotLeader;
   const std::string peer = leader.is_none() ? "" : encode_peer(leader);
-  return region_error("not_leader", 2, FieldWriter().number(1, range.value()).bytes_if_set(2, peer), reason);
+  return region_error("not_leader", errorpb::Error::kNotLeader,
+                      FieldWriter().number(Field::kRegionId, range.value()).bytes_if_set(Field::kLeader, peer), reason);
 }
 
 RegionError region_not_found(RangeId range) {
-  return region_error("region_not_found", 3, FieldWriter().number(1, range.value()));
+  return region_error("region_not_found", errorpb::Error::kRegionNotFound,
+                      FieldWriter().number(errorpb::RegionNotFound::kRegionId, range.value()));
 }
 
 RegionError key_not_in_region(const Descriptor& range, ByteView key) {
-  return region_error(
-      "key_not_in_region", 4,
-      FieldWriter().bytes(1, key).number(2, range.id.value()).bytes(3, range.start).bytes(4, range.end));
+  using Field = errorpb::KeyNotInRegion;
+  return region_error("key_not_in_region", errorpb::Error::kKeyNotInRegion,
+                      FieldWriter()
+                          .bytes(Field::kKey, key)
+                          .number(Field::kRegionId, range.id.value())
+                          .bytes(Field::kStartKey, range.start)
+                          .bytes(Field::kEndKey, range.end));
 }
 
 RegionError epoch_not_match(std::span<const Descriptor> current) {
   FieldWriter regions;
   for (const Descriptor& range : current) {
-    regions.bytes(1, encode_region(range));
+    regions.bytes(errorpb::EpochNotMatch::kCurrentRegions, encode_region(range));
   }
-  return region_error("epoch_not_match", 5, regions);
+  return region_error("epoch_not_match", errorpb::Error::kEpochNotMatch, regions);
 }
 
 RegionError store_not_match(NodeId requested, NodeId self) {
-  return region_error("store_not_match", 8, FieldWriter().number(1, requested.value()).number(2, self.value()));
+  using Field = errorpb::StoreNotMatch;
+  return region_error(
+      "store_not_match", errorpb::Error::kStoreNotMatch,
+      FieldWriter().number(Field::kRequestStoreId, requested.value()).number(Field::kActualStoreId, self.value()));
 }
 
 RegionError merging(RangeId range) {
-  return region_error("proposal_in_merging_mode", 12, FieldWriter().number(1, range.value()));
+  return region_error("proposal_in_merging_mode", errorpb::Error::kProposalInMergingMode,
+                      FieldWriter().number(errorpb::ProposalInMergingMode::kRegionId, range.value()));
 }
 
 RegionError not_ready(RangeId range, std::string_view reason) {
-  return region_error("read_index_not_ready", 11, FieldWriter().bytes(1, reason).number(2, range.value()), reason);
+  using Field = errorpb::ReadIndexNotReady;
+  return region_error("read_index_not_ready", errorpb::Error::kReadIndexNotReady,
+                      FieldWriter().bytes(Field::kReason, reason).number(Field::kRegionId, range.value()), reason);
 }
 
 RegionError disk_full(NodeId store, std::string_view reason) {
-  return region_error("disk_full", 15, FieldWriter().number(1, store.value()).bytes(2, reason), reason);
+  using Field = errorpb::DiskFull;
+  return region_error("disk_full", errorpb::Error::kDiskFull,
+                      FieldWriter().number(Field::kStoreId, store.value()).bytes(Field::kReason, reason), reason);
 }
 
 RegionError stale_command(std::string_view reason) {
   FieldWriter nothing;
-  return region_error("stale_command", 7, nothing, reason);
+  return region_error("stale_command", errorpb::Error::kStaleCommand, nothing, reason);
 }
 
 RegionError fatal_error(std::string_view text) {
   FieldWriter nothing;
-  return region_error("raft_entry_too_large", 9, nothing, text);
+  return region_error("raft_entry_too_large", errorpb::Error::kRaftEntryTooLarge, nothing, text);
 }
 
-std::string encode_region_error(const RegionError& error) { return FieldWriter().bytes(1, error.bytes).take(); }
+std::string encode_region_error(const RegionError& error) {
+  return FieldWriter().bytes(kvrpcpb::AnyResponse::kRegionError, error.bytes).take();
+}
 
 }  // namespace quorate::ranges::tikv

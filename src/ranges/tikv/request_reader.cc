@@ -3,6 +3,8 @@
 #include <utility>
 #include <variant>
 
+#include "ranges/tikv/kv_fields.h"
+
 namespace quorate::ranges::tikv {
 
 bool read_numbers(ByteView message, std::uint32_t number, std::size_t max, std::vector<std::uint64_t>& numbers) {
@@ -14,7 +16,7 @@ bool read_numbers(ByteView message, std::uint32_t number, std::size_t max, std::
 
 std::vector<Buffer> RequestReader::one_key() {
   ByteView key;
-  read<2>(key);
+  read<kvrpcpb::AnyRequest::kKey>(key);
   std::vector<Buffer> keys;
   keys.push_back(shared(key));
   return keys;
@@ -37,13 +39,16 @@ std::vector<std::uint64_t> RequestReader::all_numbers(ByteView part, std::uint32
 }
 
 Result<DecodedCommand> RequestReader::finish(Operation operation) {
+  using Field = kvrpcpb::Context;
   constexpr std::uint64_t kApiV2 = 2;
   std::uint64_t range = 0, api = 0, store = 0, cluster = 0;
   ByteView epoch, peer;
   bool is_replica_read = false, is_stale_read = false;
-  read_in<1, 2, 3, 12, 17, 21, 35>(context_, range, epoch, peer, is_replica_read, is_stale_read, api, cluster);
-  read_in<2>(epoch, decoded_.request.version);
-  read_in<2>(peer, store);
+  read_in<Field::kRegionId, Field::kRegionEpoch, Field::kPeer, Field::kReplicaRead, Field::kStaleRead,
+          Field::kApiVersion, Field::kClusterId>(context_, range, epoch, peer, is_replica_read, is_stale_read, api,
+                                                 cluster);
+  read_in<metapb::RegionEpoch::kVersion>(epoch, decoded_.request.version);
+  read_in<metapb::Peer::kStoreId>(peer, store);
   refuse_if(api >= kApiV2, kNoApiV2);
   if (!error_text_.empty()) {
     return fail(ErrorCode::invalid, std::move(error_text_));

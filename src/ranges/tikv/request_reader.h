@@ -15,6 +15,7 @@
 #include "codec/proto_fields.h"
 #include "codec/varint.h"
 #include "ranges/tikv/command.h"
+#include "ranges/tikv/kv_fields.h"
 
 namespace quorate::ranges::tikv {
 
@@ -45,7 +46,7 @@ template <class Take>
 
 class RequestReader {
  protected:
-  explicit RequestReader(const Buffer& message) : message_(message) { read<1>(context_); }
+  explicit RequestReader(const Buffer& message) : message_(message) { read<kvrpcpb::AnyRequest::kContext>(context_); }
 
   /// Reads scalar fields of the request, or of a message in it.
   template <std::uint32_t... kNumbers, class... Values>

@@ -10,6 +10,7 @@
 #include "codec/field_writer.h"
 #include "codec/proto_fields.h"
 #include "ranges/tikv/command.h"
+#include "ranges/tikv/pd_fields.h"
 #include "ranges/tikv/pd_responses.h"
 
 namespace quorate::ranges::tikv {
@@ -40,8 +41,13 @@ std::int64_t ttl_s_of(const ServiceSafePoint& point, const TransactionState& sta
 
 /// pdpb.GCBarrierInfo, or pdpb.GlobalGCBarrierInfo.
 std::string encode_barrier(std::string_view name, mvcc::Timestamp at, std::int64_t ttl_s) {
+  using Field = pdpb::GCBarrierInfo;
   name.remove_prefix(name.starts_with(kGlobalPrefix) ? kGlobalPrefix.size() : 0);
-  return FieldWriter().bytes(1, name).number(2, at).number_if_set(3, ttl_s).take();
+  return FieldWriter()
+      .bytes(Field::kBarrierId, name)
+      .number(Field::kBarrierTs, at)
+      .number_if_set(Field::kTtlSeconds, ttl_s)
+      .take();
 }
 
 std::string encode_barriers(std::uint32_t field, const TransactionState& state, bool are_global) {
@@ -56,17 +62,18 @@ std::string encode_barriers(std::uint32_t field, const TransactionState& state, 
 
 /// pdpb.GCState.
 std::string encode_gc_state(const TransactionState& state, bool has_barriers) {
+  using Field = pdpb::GCState;
   FieldWriter out;
-  out.bytes(1, FieldWriter().number(1, kNoKeyspace).take());
-  out.number(3, state.txn_safe_point).number(4, gc_safe_point_of(state));
-  return out.take() + (has_barriers ? encode_barriers(5, state, /*are_global=*/false) : "");
+  out.bytes(Field::kKeyspaceScope, FieldWriter().number(pdpb::KeyspaceScope::kKeyspaceId, kNoKeyspace).take());
+  out.number(Field::kTxnSafePoint, state.txn_safe_point).number(Field::kGcSafePoint, gc_safe_point_of(state));
+  return out.take() + (has_barriers ? encode_barriers(Field::kGcBarriers, state, /*are_global=*/false) : "");
 }
 
 }  // namespace
 
 bool is_for_safe_point_key(SafePointCall kind, ByteView message) {
   ByteView key, end;
-  if (!codec::read_fields<1, 2>(message, key, end)) {
+  if (!codec::read_fields<etcdpb::RangeRequest::kKey, etcdpb::RangeRequest::kRangeEnd>(message, key, end)) {
     return false;
   }
   return key == kSafePointKey && (kind == put_key || end.empty());
@@ -103,26 +110,36 @@ SafePointCalls::Update SafePointCalls::decode(SafePointCall kind, ByteView messa
     case get_gc_safe_point:
     case get_all_gc_states:
     case get_key: break;
-    case update_gc_safe_point: std::ignore = codec::read_fields<2>(message, update.at); break;
+    case update_gc_safe_point:
+      std::ignore = codec::read_fields<pdpb::UpdateGCSafePointRequest::kSafePoint>(message, update.at);
+      break;
     case update_service_safe_point:
-      std::ignore = codec::read_fields<2, 3, 4>(message, text, update.ttl_s, update.at);
+      std::ignore =
+          codec::read_fields<pdpb::UpdateServiceGCSafePointRequest::kServiceId,
+                             pdpb::UpdateServiceGCSafePointRequest::kTtl,
+                             pdpb::UpdateServiceGCSafePointRequest::kSafePoint>(message, text, update.ttl_s, update.at);
       break;
     case get_gc_state:
     case advance_txn_safe_point:
     case advance_gc_safe_point:
-      std::ignore = codec::read_fields<2>(message, update.scope) &&
-                    (kind == get_gc_state || codec::read_fields<3>(message, update.at));
+      std::ignore =
+          codec::read_fields<pdpb::AdvanceSafePointRequest::kKeyspaceScope>(message, update.scope) &&
+          (kind == get_gc_state || codec::read_fields<pdpb::AdvanceSafePointRequest::kTarget>(message, update.at));
       break;
     case set_barrier:
     case delete_barrier:
-      std::ignore = codec::read_fields<2, 3, 4, 5>(message, update.scope, text, update.at, update.ttl_s);
+      std::ignore = codec::read_fields<pdpb::SetGCBarrierRequest::kKeyspaceScope, pdpb::SetGCBarrierRequest::kBarrierId,
+                                       pdpb::SetGCBarrierRequest::kBarrierTs, pdpb::SetGCBarrierRequest::kTtlSeconds>(
+          message, update.scope, text, update.at, update.ttl_s);
       break;
     case set_global_barrier:
     case delete_global_barrier:
-      std::ignore = codec::read_fields<2, 3, 4>(message, text, update.at, update.ttl_s);
+      std::ignore =
+          codec::read_fields<pdpb::SetGlobalGCBarrierRequest::kBarrierId, pdpb::SetGlobalGCBarrierRequest::kBarrierTs,
+                             pdpb::SetGlobalGCBarrierRequest::kTtlSeconds>(message, text, update.at, update.ttl_s);
       break;
     case put_key:
-      std::ignore = codec::read_fields<2>(message, text);
+      std::ignore = codec::read_fields<etcdpb::PutRequest::kValue>(message, text);
       update.at = std::from_chars(text.data(), text.data() + text.size(), update.at).ptr == text.data() + text.size()
                       ? update.at
                       : 0;
@@ -137,7 +154,7 @@ SafePointCalls::Update SafePointCalls::decode(SafePointCall kind, ByteView messa
 std::string SafePointCalls::check(const Update& update) const {
   const TransactionState& state = context_.ranges.transaction_state();
   std::uint64_t keyspace = update.scope.empty() ? kNoKeyspace : 0;
-  if (!codec::read_fields<1>(update.scope, keyspace) || keyspace != kNoKeyspace) {
+  if (!codec::read_fields<pdpb::KeyspaceScope::kKeyspaceId>(update.scope, keyspace) || keyspace != kNoKeyspace) {
     return std::string(kNoApiV2);
   }
   if (update.kind == put_key && update.at == 0) {
@@ -159,18 +176,32 @@ std::optional<std::string> SafePointCalls::read(SafePointCall kind, ByteView mes
   bool omits_barriers = false;
   bool about_global = false;
   switch (kind) {
-    case get_gc_safe_point: return out.number(2, std::max(state.safe_point, state.wanted)).take();
+    case get_gc_safe_point:
+      return out.number(pdpb::GetGCSafePointResponse::kSafePoint, std::max(state.safe_point, state.wanted)).take();
     case get_gc_state:
-      std::ignore = codec::read_fields<3, 4>(message, omits_barriers, about_global);
-      out.bytes(2, encode_gc_state(state, !omits_barriers));
-      return (about_global ? out.bytes(3, encode_barriers(1, state, /*are_global=*/true)) : out).take();
+      std::ignore =
+          codec::read_fields<pdpb::GetGCStateRequest::kExcludeGcBarriers,
+                             pdpb::GetGCStateRequest::kIncludeGlobalGcBarriers>(message, omits_barriers, about_global);
+      out.bytes(pdpb::GetGCStateResponse::kGcState, encode_gc_state(state, !omits_barriers));
+      return (about_global
+                  ? out.bytes(pdpb::GetGCStateResponse::kGlobalGcBarriers,
+                              encode_barriers(pdpb::GlobalGCBarriersInfo::kBarriers, state, /*are_global=*/true))
+                  : out)
+          .take();
     case get_all_gc_states:
-      std::ignore = codec::read_fields<2, 3>(message, omits_barriers, about_global);
-      out.bytes(2, encode_gc_state(state, !omits_barriers));
-      return out.take() + (about_global ? "" : encode_barriers(3, state, /*are_global=*/true));
+      std::ignore = codec::read_fields<pdpb::GetAllKeyspacesGCStatesRequest::kExcludeGcBarriers,
+                                       pdpb::GetAllKeyspacesGCStatesRequest::kExcludeGlobalGcBarriers>(
+          message, omits_barriers, about_global);
+      out.bytes(pdpb::GetAllKeyspacesGCStatesResponse::kGcStates, encode_gc_state(state, !omits_barriers));
+      return out.take() + (about_global ? ""
+                                        : encode_barriers(pdpb::GetAllKeyspacesGCStatesResponse::kGlobalGcBarriers,
+                                                          state, /*are_global=*/true));
     case get_key:
-      out.bytes(2, FieldWriter().bytes(1, kSafePointKey).bytes(5, std::to_string(state.txn_safe_point)).take());
-      return out.number(4, 1).take();
+      out.bytes(etcdpb::RangeResponse::kKvs, FieldWriter()
+                                                 .bytes(etcdpb::KeyValue::kKey, kSafePointKey)
+                                                 .bytes(etcdpb::KeyValue::kValue, std::to_string(state.txn_safe_point))
+                                                 .take());
+      return out.number(etcdpb::RangeResponse::kCount, 1).take();
     default: return std::nullopt;
   }
 }
@@ -205,14 +236,17 @@ std::string SafePointCalls::state_before(const Update& update) const {
   const auto barrier = std::ranges::find(state.service_safe_points, update.name, &ServiceSafePoint::name);
   FieldWriter out;
   if (update.kind == advance_txn_safe_point || update.kind == advance_gc_safe_point) {
-    out.number(2, update.kind == advance_txn_safe_point ? state.txn_safe_point : gc_safe_point_of(state));
+    out.number(pdpb::AdvanceSafePointResponse::kOldSafePoint,
+               update.kind == advance_txn_safe_point ? state.txn_safe_point : gc_safe_point_of(state));
   } else if (deletes_barrier(update.kind) && barrier != state.service_safe_points.end()) {
-    out.bytes(2, encode_barrier(barrier->name, barrier->at, ttl_s_of(*barrier, state)));
+    out.bytes(pdpb::GCBarrierResponse::kBarrierInfo,
+              encode_barrier(barrier->name, barrier->at, ttl_s_of(*barrier, state)));
   }
   return out.take();
 }
 
 std::string SafePointCalls::respond(const Waiting& waiting, mvcc::Timestamp result) const {
+  using Field = pdpb::UpdateServiceGCSafePointResponse;
   const Update& update = waiting.update;
   const TransactionState& state = context_.ranges.transaction_state();
   const ServiceSafePoint* lowest = state.service_safe_points.empty() ? nullptr : &state.service_safe_points.front();
@@ -223,19 +257,23 @@ std::string SafePointCalls::respond(const Waiting& waiting, mvcc::Timestamp resu
                                                " (ErrGCBarrierTSBehindTxnSafePoint)");
   }
   if (sets_barrier(update.kind)) {
-    out.bytes(2, encode_barrier(update.name, update.at, update.ttl_s));
+    out.bytes(pdpb::GCBarrierResponse::kBarrierInfo, encode_barrier(update.name, update.at, update.ttl_s));
   } else if (update.kind == update_gc_safe_point) {
-    out.number(2, result);
+    out.number(pdpb::UpdateGCSafePointResponse::kNewSafePoint, result);
   } else if (update.kind == advance_gc_safe_point) {
-    out.number(3, gc_safe_point_of(state));
+    out.number(pdpb::AdvanceSafePointResponse::kNewSafePoint, gc_safe_point_of(state));
   } else if (update.kind == advance_txn_safe_point) {
     const bool is_blocked = result < update.at && lowest != nullptr;
-    out.number(3, result).bytes_if_set(4, is_blocked ? "GCBarrier { BarrierID: \"" + lowest->name + "\" }" : "");
+    out.number(pdpb::AdvanceSafePointResponse::kNewSafePoint, result)
+        .bytes_if_set(pdpb::AdvanceSafePointResponse::kBlockerDescription,
+                      is_blocked ? "GCBarrier { BarrierID: \"" + lowest->name + "\" }" : "");
   } else if (update.kind == update_service_safe_point && (result > update.at || lowest == nullptr)) {
     // The response has the lowest service safe point. If that is above its own, the client knows that it was refused.
-    out.number(4, std::max(result, state.txn_safe_point));
+    out.number(Field::kMinSafePoint, std::max(result, state.txn_safe_point));
   } else if (update.kind == update_service_safe_point) {
-    out.bytes(2, lowest->name).number_if_set(3, ttl_s_of(*lowest, state)).number(4, lowest->at);
+    out.bytes(Field::kServiceId, lowest->name)
+        .number_if_set(Field::kTtl, ttl_s_of(*lowest, state))
+        .number(Field::kMinSafePoint, lowest->at);
   }
   return pd_header(context_.pd_cluster()) + waiting.before + out.take();
 }

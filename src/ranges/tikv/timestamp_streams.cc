@@ -7,6 +7,7 @@
 
 #include "codec/field_writer.h"
 #include "codec/proto_fields.h"
+#include "ranges/tikv/pd_fields.h"
 #include "ranges/tikv/pd_responses.h"
 
 namespace quorate::ranges::tikv {
@@ -38,7 +39,8 @@ void TimestampStreams::Stream::on_message(rpc::Call& /*call*/, Buffer message) {
   }
   std::uint64_t count = 0;
   ByteView location;
-  static_cast<void>(codec::read_fields<2, 3>(message.view(), count, location));
+  static_cast<void>(
+      codec::read_fields<pdpb::TsoRequest::kCount, pdpb::TsoRequest::kDcLocation>(message.view(), count, location));
   if (count == 0 || count > kMaxTimestamps) {
     finish(rpc::Code::invalid_argument,
            "quorate: the count of timestamps must be 1 to " + std::to_string(kMaxTimestamps));
@@ -79,9 +81,12 @@ void TimestampStreams::Stream::on_timestamps(std::uint64_t requests, const Resul
   for (auto count = counts.begin(); count != served_end; ++count) {
     ts += *count;
     codec::FieldWriter parts;
-    parts.number(1, mvcc::physical_ms_of(ts)).number(2, mvcc::logical_of(ts));
-    const Buffer response =
-        Buffer::adopt(header + codec::FieldWriter().number(2, *count).bytes(3, parts.take()).take());
+    parts.number(pdpb::Timestamp::kPhysical, mvcc::physical_ms_of(ts))
+        .number(pdpb::Timestamp::kLogical, mvcc::logical_of(ts));
+    const Buffer response = Buffer::adopt(header + codec::FieldWriter()
+                                                       .number(pdpb::TsoResponse::kCount, *count)
+                                                       .bytes(pdpb::TsoResponse::kTimestamp, parts.take())
+                                                       .take());
     call->send({&response, 1});
   }
   counts.erase(counts.begin(), served_end);

@@ -11,6 +11,7 @@
 
 #include "ranges/mvcc/operations.h"
 #include "ranges/mvcc/timestamp.h"
+#include "ranges/tikv/kv_fields.h"
 #include "ranges/tikv/request_reader.h"
 
 namespace quorate::ranges::tikv {
@@ -39,7 +40,7 @@ class TxnReader : RequestReader {
   Result<DecodedCommand> decode(TxnCommand command) {
     ByteView chunks;
     std::uint64_t is_in_file = 0;
-    read<100, 100>(chunks, is_in_file);
+    read<kvrpcpb::AnyRequest::kTxnFile, kvrpcpb::AnyRequest::kTxnFile>(chunks, is_in_file);
     refuse_if(!chunks.empty() || is_in_file != 0, kNoFiles);
     return finish(operation_of(command));
   }
@@ -50,7 +51,7 @@ class TxnReader : RequestReader {
   mvcc::Operation operation_of(TxnCommand command) {
     switch (command) {
       case TxnCommand::get: return get(one_key());
-      case TxnCommand::batch_get: return get(all_keys(2));
+      case TxnCommand::batch_get: return get(all_keys(kvrpcpb::BatchGetRequest::kKeys));
       case TxnCommand::scan: return scan();
       case TxnCommand::scan_locks: return scan_locks();
       case TxnCommand::prewrite: return prewrite();
@@ -73,17 +74,17 @@ class TxnReader : RequestReader {
   mvcc::Snapshot snapshot(mvcc::Timestamp ts) {
     constexpr std::uint64_t kReadCommitted = 1;
     std::uint64_t isolation = 0;
-    read_in<7>(context_, isolation);
+    read_in<kvrpcpb::Context::kIsolationLevel>(context_, isolation);
     refuse_if(isolation > kReadCommitted, "quorate: the isolation level RCCheckTS is not implemented");
     return {.ts = ts,
-            .resolved = all_numbers(context_, 13),
-            .committed = all_numbers(context_, 22),
+            .resolved = all_numbers(context_, kvrpcpb::Context::kResolvedLocks),
+            .committed = all_numbers(context_, kvrpcpb::Context::kCommittedLocks),
             .ignores_locks = isolation == kReadCommitted};
   }
 
   mvcc::Get get(std::vector<Buffer> keys) {
     mvcc::Timestamp ts = 0;
-    read<3, 4>(ts, decoded_.response.needs_commit_ts);
+    read<kvrpcpb::GetRequest::kVersion, kvrpcpb::GetRequest::kNeedCommitTs>(ts, decoded_.response.needs_commit_ts);
     mvcc::Get wanted{.keys = std::move(keys), .snapshot = snapshot(ts)};
     // A value taken from the lock of a committed transaction has no commit timestamp, so disable that shortcut.
     if (decoded_.response.needs_commit_ts) {
@@ -94,11 +95,13 @@ class TxnReader : RequestReader {
 
   /// Decodes a Scan. In a reverse scan, the request's start key is the exclusive upper bound.
   mvcc::Scan scan() {
+    using Field = kvrpcpb::ScanRequest;
     ByteView start, end;
     mvcc::Timestamp ts = 0;
     std::uint64_t sample_step = 0;
     mvcc::Scan wanted;
-    read<2, 3, 4, 5, 6, 7, 8>(start, wanted.limit, ts, wanted.keys_only, wanted.is_backward, end, sample_step);
+    read<Field::kStartKey, Field::kLimit, Field::kVersion, Field::kKeyOnly, Field::kReverse, Field::kEndKey,
+         Field::kSampleStep>(start, wanted.limit, ts, wanted.keys_only, wanted.is_backward, end, sample_step);
     refuse_if(sample_step > 1, "quorate: a scan with a sample_step is not implemented");
     wanted.from = shared(wanted.is_backward ? end : start);
     wanted.to = shared(wanted.is_backward ? start : end);
@@ -107,9 +110,10 @@ class TxnReader : RequestReader {
   }
 
   mvcc::ScanLocks scan_locks() {
+    using Field = kvrpcpb::ScanLockRequest;
     ByteView from, to;
     mvcc::ScanLocks wanted;
-    read<2, 3, 4, 5>(wanted.max_ts, from, wanted.limit, to);
+    read<Field::kMaxVersion, Field::kStartKey, Field::kLimit, Field::kEndKey>(wanted.max_ts, from, wanted.limit, to);
     wanted.from = shared(from);
     wanted.to = shared(to);
     return wanted;
@@ -118,18 +122,20 @@ class TxnReader : RequestReader {
   // ---- the two phases
 
   mvcc::Prewrite prewrite() {
+    using Field = kvrpcpb::PrewriteRequest;
     ByteView primary;
     bool is_async = false;
     std::uint64_t assertion_level = 0;
     mvcc::Prewrite wanted;
-    read<3, 4, 5, 8, 9, 10, 11, 13, 14, 15>(primary, wanted.start_ts, wanted.ttl_ms, wanted.txn_size,
-                                            wanted.for_update_ts, wanted.min_commit_ts, is_async,
-                                            decoded_.response.is_one_phase, wanted.max_commit_ts, assertion_level);
+    read<Field::kPrimaryLock, Field::kStartVersion, Field::kLockTtl, Field::kTxnSize, Field::kForUpdateTs,
+         Field::kMinCommitTs, Field::kUseAsyncCommit, Field::kTryOnePc, Field::kMaxCommitTs, Field::kAssertionLevel>(
+        primary, wanted.start_ts, wanted.ttl_ms, wanted.txn_size, wanted.for_update_ts, wanted.min_commit_ts, is_async,
+        decoded_.response.is_one_phase, wanted.max_commit_ts, assertion_level);
     decoded_.response.can_commit = decoded_.response.is_one_phase || is_async;
     decoded_.response.has_assertions = assertion_level != 0;
     wanted.primary = shared(primary);
     wanted.commit_ts = decoded_.response.is_one_phase ? 1 : 0;
-    for_each(2, [&](ByteView one) { wanted.mutations.push_back(mutation(one, assertion_level != 0)); });
+    for_each(Field::kMutations, [&](ByteView one) { wanted.mutations.push_back(mutation(one, assertion_level != 0)); });
     if (wanted.for_update_ts != 0) {
       read_pessimistic_checks(wanted.mutations);
     }
@@ -145,7 +151,7 @@ class TxnReader : RequestReader {
     prewrite.async_commit_ts = 1;
     for (mvcc::Mutation& one : prewrite.mutations) {
       if (one.key == prewrite.primary && prewrite.secondaries.empty()) {
-        prewrite.secondaries = all_keys(12);
+        prewrite.secondaries = all_keys(kvrpcpb::PrewriteRequest::kSecondaries);
       }
       if (one.kind == mvcc::Mutation::Kind::check_absent && !caller_.is_client_go) {
         one.kind = mvcc::Mutation::Kind::lock;
@@ -155,9 +161,10 @@ class TxnReader : RequestReader {
   }
 
   mvcc::Mutation mutation(ByteView message, bool has_assertions) {
+    using Field = kvrpcpb::Mutation;
     ByteView key, value;
     std::uint64_t op = 0, assertion = 0;
-    read_in<1, 2, 3, 4>(message, op, key, value, assertion);
+    read_in<Field::kOp, Field::kKey, Field::kValue, Field::kAssertion>(message, op, key, value, assertion);
     const std::optional<mvcc::Mutation::Kind> kind = mutation_kind(WireOp{op});
     refuse_if(!kind, "quorate: a prewrite takes only Put, Del, Lock, Insert and CheckNotExists");
     const mvcc::Assertion asserted = assertion_of(assertion);
@@ -176,9 +183,10 @@ class TxnReader : RequestReader {
   /// Sets each mutation's check from the request's pessimistic_actions. Surplus actions are ignored: the Rust client
   /// sends the whole transaction's actions to each range, and they are all equal.
   void read_pessimistic_checks(std::vector<mvcc::Mutation>& mutations) {
+    using Field = kvrpcpb::PrewriteRequest;
     using Check = mvcc::Mutation::Check;
     std::size_t count = 0;
-    const bool are_known = for_each_number(message_.view(), 7, [&](std::uint64_t action) {
+    const bool are_known = for_each_number(message_.view(), Field::kPessimisticActions, [&](std::uint64_t action) {
       const bool is_known = action <= static_cast<std::uint64_t>(Check::since_start);
       if (is_known && count < mutations.size()) {
         mutations[count++].check = static_cast<Check>(action);
@@ -187,10 +195,11 @@ class TxnReader : RequestReader {
     });
     refuse_if(!are_known || count < mutations.size(),
               "quorate: a pessimistic prewrite needs a known entry of pessimistic_actions for each mutation");
-    for_each(16, [&](ByteView constraint) {
+    for_each(Field::kForUpdateTsConstraints, [&](ByteView constraint) {
       std::uint64_t index = 0;
       mvcc::Timestamp expected = 0;
-      read_in<1, 2>(constraint, index, expected);
+      read_in<kvrpcpb::ForUpdateTSConstraint::kIndex, kvrpcpb::ForUpdateTSConstraint::kExpectedForUpdateTs>(
+          constraint, index, expected);
       refuse_if(index >= mutations.size(), "quorate: an index in for_update_ts_constraints has no mutation");
       if (index < mutations.size()) {
         mutations[index].expected_for_update_ts = expected;
@@ -200,24 +209,27 @@ class TxnReader : RequestReader {
 
   /// Decodes a Commit. It always sets `can_commit`, as the request does not say whether it includes the primary key.
   mvcc::Commit commit() {
-    mvcc::Commit wanted{.keys = all_keys(3)};
-    read<2, 4>(wanted.start_ts, wanted.commit_ts);
+    using Field = kvrpcpb::CommitRequest;
+    mvcc::Commit wanted{.keys = all_keys(Field::kKeys)};
+    read<Field::kStartVersion, Field::kCommitVersion>(wanted.start_ts, wanted.commit_ts);
     decoded_.response.can_commit = true;
     return wanted;
   }
 
   mvcc::Rollback rollback() {
-    mvcc::Rollback wanted{.keys = all_keys(3)};
-    read<2>(wanted.start_ts);
+    using Field = kvrpcpb::BatchRollbackRequest;
+    mvcc::Rollback wanted{.keys = all_keys(Field::kKeys)};
+    read<Field::kStartVersion>(wanted.start_ts);
     return wanted;
   }
 
   // ---- other transactions' locks
 
   mvcc::Cleanup cleanup() {
+    using Field = kvrpcpb::CleanupRequest;
     ByteView key;
     mvcc::Cleanup wanted;
-    read<2, 3, 4>(key, wanted.start_ts, wanted.current_ts);
+    read<Field::kKey, Field::kStartVersion, Field::kCurrentTs>(key, wanted.start_ts, wanted.current_ts);
     wanted.key = shared(key);
     return wanted;
   }
@@ -228,12 +240,14 @@ class TxnReader : RequestReader {
   /// client fails on TxnNotFound, and never requests the rollback of a missing primary. So the server rolls it back
   /// after the usual TTL.
   mvcc::CheckTxnStatus check_status() {
+    using Field = kvrpcpb::CheckTxnStatusRequest;
     constexpr std::uint64_t kUsualTtlMs = 3000;
     ByteView primary;
     mvcc::CheckTxnStatus wanted;
-    read<2, 3, 4, 5, 6, 7, 8, 9>(primary, wanted.start_ts, wanted.caller_start_ts, wanted.current_ts,
-                                 wanted.rolls_back_if_missing, wanted.forces_sync_commit,
-                                 wanted.is_for_pessimistic_lock, wanted.verifies_primary);
+    read<Field::kPrimaryKey, Field::kLockTs, Field::kCallerStartTs, Field::kCurrentTs, Field::kRollbackIfNotExist,
+         Field::kForceSyncCommit, Field::kResolvingPessimisticLock, Field::kVerifyIsPrimary>(
+        primary, wanted.start_ts, wanted.caller_start_ts, wanted.current_ts, wanted.rolls_back_if_missing,
+        wanted.forces_sync_commit, wanted.is_for_pessimistic_lock, wanted.verifies_primary);
     wanted.primary = shared(primary);
     wanted.is_for_pessimistic_lock = wanted.is_for_pessimistic_lock && caller_.is_client_go;
     const bool is_old = mvcc::physical_ms_of(wanted.current_ts) > mvcc::physical_ms_of(wanted.start_ts) + kUsualTtlMs;
@@ -243,30 +257,35 @@ class TxnReader : RequestReader {
   }
 
   mvcc::CheckSecondaryLocks check_secondaries() {
-    mvcc::CheckSecondaryLocks wanted{.keys = all_keys(2)};
-    read<3>(wanted.start_ts);
+    using Field = kvrpcpb::CheckSecondaryLocksRequest;
+    mvcc::CheckSecondaryLocks wanted{.keys = all_keys(Field::kKeys)};
+    read<Field::kStartVersion>(wanted.start_ts);
     return wanted;
   }
 
   mvcc::TxnHeartbeat heartbeat() {
+    using Field = kvrpcpb::TxnHeartBeatRequest;
     ByteView primary;
     mvcc::TxnHeartbeat wanted;
-    read<2, 3, 4, 5>(primary, wanted.start_ts, wanted.ttl_ms, wanted.min_commit_ts);
+    read<Field::kPrimaryLock, Field::kStartVersion, Field::kAdviseLockTtl, Field::kMinCommitTs>(
+        primary, wanted.start_ts, wanted.ttl_ms, wanted.min_commit_ts);
     wanted.primary = shared(primary);
     return wanted;
   }
 
   mvcc::ResolveLock resolve() {
-    mvcc::ResolveLock wanted{.keys = all_keys(5)};
+    using Field = kvrpcpb::ResolveLockRequest;
+    mvcc::ResolveLock wanted{.keys = all_keys(Field::kKeys)};
     mvcc::Outcome only;
-    read<2, 3>(only.start_ts, only.commit_ts);
+    read<Field::kStartVersion, Field::kCommitVersion>(only.start_ts, only.commit_ts);
     if (only.start_ts != 0) {
       wanted.outcomes.push_back(only);
     }
-    for_each(4, [&](ByteView info) {
+    for_each(Field::kTxnInfos, [&](ByteView info) {
       mvcc::Outcome& outcome = wanted.outcomes.emplace_back();
       bool is_in_file = false;
-      read_in<1, 2, 100>(info, outcome.start_ts, outcome.commit_ts, is_in_file);
+      read_in<kvrpcpb::TxnInfo::kTxn, kvrpcpb::TxnInfo::kStatus, kvrpcpb::TxnInfo::kIsTxnFile>(
+          info, outcome.start_ts, outcome.commit_ts, is_in_file);
       refuse_if(is_in_file, kNoFiles);
     });
     decoded_.does_nothing = wanted.outcomes.empty();
@@ -275,30 +294,34 @@ class TxnReader : RequestReader {
 
   /// Decodes a DeleteRange request. With notify_only it is a no-op: TiKV would only notify its analytical replicas.
   mvcc::EraseRange erase_range() {
+    using Field = kvrpcpb::DeleteRangeRequest;
     ByteView from, to;
-    read<2, 3, 4>(from, to, decoded_.does_nothing);
+    read<Field::kStartKey, Field::kEndKey, Field::kNotifyOnly>(from, to, decoded_.does_nothing);
     return {shared(from), shared(to)};
   }
 
   // ---- pessimistic locks
 
   mvcc::PessimisticLock lock_keys() {
+    using Field = kvrpcpb::PessimisticLockRequest;
     ByteView primary;
     std::int64_t wait_ms = 0;
     bool is_forced = false, is_fair = false;
     mvcc::PessimisticLock wanted;
-    read<3, 4, 5, 6, 8, 9, 10, 11, 12, 13, 14>(primary, wanted.start_ts, wanted.ttl_ms, wanted.for_update_ts, wait_ms,
-                                               is_forced, wanted.returns_values, wanted.min_commit_ts,
-                                               wanted.checks_existence, wanted.only_if_exists, is_fair);
+    read<Field::kPrimaryLock, Field::kStartVersion, Field::kLockTtl, Field::kForUpdateTs, Field::kWaitTimeout,
+         Field::kForce, Field::kReturnValues, Field::kMinCommitTs, Field::kCheckExistence, Field::kLockOnlyIfExists,
+         Field::kWakeUpMode>(primary, wanted.start_ts, wanted.ttl_ms, wanted.for_update_ts, wait_ms, is_forced,
+                             wanted.returns_values, wanted.min_commit_ts, wanted.checks_existence,
+                             wanted.only_if_exists, is_fair);
     refuse_if(is_forced || is_fair, "quorate: fair locking (force, WakeUpModeForceLock) is not implemented");
     wanted.primary = shared(primary);
     constexpr std::int64_t kLongestMs = 3'600'000;  // only a cap on the input; the node applies a shorter limit later
     decoded_.lock_wait =
         std::chrono::milliseconds(wait_ms == 0 ? kLongestMs : std::clamp<std::int64_t>(wait_ms, 0, kLongestMs));
-    for_each(2, [&](ByteView one) {
+    for_each(Field::kMutations, [&](ByteView one) {
       ByteView key;
       std::uint64_t op = 0, assertion = 0;
-      read_in<1, 2, 4>(one, op, key, assertion);
+      read_in<kvrpcpb::Mutation::kOp, kvrpcpb::Mutation::kKey, kvrpcpb::Mutation::kAssertion>(one, op, key, assertion);
       refuse_if(WireOp{op} != WireOp::pessimistic_lock,
                 "quorate: only the operation PessimisticLock can lock a key; shared locks are not implemented");
       wanted.keys.push_back({shared(key), assertion_of(assertion) == mvcc::Assertion::does_not_exist});
@@ -307,8 +330,9 @@ class TxnReader : RequestReader {
   }
 
   mvcc::PessimisticRollback unlock() {
-    mvcc::PessimisticRollback wanted{.keys = all_keys(4)};
-    read<2, 3>(wanted.start_ts, wanted.for_update_ts);
+    using Field = kvrpcpb::PessimisticRollbackRequest;
+    mvcc::PessimisticRollback wanted{.keys = all_keys(Field::kKeys)};
+    read<Field::kStartVersion, Field::kForUpdateTs>(wanted.start_ts, wanted.for_update_ts);
     return wanted;
   }
 

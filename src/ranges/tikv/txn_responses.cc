@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "codec/field_writer.h"
+#include "ranges/tikv/kv_fields.h"
 #include "ranges/tikv/pair_writer.h"
 #include "ranges/tikv/regions.h"
 
@@ -16,65 +17,98 @@ using codec::FieldWriter;
 
 /// kvrpcpb.LockInfo.
 std::string encode_lock(const mvcc::Lock& lock) {
+  using Field = kvrpcpb::LockInfo;
   constexpr std::uint64_t kPessimisticOp = 5;  // in kvrpcpb.Op; the other lock kinds already equal their Op values
   const bool is_pessimistic = lock.kind == mvcc::Lock::Kind::pessimistic;
   FieldWriter info;
-  info.bytes(1, lock.primary.view()).number(2, lock.start_ts).bytes(3, lock.key.view()).number(4, lock.ttl_ms);
-  info.number(5, lock.txn_size).number(6, is_pessimistic ? kPessimisticOp : static_cast<std::uint64_t>(lock.kind));
-  info.number(7, lock.for_update_ts).number_if_set(8, lock.is_async_commit).number(9, lock.min_commit_ts);
+  info.bytes(Field::kPrimaryLock, lock.primary.view())
+      .number(Field::kLockVersion, lock.start_ts)
+      .bytes(Field::kKey, lock.key.view())
+      .number(Field::kLockTtl, lock.ttl_ms);
+  info.number(Field::kTxnSize, lock.txn_size)
+      .number(Field::kLockType, is_pessimistic ? kPessimisticOp : static_cast<std::uint64_t>(lock.kind));
+  info.number(Field::kLockForUpdateTs, lock.for_update_ts)
+      .number_if_set(Field::kUseAsyncCommit, lock.is_async_commit)
+      .number(Field::kMinCommitTs, lock.min_commit_ts);
   for (const Buffer& key : lock.secondaries) {
-    info.bytes(10, key.view());
+    info.bytes(Field::kSecondaries, key.view());
   }
   return info.take();
 }
 
 std::string key_error(std::uint32_t field, ByteView content) { return FieldWriter().bytes(field, content).take(); }
 std::string key_error(std::uint32_t field, FieldWriter& details) { return key_error(field, details.take()); }
-std::string abort_error(std::string_view text) { return key_error(3, text); }
+std::string abort_error(std::string_view text) { return key_error(kvrpcpb::KeyError::kAbort, text); }
 
 /// Makes a kvrpcpb.KeyError. The error texts must contain TiKV's error names, because applications match on them. For
 /// example, JuiceFS retries a transaction if the text contains "TxnLockNotFound".
 struct KeyErrorWriter {
-  std::string operator()(const mvcc::Locked& error) const { return key_error(1, encode_lock(error.lock)); }
-  std::string operator()(const mvcc::LockNotFound& error) const { return key_error(2, text("TxnLockNotFound", error)); }
+  std::string operator()(const mvcc::Locked& error) const {
+    return key_error(kvrpcpb::KeyError::kLocked, encode_lock(error.lock));
+  }
+  std::string operator()(const mvcc::LockNotFound& error) const {
+    return key_error(kvrpcpb::KeyError::kRetryable, text("TxnLockNotFound", error));
+  }
   std::string operator()(const mvcc::PessimisticLockNotFound& error) const {
     return abort_error(text("PessimisticLockNotFound", error));
   }
   std::string operator()(const mvcc::AlreadyCommitted& error) const { return abort_error(text("Committed", error)); }
   std::string operator()(const mvcc::BelowSafePoint& error) const { return abort_error(text("BelowSafePoint", error)); }
   std::string operator()(const mvcc::WriteConflict& error) const {
+    using Field = kvrpcpb::WriteConflict;
     FieldWriter out;
-    out.number(1, error.start_ts).number(2, error.conflict_start_ts).bytes(3, error.key.view());
-    out.bytes(4, error.primary.view()).number(5, error.conflict_commit_ts);
-    return key_error(2, text("WriteConflict", error)) +
-           key_error(4, out.number(6, static_cast<std::uint64_t>(error.reason)));
+    out.number(Field::kStartTs, error.start_ts)
+        .number(Field::kConflictTs, error.conflict_start_ts)
+        .bytes(Field::kKey, error.key.view());
+    out.bytes(Field::kPrimary, error.primary.view()).number(Field::kConflictCommitTs, error.conflict_commit_ts);
+    return key_error(kvrpcpb::KeyError::kRetryable, text("WriteConflict", error)) +
+           key_error(kvrpcpb::KeyError::kConflict,
+                     out.number(Field::kReason, static_cast<std::uint64_t>(error.reason)));
   }
   std::string operator()(const mvcc::AlreadyExists& error) const {
-    return key_error(5, FieldWriter().bytes(1, error.key.view()));
+    return key_error(kvrpcpb::KeyError::kAlreadyExist,
+                     FieldWriter().bytes(kvrpcpb::AlreadyExist::kKey, error.key.view()));
   }
   std::string operator()(const mvcc::Deadlock& error) const {
+    using Field = kvrpcpb::Deadlock;
     FieldWriter out;
-    out.number(1, error.lock.start_ts).bytes(2, error.lock.key.view());
+    out.number(Field::kLockTs, error.lock.start_ts).bytes(Field::kLockKey, error.lock.key.view());
     for (const mvcc::Wait& wait : error.cycle) {
-      out.bytes(4, FieldWriter().number(1, wait.start_ts).number(2, wait.holder_ts).bytes(4, wait.key.view()).take());
+      out.bytes(Field::kWaitChain, FieldWriter()
+                                       .number(kvrpcpb::WaitForEntry::kTxn, wait.start_ts)
+                                       .number(kvrpcpb::WaitForEntry::kWaitForTxn, wait.holder_ts)
+                                       .bytes(kvrpcpb::WaitForEntry::kKey, wait.key.view())
+                                       .take());
     }
-    return key_error(6, out.bytes(5, error.held_key.view()));
+    return key_error(kvrpcpb::KeyError::kDeadlock, out.bytes(Field::kDeadlockKey, error.held_key.view()));
   }
   std::string operator()(const mvcc::CommitTsExpired& error) const {
+    using Field = kvrpcpb::CommitTsExpired;
     FieldWriter out;
-    out.number(1, error.start_ts).number(2, error.attempted_commit_ts).bytes(3, error.key.view());
-    return key_error(7, out.number(4, error.min_commit_ts));
+    out.number(Field::kStartTs, error.start_ts)
+        .number(Field::kAttemptedCommitTs, error.attempted_commit_ts)
+        .bytes(Field::kKey, error.key.view());
+    return key_error(kvrpcpb::KeyError::kCommitTsExpired, out.number(Field::kMinCommitTs, error.min_commit_ts));
   }
   std::string operator()(const mvcc::TxnNotFound& error) const {
-    return key_error(8, FieldWriter().number(1, error.start_ts).bytes(2, error.primary.view()));
+    using Field = kvrpcpb::TxnNotFound;
+    return key_error(
+        kvrpcpb::KeyError::kTxnNotFound,
+        FieldWriter().number(Field::kStartTs, error.start_ts).bytes(Field::kPrimaryKey, error.primary.view()));
   }
   std::string operator()(const mvcc::AssertionFailed& error) const {
+    using Field = kvrpcpb::AssertionFailed;
     FieldWriter out;
-    out.number(1, error.start_ts).bytes(2, error.key.view()).number(3, static_cast<std::uint64_t>(error.assertion));
-    return key_error(10, out.number(4, error.existing_start_ts).number(5, error.existing_commit_ts));
+    out.number(Field::kStartTs, error.start_ts)
+        .bytes(Field::kKey, error.key.view())
+        .number(Field::kAssertion, static_cast<std::uint64_t>(error.assertion));
+    return key_error(kvrpcpb::KeyError::kAssertionFailed,
+                     out.number(Field::kExistingStartTs, error.existing_start_ts)
+                         .number(Field::kExistingCommitTs, error.existing_commit_ts));
   }
   std::string operator()(const mvcc::PrimaryMismatch& error) const {
-    return key_error(11, FieldWriter().bytes(1, encode_lock(error.lock)));
+    return key_error(kvrpcpb::KeyError::kPrimaryMismatch,
+                     FieldWriter().bytes(kvrpcpb::PrimaryMismatch::kLockInfo, encode_lock(error.lock)));
   }
 
   static std::string text(std::string_view name, const mvcc::KeyError& error) {
@@ -87,16 +121,19 @@ std::string encode_key_error(const mvcc::KeyError& error) { return std::visit(Ke
 /// Builds a response to `command` that contains only the encoded KeyError `error`.
 std::string with_key_error(TxnCommand command, ByteView error) {
   if (command != TxnCommand::scan && command != TxnCommand::batch_get) {
-    return FieldWriter().bytes(2, error).take();
+    return FieldWriter().bytes(kvrpcpb::AnyResponse::kError, error).take();
   }
-  const std::string pair = FieldWriter().bytes(1, error).take();
-  return FieldWriter().bytes(2, pair).bytes(command == TxnCommand::scan ? 3 : 5, error).take();
+  const std::string pair = FieldWriter().bytes(kvrpcpb::KvPair::kError, error).take();
+  return FieldWriter()
+      .bytes(kvrpcpb::PairsResponse::kPairs, pair)
+      .bytes(command == TxnCommand::scan ? kvrpcpb::ScanResponse::kError : kvrpcpb::BatchGetResponse::kError, error)
+      .take();
 }
 
 std::string encode_errors(TxnCommand command, const mvcc::Reply& reply, ResponseOptions options) {
   const mvcc::KeyError& first = reply.errors.front();
   if (command == TxnCommand::erase_range) {
-    return FieldWriter().bytes(2, "quorate: " + mvcc::text_of(first)).take();
+    return FieldWriter().bytes(kvrpcpb::AnyResponse::kError, "quorate: " + mvcc::text_of(first)).take();
   }
   if ((options.can_commit || command == TxnCommand::check_secondaries) &&
       std::holds_alternative<mvcc::BelowSafePoint>(first)) {
@@ -109,7 +146,8 @@ std::string encode_errors(TxnCommand command, const mvcc::Reply& reply, Response
   for (const mvcc::KeyError& error : reply.errors) {
     // An assertion that the client has not requested stands for CheckNotExists: see read_async_commit().
     const auto* failed = options.has_assertions ? nullptr : std::get_if<mvcc::AssertionFailed>(&error);
-    out.bytes(2, encode_key_error(failed == nullptr ? error : mvcc::AlreadyExists{failed->key}));
+    out.bytes(kvrpcpb::PrewriteResponse::kErrors,
+              encode_key_error(failed == nullptr ? error : mvcc::AlreadyExists{failed->key}));
   }
   return out.take();
 }
@@ -124,9 +162,9 @@ std::string encode_rows(const mvcc::Reply& reply, bool with_commit_ts) {
     FieldWriter others;
     if (row.is_locked) {
       QUORATE_ASSERT(error != reply.errors.end(), "each locked row has an error");
-      others.bytes(1, encode_key_error(*error++));
+      others.bytes(kvrpcpb::KvPair::kError, encode_key_error(*error++));
     } else if (with_commit_ts) {
-      others.number_if_set(4, row.commit_ts);
+      others.number_if_set(kvrpcpb::KvPair::kCommitTs, row.commit_ts);
     }
     append_pair(out, row.key.view(), row.value.view(), others.take());
   }
@@ -134,11 +172,12 @@ std::string encode_rows(const mvcc::Reply& reply, bool with_commit_ts) {
 }
 
 void write_locked_rows(FieldWriter& out, const mvcc::Reply& reply) {
+  using Field = kvrpcpb::PessimisticLockResponse;
   for (const mvcc::Row& row : reply.rows) {
-    out.bytes(5, row.value.view());
+    out.bytes(Field::kValues, row.value.view());
   }
   for (const mvcc::Row& row : reply.rows) {
-    out.flag(6, !row.exists);
+    out.flag(Field::kNotFounds, !row.exists);
   }
 }
 
@@ -165,26 +204,33 @@ std::string encode_result(TxnCommand command, const mvcc::Reply& reply, Response
     case TxnCommand::scan: return encode_rows(reply, options.needs_commit_ts);
     case TxnCommand::get:
       if (reply.rows.empty()) {
-        out.flag(4, true);
+        out.flag(kvrpcpb::GetResponse::kNotFound, true);
       } else {
         const mvcc::Row& row = reply.rows.front();
-        out.number_if_set(7, options.needs_commit_ts ? row.commit_ts : 0).bytes(3, row.value.view());
+        out.number_if_set(kvrpcpb::GetResponse::kCommitTs, options.needs_commit_ts ? row.commit_ts : 0)
+            .bytes(kvrpcpb::GetResponse::kValue, row.value.view());
       }
       break;
     // Set one_pc_commit_ts only if this request asked for a one-phase commit, because client-go otherwise aborts its
     // process. `reply.commit_ts` can be set regardless, if an earlier request has committed the keys.
     case TxnCommand::prewrite:
-      out.number_if_set(3, reply.min_commit_ts).number_if_set(4, options.is_one_phase ? reply.commit_ts : 0);
+      out.number_if_set(kvrpcpb::PrewriteResponse::kMinCommitTs, reply.min_commit_ts)
+          .number_if_set(kvrpcpb::PrewriteResponse::kOnePcCommitTs, options.is_one_phase ? reply.commit_ts : 0);
       break;
     case TxnCommand::commit:
-    case TxnCommand::cleanup: out.number_if_set(3, reply.commit_ts); break;
+    case TxnCommand::cleanup: out.number_if_set(kvrpcpb::CommitResponse::kCommitVersion, reply.commit_ts); break;
     case TxnCommand::check_status:
-      out.number_if_set(3, reply.ttl_ms).number_if_set(4, reply.commit_ts).number_if_set(5, reply.action);
-      write_locks(out, 6, reply);
+      out.number_if_set(kvrpcpb::CheckTxnStatusResponse::kLockTtl, reply.ttl_ms)
+          .number_if_set(kvrpcpb::CheckTxnStatusResponse::kCommitVersion, reply.commit_ts)
+          .number_if_set(kvrpcpb::CheckTxnStatusResponse::kAction, reply.action);
+      write_locks(out, kvrpcpb::CheckTxnStatusResponse::kLockInfo, reply);
       break;
-    case TxnCommand::check_secondaries: write_locks(out.number_if_set(4, reply.commit_ts), 3, reply); break;
-    case TxnCommand::heartbeat: out.number(3, reply.ttl_ms); break;
-    case TxnCommand::scan_locks: write_locks(out, 3, reply); break;
+    case TxnCommand::check_secondaries:
+      write_locks(out.number_if_set(kvrpcpb::CheckSecondaryLocksResponse::kCommitTs, reply.commit_ts),
+                  kvrpcpb::CheckSecondaryLocksResponse::kLocks, reply);
+      break;
+    case TxnCommand::heartbeat: out.number(kvrpcpb::TxnHeartBeatResponse::kLockTtl, reply.ttl_ms); break;
+    case TxnCommand::scan_locks: write_locks(out, kvrpcpb::ScanLockResponse::kLocks, reply); break;
     case TxnCommand::lock_keys: write_locked_rows(out, reply); break;
   }
   return out.take();
@@ -194,7 +240,7 @@ std::optional<std::string> encode_failure(TxnCommand command, std::string_view t
   if (command == TxnCommand::check_secondaries) {
     return std::nullopt;
   }
-  return command == TxnCommand::erase_range ? FieldWriter().bytes(2, text).take()
+  return command == TxnCommand::erase_range ? FieldWriter().bytes(kvrpcpb::AnyResponse::kError, text).take()
                                             : with_key_error(command, abort_error(text));
 }
 
