@@ -119,7 +119,7 @@ struct HostContext {
   const QuorumRecovery* quorum_recovery = nullptr;  ///< null unless one has set the cluster id
   bool may_be_lost = false;                         ///< no replica campaigns; see lost_node_guard.h
 
-  // Shared by the groups whose traits ask for it (group_traits.h).
+  // Shared by the ranges (range_groups.h).
   std::vector<std::vector<consensus::Effect>> spare_effects;  ///< pool of empty vectors, each lent for one core step
   ApplyTimeBudget* slices = nullptr;
   SnapshotSlots* sending_slots = nullptr;

@@ -9,7 +9,6 @@
 #include "cluster/start/new_member.h"
 #include "cluster/start/second_cluster.h"
 #include "env/remapping_store.h"
-#include "group/group_traits.h"
 #include "group/host/force_new_cluster.h"
 #include "group/range_groups.h"
 #include "node/consistency/consistency_check.h"
@@ -135,8 +134,7 @@ Status Node::open(std::vector<std::unique_ptr<Service>> services) {
   for (const wal::RecoveredGroup& logged : host_->recovery().groups) {
     // A program with a dedicated membership group may open its other groups later.
     const bool was_used = !logged.entries.empty() || !logged.discarded.index.is_none();
-    const bool is_disabled =
-        !needs_own_group && group::traits_of(logged.group).is_managed_by_node && !host_->has_group(logged.group);
+    const bool is_disabled = !needs_own_group && !group::is_range(logged.group) && !host_->has_group(logged.group);
     if (is_disabled && was_used) {
       member_sync_.add_disabled(group::latest_membership(options_.core.initial_membership, logged));
     }

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "group/group_traits.h"
 #include "group/range_groups.h"
 #include "group/replica/log_reader.h"
 #include "node/node.h"
@@ -63,7 +62,7 @@ Result<cluster::Survey> survey_of(const Node& node) {
     survey.recovery = std::move(*stored);
   }
   for (const GroupId id : node.host().groups()) {
-    if (!group::traits_of(id).is_managed_by_node) {
+    if (group::is_range(id)) {
       break;
     }
     survey.logs.push_back(survey_log(node, id));

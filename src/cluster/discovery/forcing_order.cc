@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "codec/crc32c.h"
 #include "codec/writer.h"
-#include "group/group_traits.h"
+#include "group/range_groups.h"
 #include "group/replica/log_reader.h"
 
 namespace quorate::cluster {
@@ -31,7 +31,7 @@ std::optional<ForcingOrder> find_order(std::uint64_t id, std::uint64_t recovery_
   for (const GroupId group : host.groups()) {
     for (const bool is_unconditional : {false, true}) {
       const ForcingOrder order{group, is_unconditional};
-      if (group::traits_of(group).is_managed_by_node && id_of(order, recovery_id, host) == id) {
+      if (!group::is_range(group) && id_of(order, recovery_id, host) == id) {
         return order;
       }
     }
@@ -46,8 +46,7 @@ std::optional<group::JoinResponse> respond_to_leader_query(std::string_view ques
     return std::nullopt;
   }
   const auto is_led = [&](GroupId group) {
-    return group::traits_of(group).is_managed_by_node && question == leader_query(group) &&
-           !host.status(group).leader.is_none();
+    return !group::is_range(group) && question == leader_query(group) && !host.status(group).leader.is_none();
   };
   return group::JoinResponse{.listed_urls =
                                  std::string(std::ranges::any_of(host.groups(), is_led) ? kKnowsLeader : "")};

@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 #include "consensus/quorum/quorum.h"
-#include "group/group_traits.h"
+#include "group/range_groups.h"
 
 namespace quorate::group {
 namespace {
@@ -13,9 +13,7 @@ namespace {
 constexpr std::uint64_t kCopiesOfARewrite = 4;
 
 /// A key that is the same for the groups that share a ration.
-std::uint64_t service_of(GroupId group) {
-  return traits_of(group).shares_limits ? group.value() >> 32 << 32 : group.value();
-}
+std::uint64_t service_of(GroupId group) { return is_range(group) ? group.value() >> 32 << 32 : group.value(); }
 
 Decision decide_for_node(const NodeCondition& node, WriteKind kind) {
   Decision decision;
@@ -56,8 +54,7 @@ void WriteAdmission::tick() {
       used -= std::min(used, ration_bytes_);  // meanwhile the engine has freed old copies
     }
     // A service that writes little keeps going, as overwrites need no space. Without a quota it stays stopped.
-    const bool writes_little =
-        ration == Ration::growth && traits_of(GroupId(service)).has_quota && used < ration_bytes_;
+    const bool writes_little = ration == Ration::growth && !is_range(GroupId(service)) && used < ration_bytes_;
     if (writes_little && ticks_ % kTicksOfAGrowthRation == 0) {
       used = 0;
     }
@@ -86,7 +83,7 @@ bool WriteAdmission::has_quorum(const Group& group, const Predicate& counts) con
   const consensus::Membership& members = group.members;
   const auto counted = static_cast<std::size_t>(std::ranges::count_if(members.voters, is_counted));
   return quorum::has_quorum({members.voters, members.outgoing_voters, members.weights}, is_counted) &&
-         (!traits_of(group.id).is_managed_by_node || counted >= min_write_quorum_);
+         (is_range(group.id) || counted >= min_write_quorum_);
 }
 
 /// Then no write adds data, but deletions and elections must still be committed.
@@ -147,7 +144,7 @@ Admitted WriteAdmission::admit_write(const Group& group, WriteKind kind, std::ui
   }
   if (kind == WriteKind::growth || kind == WriteKind::admitted_growth) {
     // A shared ration stays, because another of its groups may be short of space.
-    if (kind == WriteKind::growth && decision->verdict == Verdict::admit && !traits_of(group.id).shares_limits) {
+    if (kind == WriteKind::growth && decision->verdict == Verdict::admit && !is_range(group.id)) {
       used_bytes_.erase({Ration::growth, service_of(group.id)});
     }
     return charge(*decision, {Ration::growth, service_of(group.id)}, bytes + kOverheadOfAWriteBytes);

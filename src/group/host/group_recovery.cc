@@ -6,10 +6,10 @@
 
 #include "base/assert.h"
 #include "consensus/contract/membership_codec.h"
-#include "group/group_traits.h"
 #include "group/host/force_new_cluster.h"
 #include "group/host/recovered_state.h"
 #include "group/lineage/log_lineage.h"
+#include "group/range_groups.h"
 #include "group/restored_log.h"
 #include "group/snapshot/receiver.h"
 #include "group/state_machine/file_state_machine.h"
@@ -225,7 +225,7 @@ Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, St
   if (repair.loss.kind != consensus::Loss::Kind::none) {
     records.before_damage =
         committed_part(records.lineage, base, records.applied, records.commit_note, repair.loss.kind);
-    needs_peers_ |= lacks_data && traits_of(config.group).is_managed_by_node && !has_damaged_files(state_machine);
+    needs_peers_ |= lacks_data && !is_range(config.group) && !has_damaged_files(state_machine);
   }
   const bool is_bootstrapped =
       origin.has_bootstrap_records && (repair.starts_uninitialized || never_had_entries(recovered));
@@ -249,7 +249,7 @@ Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, St
     QUORATE_TRY(applied);
     QUORATE_ASSERT(*applied == records.applied, "the records end where the new log begins", config.group, *applied);
   }
-  if (config_.force_new_cluster && traits_of(config.group).is_managed_by_node) {
+  if (config_.force_new_cluster && !is_range(config.group)) {
     QUORATE_TRY(keep_only_self(config, recovered, repair, records, !lost.empty()));
   } else if (node_.quorum_recovery != nullptr && lost.empty() && repair.loss.kind == consensus::Loss::Kind::none) {
     force_as_source(*node_.quorum_recovery, config.core.self, recovered, repair);
@@ -264,7 +264,7 @@ Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, St
   if (start && !lost.empty() && !begins_anew) {
     forget_commands(whole);
     payload_repair_.lacks(config.group, std::move(lost), config.factory.ids_identify_prefix,
-                          traits_of(config.group).is_managed_by_node ? std::vector<NodeId>() : members_in(*start));
+                          !is_range(config.group) ? std::vector<NodeId>() : members_in(*start));
     repairing_.insert_or_assign(config.group, Repairing{config, std::move(whole), records});
   }
   return start;
@@ -512,7 +512,7 @@ Status GroupRecovery::check_tombstones() {
 void GroupRecovery::resume_removals() {
   for (const GroupId group : std::set(logged_.half_removed())) {
     logged_.note_removed(group);
-    if (traits_of(group).shares_flushes && !has_records(node_.records, group)) {
+    if (is_range(group) && !has_records(node_.records, group)) {
       node_.log.append(group, WriteSeq(0), {{.kind = wal::LogOp::Kind::remove_group}});
     } else {
       removals_.resume(group);

@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 #include "group/engine_writer.h"
-#include "group/group_traits.h"
+#include "group/range_groups.h"
 #include "group/state_machine/record_space.h"
 
 namespace quorate::group {
@@ -55,7 +55,7 @@ void GroupRemovals::delete_records(GroupId group) {
     return;
   }
   const auto deleted = Callback<Status>::to<&GroupRemovals::on_deleted>(this, group.value());
-  if (traits_of(group).shares_flushes) {
+  if (is_range(group)) {
     node_.engine->flush_soon(deleted);
   } else {
     node_.records.flush(deleted);

@@ -7,7 +7,7 @@
 #include "base/assert.h"
 #include "consensus/contract/membership_codec.h"
 #include "consensus/quorum/quorum.h"
-#include "group/group_traits.h"
+#include "group/range_groups.h"
 
 namespace quorate::group {
 namespace {
@@ -133,7 +133,7 @@ void HistoryGuard::on_save_timer(std::uint64_t) {
   disk_.save_progress();
   std::erase_if(node_.history.late_provers, [this](NodeId prover) { return has_settled_link(prover); });
   forget_resolved_forks();
-  for (auto at = groups_.all().begin(); at != groups_.all().end() && traits_of(at->first).is_polled; ++at) {
+  for (auto at = groups_.all().begin(); at != groups_.all().end() && !is_range(at->first); ++at) {
     if (at->second.replica != nullptr) {
       at->second.replica->write_commit_note();
     }
@@ -229,7 +229,7 @@ void HistoryGuard::on_tick(std::uint64_t) {
 /// may not have this group. An absent one is awaited until others have elected a leader without it. A group that
 /// its service manages needs no wait of its own: the service waits for a managed group.
 bool HistoryGuard::awaits_prover(const ReplicaImpl& replica) const {
-  if (!traits_of(replica.group()).is_managed_by_node) {
+  if (is_range(replica.group())) {
     return false;
   }
   if (!replica.has_untrusted_state() || !replica.status().leader.is_none()) {

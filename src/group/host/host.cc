@@ -15,7 +15,6 @@
 #include "group/apply_time_budget.h"
 #include "group/concurrency_limit.h"
 #include "group/engine_writer.h"
-#include "group/group_traits.h"
 #include "group/host/defragmenter.h"
 #include "group/host/group_recovery.h"
 #include "group/host/group_removals.h"
@@ -25,6 +24,7 @@
 #include "group/host/member_links.h"
 #include "group/host/message_router.h"
 #include "group/quorum_recovery.h"
+#include "group/range_groups.h"
 #include "group/repair/scrubber.h"
 #include "group/transfer_pacer.h"
 
@@ -184,7 +184,7 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   HostEvents& events_;
   std::unique_ptr<wal::Log> log_;
   ReplicaLimits limits_;
-  ReplicaLimits shared_limits_;  ///< see GroupTraits::shares_limits
+  ReplicaLimits shared_limits_;  ///< for the ranges
   std::size_t sharing_groups_ = 0;
   std::uint64_t groups_with_entries_ = 0;  ///< the value of LogStats::groups_with_entries at the last share_limits()
   HeadroomMeter meter_;
@@ -341,10 +341,9 @@ Status HostImpl::add_group(GroupConfig config, StateMachine& state_machine, Grou
     return std::unexpected<Error>(std::move(start).error());
   }
   const LogIndex applied = start->applied;
-  const GroupTraits traits = traits_of(config.group);
-  const ReplicaLimits& limits = traits.shares_limits ? shared_limits_ : limits_;
+  const ReplicaLimits& limits = is_range(config.group) ? shared_limits_ : limits_;
   auto replica = std::make_unique<ReplicaImpl>(std::move(*start), node_, limits, state_machine, events);
-  engine_.add(*replica, applied, /*may_park=*/!traits.is_polled || config.core.may_quiesce);
+  engine_.add(*replica, applied, /*may_park=*/is_range(config.group) || config.core.may_quiesce);
   add(config.group, {.replica = replica.get(), .runtime = std::move(replica)});
   return {};
 }
@@ -363,7 +362,7 @@ Status HostImpl::add_cells(GroupConfig config, CellStateMachine& state_machine, 
 void HostImpl::add(GroupId group, HostedGroups::Hosted hosted) {
   history_.on_replica_added(*hosted.runtime);
   groups_.add(group, std::move(hosted));
-  sharing_groups_ += traits_of(group).shares_limits ? 1U : 0U;
+  sharing_groups_ += is_range(group) ? 1U : 0U;
   share_limits();
   if (node_.mesh != nullptr) {
     node_.loop.defer(Callback<>::to<&GroupRecovery::start_added>(&recovery_, group.value()));
@@ -432,7 +431,7 @@ void HostImpl::stop_leaving(std::uint64_t number) {
   }
   recovery_.cancel_repair(group);
   members_.remove_group(group);
-  sharing_groups_ -= traits_of(group).shares_limits ? 1U : 0U;
+  sharing_groups_ -= is_range(group) ? 1U : 0U;
   share_limits();
   begin_removal(group, std::move(hosted.runtime), loss);
 }

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/assert.h"
-#include "group/group_traits.h"
+#include "group/range_groups.h"
 #include "group/replica/cell_replica_impl.h"
 #include "group/replica/replica_impl.h"
 
@@ -58,7 +58,7 @@ class HostedGroups {
   /// True if `holds(group, runtime)` for at least one group that the node manages.
   template <class Condition>
   [[nodiscard]] bool any_managed(const Condition& holds) const {
-    for (auto at = groups_.begin(); at != groups_.end() && traits_of(at->first).is_managed_by_node; ++at) {
+    for (auto at = groups_.begin(); at != groups_.end() && !is_range(at->first); ++at) {
       if (holds(at->first, *at->second.runtime)) {
         return true;
       }
@@ -69,7 +69,7 @@ class HostedGroups {
   /// The sum of StateMachine::memory_bytes() of the polled groups.
   [[nodiscard]] std::uint64_t memory_bytes() const {
     std::uint64_t bytes = 0;
-    for (auto at = groups_.begin(); at != groups_.end() && traits_of(at->first).is_polled; ++at) {
+    for (auto at = groups_.begin(); at != groups_.end() && !is_range(at->first); ++at) {
       bytes += at->second.replica == nullptr ? 0 : at->second.replica->memory_bytes();
     }
     return bytes;

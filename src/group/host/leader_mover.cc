@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "consensus/quorum/quorum.h"
-#include "group/group_traits.h"
+#include "group/range_groups.h"
 
 namespace quorate::group {
 namespace {
@@ -39,7 +39,7 @@ void LeaderMover::tick() {
   std::erase_if(led_, [this](const auto& one) { return groups_.find(one.first) == nullptr; });
   const peer::Gossip own = node_.mesh->own_gossip();
   if (has_differences(own)) {
-    for (auto at = groups_.all().begin(); at != groups_.all().end() && traits_of(at->first).is_polled; ++at) {
+    for (auto at = groups_.all().begin(); at != groups_.all().end() && !is_range(at->first); ++at) {
       if (ReplicaImpl* const replica = at->second.replica; replica != nullptr && replica->is_started()) {
         consider(at->first, *replica, own);
       }

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "group/group_traits.h"
+#include "group/range_groups.h"
 
 namespace quorate::group {
 
@@ -109,7 +109,7 @@ void MemberLinks::on_configuration_changed(GroupId group, const consensus::Confi
     set_peer(member);
   }
   note_appended(group, change.id, change.member_urls);
-  if (!change.committed || !traits_of(group).is_managed_by_node) {
+  if (!change.committed || is_range(group)) {
     return;
   }
   const std::vector<NodeId> before = std::exchange(committed_[group], change.membership).all_nodes();

@@ -5,7 +5,7 @@
 // Invariants:
 // 1. Only a committed change retires a link: an uncommitted one may still be replaced.
 // 2. A link stays while its node is a member of any group here.
-// 3. Only groups with GroupTraits::is_managed_by_node count. Otherwise an uninitialized or stale replica could keep a
+// 3. Ranges do not count. Otherwise an uninitialized or stale replica could keep a
 //    link open, or block this node's removal, forever.
 // 4. A node that leaves a group with GroupConfig::may_omit_members counts as removed only once another group has
 // dropped
@@ -19,11 +19,11 @@
 #include <utility>
 #include <vector>
 
-#include "group/group_traits.h"
 #include "group/host/host.h"
 #include "group/host/hosted_groups.h"
 #include "group/host/member_url_table.h"
 #include "group/host_context.h"
+#include "group/range_groups.h"
 
 namespace quorate::group {
 
@@ -50,7 +50,7 @@ class MemberLinks {
   /// Records a group's committed membership. Ignored if the group is already known: after a repair, its replica reports
   /// the membership changes itself.
   void add_group(const GroupConfig& config, consensus::Membership committed) {
-    if (traits_of(config.group).is_managed_by_node) {
+    if (!is_range(config.group)) {
       committed_.try_emplace(config.group, std::move(committed));
     }
     if (config.may_omit_members) {

@@ -4,7 +4,7 @@
 
 #include "group/conditions/condition_monitor.h"
 #include "group/forwarded_requests.h"
-#include "group/group_traits.h"
+#include "group/range_groups.h"
 #include "group/snapshot/message.h"
 
 namespace quorate::group {
@@ -129,7 +129,7 @@ void MessageRouter::start_late(CoreDriver& replica) {
 /// Tells the other nodes that this node's replica of `group` has changed. It tells all of them, because an
 /// uninitialized replica does not know the group's members.
 void MessageRouter::announce_change(GroupId group) {
-  if (!traits_of(group).announces_replicas) {
+  if (!is_range(group)) {
     return;
   }
   const Buffer message = Buffer::copy_of(kReplicaChanged);
@@ -156,7 +156,7 @@ void MessageRouter::on_message(NodeId from, peer::Channel channel, GroupId group
   }
   const HostedGroups::Hosted* hosted = groups_.find(group);
   const bool has_started = hosted != nullptr && hosted->runtime->is_started();
-  if (!has_started && channel == peer::Channel::consensus && traits_of(group).announces_replicas) {
+  if (!has_started && channel == peer::Channel::consensus && is_range(group)) {
     if (message.view() != kReplicaChanged) {
       early_.keep(node_.clock.now(), from, group, message.view());
     }
@@ -170,7 +170,7 @@ void MessageRouter::on_message(NodeId from, peer::Channel channel, GroupId group
   codec::UnknownField unknown;
   switch (channel) {
     case peer::Channel::consensus:
-      if (traits_of(group).announces_replicas && message.view() == kReplicaChanged) {
+      if (is_range(group) && message.view() == kReplicaChanged) {
         hosted->runtime->on_peer_up(from, latest_[from]);
         return;
       }
@@ -280,7 +280,7 @@ void MessageRouter::on_peer_down(NodeId node, Incarnation incarnation, std::stri
 /// alarm must not start thousands of elections. Quiesced replicas are skipped too, because no heartbeat would end it.
 void MessageRouter::on_peer_suspected(NodeId node) {
   for (const auto& [group, hosted] : groups_.all()) {
-    if (!traits_of(group).is_polled) {
+    if (is_range(group)) {
       break;
     }
     if (!hosted.runtime->core().status().is_quiesced) {

@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "codec/crc32c.h"
-#include "group/group_traits.h"
+#include "group/range_groups.h"
 #include "group/restored_log.h"
 
 namespace quorate::group {
@@ -95,7 +95,7 @@ void LogLineage::extend(Lineage& lineage, LogIndex last) const {
 /// loses the minimum match index, and adds the runs of the log.
 void LogLineage::forget_runs() {
   std::vector<Lineage::Run>& runs = committed_runs_.runs;
-  const std::ptrdiff_t limit = traits_of(group_).saves_memory ? kMaxRunsWhenSavingMemory : kMaxRuns;
+  const std::ptrdiff_t limit = is_range(group_) ? kMaxRunsWhenSavingMemory : kMaxRuns;
   const std::ptrdiff_t unmatched = runs.end() - std::ranges::upper_bound(runs, min_match_, {}, &Lineage::Run::first);
   committed_runs_.shorten(static_cast<std::size_t>(limit + unmatched));
   if (std::ssize(runs) > 3 * limit) {

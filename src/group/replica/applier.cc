@@ -7,7 +7,7 @@
 #include "consensus/contract/membership_codec.h"
 #include "group/apply_time_budget.h"
 #include "group/conditions/condition_monitor.h"
-#include "group/group_traits.h"
+#include "group/range_groups.h"
 #include "group/state_machine/current_entry.h"
 
 namespace quorate::group {
@@ -41,7 +41,7 @@ Applier::Applier(GroupId group, HostContext& node, const ReplicaLimits& limits, 
       resume_(resume),
       committed_(applied),
       applied_(applied),
-      budget_(traits_of(group).shares_limits ? node.slices : nullptr),
+      budget_(is_range(group) ? node.slices : nullptr),
       slice_work_(limits.slice_work, limits.slice_time) {}
 
 void Applier::commit(LogIndex up_to) {

@@ -2,8 +2,8 @@
 
 #include "base/assert.h"
 #include "group/conditions/condition_monitor.h"
-#include "group/group_traits.h"
 #include "group/quorum_recovery.h"
+#include "group/range_groups.h"
 #include "group/repair/damage_assessment.h"
 
 namespace quorate::group {
@@ -29,8 +29,7 @@ CoreDriver::CoreDriver(ReplicaStart& start, HostContext& node)
 
 void CoreDriver::start() {
   QUORATE_ASSERT(!started_, "a replica starts once", group_);
-  const bool is_frozen =
-      node_.quorum_recovery != nullptr && node_.quorum_recovery->is_frozen() && traits_of(group_).is_managed_by_node;
+  const bool is_frozen = node_.quorum_recovery != nullptr && node_.quorum_recovery->is_frozen() && !is_range(group_);
   if (stopped_ || is_frozen) {
     return;
   }
@@ -55,7 +54,7 @@ void CoreDriver::stop() {
 void CoreDriver::begin_input() {
   QUORATE_ASSERT(!handling_, "a core is never entered twice", group_);
   handling_ = true;
-  if (traits_of(group_).saves_memory) {
+  if (is_range(group_)) {
     borrow(ready_);
     borrow(effects_);
     core_->take_effects(effects_);  // no effects are pending, so this just swaps the buffer into the core
@@ -116,7 +115,7 @@ void CoreDriver::give_back(std::vector<Effect>& buffer) {
 }
 
 void CoreDriver::give_back_buffers() {
-  if (traits_of(group_).saves_memory) {
+  if (is_range(group_)) {
     give_back(effects_);
     core_->take_effects(effects_);
     give_back(effects_);
@@ -145,7 +144,7 @@ void CoreDriver::on_durable(WriteSeq write_seq) {
 
 void CoreDriver::confirm(WriteSeq write_seq) {
   QUORATE_ASSERT(started_ && !stopped_, "only a running replica confirms a write", group_, write_seq);
-  if (traits_of(group_).saves_memory) {
+  if (is_range(group_)) {
     borrow(ready_);
   }
   executor_.confirm(write_seq, ready_);

@@ -6,8 +6,8 @@
 
 #include "base/assert.h"
 #include "group/conditions/condition_monitor.h"
-#include "group/group_traits.h"
 #include "group/quorum_recovery.h"
+#include "group/range_groups.h"
 #include "group/repair/damage_assessment.h"
 
 namespace quorate::group {
@@ -35,7 +35,7 @@ ReplicaImpl::ReplicaImpl(ReplicaStart start, HostContext& node, const ReplicaLim
       events_(events),
       proposals_(start.terms_rise, node.proposed_bytes),
       throttle_(limits.throttle),
-      stages_(node.clock, /*is_on=*/!traits_of(start.group).saves_memory),
+      stages_(node.clock, /*is_on=*/!is_range(start.group)),
       lineage_(start.group, node, start.terms_rise),
       exchange_(start.group, start.self, node, core_, files_, lineage_, start.has_restarted,
                 Callback<>::to<&ReplicaImpl::campaign_now>(this),
@@ -187,7 +187,7 @@ void ReplicaImpl::finish_input() {
   if (write_progress.parked_as != 0) {
     node_.engine->unpark(*this);
   }
-  if (std::exchange(may_be_idle_, false) && traits_of(group_).saves_memory && !timers_.any_armed()) {
+  if (std::exchange(may_be_idle_, false) && is_range(group_) && !timers_.any_armed()) {
     release_buffers();
   }
 }
@@ -238,7 +238,7 @@ void ReplicaImpl::on_peer_up(NodeId node, Incarnation incarnation) {
 void ReplicaImpl::on_peer_down(NodeId node, Incarnation incarnation) {
   exchange_.forget(node, rollback_ != RollbackRecovery::none);
   CoreDriver::on_peer_down(node, incarnation);
-  if (!stopped_ && traits_of(group_).uses_snapshot_slots) {  // leave the queues; transfers that have begun continue
+  if (!stopped_ && is_range(group_)) {  // leave the queues; transfers that have begun continue
     sender_.cancel_claim(node);
     receiver_.on_peer_down(node);
   }

@@ -10,7 +10,7 @@
 #include "base/match.h"
 #include "consensus/quorum/quorum.h"
 #include "group/conditions/condition_monitor.h"
-#include "group/group_traits.h"
+#include "group/range_groups.h"
 #include "group/replica/replica_impl.h"
 #include "group/state_machine/record_space.h"
 
@@ -201,7 +201,7 @@ void ReplicaImpl::process_effect(SendSnapshot& effect) {
     return;
   }
   const auto granted = Callback<>::to<&ReplicaImpl::on_snapshot_slot>(this, effect.to.value());
-  if (!traits_of(group_).uses_snapshot_slots || sender_.claim_slot(effect.to, granted)) {
+  if (!is_range(group_) || sender_.claim_slot(effect.to, granted)) {
     send_snapshot(effect.to, false);
   }
 }
@@ -338,7 +338,7 @@ void ReplicaImpl::on_offer(NodeId from, const SnapshotOffer& offer) {
 /// docs/internals/decisions/ranges.md argues why this is safe.
 void ReplicaImpl::commit_common_prefix(NodeId from, const SnapshotOffer& offer) {
   const CoreStatus own = status();
-  if (!started_ || !traits_of(group_).bootstraps_groups || !terms_rise_ || own.role == Role::leader) {
+  if (!started_ || !is_range(group_) || !terms_rise_ || own.role == Role::leader) {
     return;
   }
   const EntryId common = last_common_entry(lineage_.summarize(own.last).lineage, offer.lineage.up_to(offer.id));

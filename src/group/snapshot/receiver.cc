@@ -6,8 +6,8 @@
 #include "base/assert.h"
 #include "group/conditions/condition_monitor.h"
 #include "group/engine_writer.h"
-#include "group/group_traits.h"
 #include "group/probes.h"
+#include "group/range_groups.h"
 #include "group/snapshot/silence.h"
 
 namespace quorate::group {
@@ -66,7 +66,7 @@ void SnapshotReceiver::on_offer(NodeId from, const SnapshotOffer& offer) {
     node_.traces.trace({"group.snapshot_replaced_by_newer", group_.value(), from.value()});
     give_up(SnapshotEnd::Outcome::failed);
   }
-  if (!traits_of(group_).uses_snapshot_slots || has_slot_for(from, offer)) {
+  if (!is_range(group_) || has_slot_for(from, offer)) {
     begin(from, offer);
   }
 }
@@ -309,7 +309,7 @@ void SnapshotReceiver::settle(const SnapshotChunk& last) {
   }
   incoming_->stage = Stage::settling;
   const auto durable = Callback<Status>::to<&SnapshotReceiver::on_durable>(this, incoming_->generation.value());
-  if (!traits_of(group_).shares_flushes) {
+  if (!is_range(group_)) {
     node_.records.flush(durable);
     return;
   }

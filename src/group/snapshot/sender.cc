@@ -5,8 +5,8 @@
 
 #include "base/assert.h"
 #include "group/conditions/condition_monitor.h"
-#include "group/group_traits.h"
 #include "group/probes.h"
+#include "group/range_groups.h"
 #include "group/snapshot/silence.h"
 #include "group/state_machine/record_space.h"
 
@@ -61,8 +61,7 @@ void SnapshotSender::replace_session(NodeId to) {
 void SnapshotSender::begin(NodeId to, SnapshotOffer content, Source records) {
   replace_session(to);
   const Instant now = node_.clock.now();
-  const SnapshotSession number =
-      first_session_ + ++(traits_of(group_).uses_snapshot_slots ? node_.snapshot_sessions : sessions_begun_);
+  const SnapshotSession number = first_session_ + ++(is_range(group_) ? node_.snapshot_sessions : sessions_begun_);
   auto session = std::make_unique<Session>(*this, number);
   if (!content.replaces_payloads && claims_.contains(to)) {
     session->slot = std::move(claims_.extract(to).mapped());
@@ -292,8 +291,7 @@ std::size_t SnapshotSender::next_chunk_bytes(const Session& session) const {
 std::size_t SnapshotSender::window_chunks(const Session& session) const {
   const Instant since = node_.clock.now() - limits_.repeat_after - 2 * session.round_trip;
   const auto recent = session.acknowledged_at.end() - std::ranges::lower_bound(session.acknowledged_at, since);
-  const std::size_t max =
-      session.is_far && !traits_of(group_).uses_snapshot_slots ? limits_.far_window_chunks() : limits_.window_chunks;
+  const std::size_t max = session.is_far && !is_range(group_) ? limits_.far_window_chunks() : limits_.window_chunks;
   return std::min(kMinWindowChunks + static_cast<std::size_t>(recent), max);
 }
 

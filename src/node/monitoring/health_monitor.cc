@@ -8,7 +8,7 @@
 
 #include "base/utc_text.h"
 #include "group/conditions/condition_monitor.h"
-#include "group/group_traits.h"
+#include "group/range_groups.h"
 #include "group/replica/log_reader.h"
 #include "node/consistency/consistency_check.h"
 #include "node/monitoring/history_report.h"
@@ -138,7 +138,7 @@ health::NodeReport HealthMonitor::report() {
     }
   }
   for (const GroupId group : node_.host().absent_groups()) {
-    if (!group::traits_of(group).is_managed_by_node) {
+    if (group::is_range(group)) {
       break;  // the remaining groups get no service report of their own
     }
     health::ServiceReport& absent = report.services.emplace_back(owner_.describe_absent(group));
