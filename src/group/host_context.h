@@ -125,6 +125,8 @@ struct HostContext {
   SnapshotSlots* sending_slots = nullptr;
   SnapshotSlots* receiving_slots = nullptr;
   std::uint64_t snapshot_sessions = 0;  ///< node-wide counter, so that a re-added group never reuses a session number
+
+  [[nodiscard]] bool is_linked(NodeId node) const { return mesh != nullptr && mesh->up_since(node); }
 };
 
 }  // namespace quorate::group

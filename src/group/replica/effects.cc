@@ -48,7 +48,7 @@ void ReplicaImpl::process_effect(Persist& effect) {
   const auto reset =
       std::ranges::find_if(effect.ops, [](const PersistOp& op) { return std::holds_alternative<ResetTo>(op); });
   if (reset != effect.ops.end()) {
-    adopting_ = effect.write_seq;
+    incoming_.installing = effect.write_seq;
     adopt(std::get<ResetTo>(*reset).snapshot);
   }
 }
@@ -85,25 +85,23 @@ LogOp ReplicaImpl::to_log_op(PersistOp& op, LogIndex& lowest) {
               return LogOp{.kind = LogOp::Kind::truncate_from, .entry = {.id = {one.index, Term()}}};
             },
             [this](DiscardBelow& one) {
-              QUORATE_ASSERT(one.id.index > discarded_.index, "the discarded index only rises", group_, one.id.index,
-                             discarded_.index);
-              base_membership_ = std::move(one.membership);
-              std::erase_if(changes_, [&one](const auto& change) { return change.first <= one.id.index; });
-              discarded_ = one.id;
+              QUORATE_ASSERT(one.id.index > log_.discarded().index, "the discarded index only rises", group_,
+                             one.id.index, log_.discarded().index);
+              log_.discard_through(one.id, std::move(one.membership));
               throttle_.on_discarded(one.id.index);
               lineage_.on_min_match(core_->status().min_match);
               return LogOp{.kind = LogOp::Kind::discard_below,
                            .entry = {.id = one.id},
-                           .blob = encode_log_base(base_membership_, lineage_up_to(one.id))};
+                           .blob = encode_log_base(log_.base_membership(), lineage_up_to(one.id))};
             },
             [this, &touches](ResetTo& one) {
               touches(LogIndex(1));
-              base_membership_ = one.membership;
-              std::erase_if(changes_, [&one](const auto& change) {
-                return !one.keeps_later || change.first <= one.snapshot.index;
-              });
-              discarded_ = one.snapshot;
-              lineage_.reset(std::exchange(offered_lineage_, {}).up_to(one.snapshot), one.snapshot);
+              if (one.keeps_later) {
+                log_.discard_through(one.snapshot, one.membership);
+              } else {
+                log_.reset_to(one.snapshot, one.membership);
+              }
+              lineage_.reset(std::exchange(incoming_.lineage, {}).up_to(one.snapshot), one.snapshot);
               exchange_.on_changed();
               throttle_.on_discarded(one.snapshot.index);
               return LogOp{.kind = one.keeps_later ? LogOp::Kind::discard_below : LogOp::Kind::reset_to,
@@ -166,17 +164,12 @@ void ReplicaImpl::process_effect(ServeRead& effect) {
   serve_reads();
 }
 
+void ReplicaImpl::process_effect(SendSnapshot& effect) { source_.send(effect.to, effect.min_index); }
+
 void ReplicaImpl::process_effect(ConfigurationChanged& effect) {
   node_.owner.on_configuration_changed(group_, effect);
   events_.on_configuration_changed(effect);
-  if (effect.id.index <= discarded_.index) {
-    base_membership_ = std::move(effect.membership);
-    changes_.clear();
-    return;
-  }
-  // If a change was overwritten in the log, the core reports the earlier membership again. Forget that change here.
-  std::erase_if(changes_, [&effect](const auto& change) { return change.first >= effect.id.index; });
-  changes_.emplace_back(effect.id.index, std::move(effect.membership));
+  log_.on_membership(effect.id.index, std::move(effect.membership));
 }
 
 void ReplicaImpl::process_effect(SetTimer& effect) { timers_.set(effect); }
@@ -191,7 +184,7 @@ void ReplicaImpl::process_effect(RoleChanged& effect) {
     proposals_.release_bytes();
     stages_.on_leadership_lost();
     sender_.cancel_all();
-    openings_.clear();
+    source_.cancel_openings();
   }
   if (proposals_.has_batch()) {
     drop_batch();

@@ -1,7 +1,6 @@
 #include "group/replica/replica_impl.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "base/assert.h"
@@ -9,6 +8,7 @@
 #include "group/quorum_recovery.h"
 #include "group/range_groups.h"
 #include "group/repair/damage_assessment.h"
+#include "group/replica/log_hold_survey.h"
 
 namespace quorate::group {
 
@@ -18,8 +18,6 @@ namespace {
 
 /// How often proposals that wait for a follower are checked again.
 constexpr Duration kThrottleInterval = std::chrono::milliseconds(2);
-/// After a whole period of this length without a local read, the replica tells its core that it has no local readers.
-constexpr Duration kReadersPeriod = std::chrono::minutes(1);
 
 }  // namespace
 
@@ -27,7 +25,6 @@ ReplicaImpl::ReplicaImpl(ReplicaStart start, HostContext& node, const ReplicaLim
                          StateMachine& state_machine, GroupEvents& events)
     : CoreDriver(start, node),
       terms_rise_(start.terms_rise),
-      notifies_readers_(start.notifies_readers),
       phase_1_quorum_(start.phase_1_quorum),
       limits_(limits),
       state_machine_(state_machine),
@@ -35,27 +32,29 @@ ReplicaImpl::ReplicaImpl(ReplicaStart start, HostContext& node, const ReplicaLim
       events_(events),
       proposals_(start.terms_rise, node.proposed_bytes),
       throttle_(limits.throttle),
+      readers_(start.notifies_readers, node, events, Callback<>::to<&ReplicaImpl::on_readers_changed>(this)),
+      log_(start, node),
       stages_(node.clock, /*is_on=*/!is_range(start.group)),
       lineage_(start.group, node, start.terms_rise),
       exchange_(start.group, start.self, node, core_, files_, lineage_, start.has_restarted,
                 Callback<>::to<&ReplicaImpl::campaign_now>(this),
                 Callback<NodeId, LogIndex>::to<&ReplicaImpl::offer_snapshot_as_learner>(this),
                 [this] { return former_voters(); }),
-      outbox_(start.group, node, limits, *this, exchange_, Callback<>::to<&ReplicaImpl::report_unsent>(this)),
       applier_(start.group, node, limits, state_machine, proposals_, start.applied,
                Callback<>::to<&ReplicaImpl::resume_apply>(this)),
-      sender_(start.group, start.incarnation, node, limits.snapshots, *this,
+      urgency_(start.group, start.self, node, limits, core_, applier_, throttle_),
+      outbox_(start.group, node, limits, urgency_, exchange_, Callback<>::to<&ReplicaImpl::report_unsent>(this)),
+      sender_(start.group, start.incarnation, node, limits.snapshots, urgency_,
               Callback<const SnapshotSent&>::to<&ReplicaImpl::on_snapshot_sent>(this),
               Callback<const SnapshotEvent&>::to<&ReplicaImpl::on_snapshot_event>(this)),
       receiver_(start.group, start.generation, start.last_generation, node, limits.snapshots, state_machine, *this,
                 Callback<const SnapshotEvent&>::to<&ReplicaImpl::on_snapshot_event>(this)),
+      source_(start.group, node, {core_, log_, lineage_, write_progress, receiver_, files_}, sender_,
+              Callback<const SnapshotSent&>::to<&ReplicaImpl::on_snapshot_sent>(this)),
       pins_(node.records),
       persisted_commit_(start.persisted_commit),
-      reported_applied_(applier_.applied()),
-      discarded_(start.discarded),
-      base_membership_(std::move(start.membership)),
-      changes_(std::move(start.changes)) {
-  lineage_.reset(std::move(start.lineage), discarded_);
+      reported_applied_(applier_.applied()) {
+  lineage_.reset(std::move(start.lineage), log_.discarded());
   lineage_.on_damaged(std::move(start.before_damage));
   lineage_.on_commit(start.known_commit);
   applier_.know_committed(std::max(persisted_commit_, start.replay_until));
@@ -68,13 +67,11 @@ void ReplicaImpl::begin_with(ReplicaStart start) {
   QUORATE_ASSERT(!started_ && start.applied >= applier_.applied(), "nothing has happened yet", group_, start.applied,
                  applier_.applied());
   core_ = std::move(start.core);
-  discarded_ = start.discarded;
-  lineage_.reset(start.generation == receiver_.present() ? start.lineage : offered_lineage_.up_to(discarded_),
-                 discarded_);
+  log_.restart(start);
+  lineage_.reset(start.generation == receiver_.present() ? start.lineage : incoming_.lineage.up_to(log_.discarded()),
+                 log_.discarded());
   lineage_.on_commit(start.known_commit);
   log_repair_ = std::move(start.repair_log);
-  base_membership_ = std::move(start.membership);
-  changes_ = std::move(start.changes);
   if (start.generation != receiver_.present()) {
     adopt_before_start();
   }
@@ -97,7 +94,7 @@ bool ReplicaImpl::can_proceed_without(const EntryId& entry, NodeId requester) co
   if (status.membership.voters == std::vector{requester} && !status.membership.is_joint()) {
     return false;  // the requester is the only voter, so no other leader could ever restore its entries
   }
-  const Term latest = std::max(term_at(entry.index), term_at(status.last));
+  const Term latest = std::max(log_.term_at(entry.index), log_.term_at(status.last));
   const bool has_other_leader = !status.leader.is_none() && status.leader != requester;
   return applier_.applied() >= entry.index || latest > entry.term || has_other_leader;
 }
@@ -106,7 +103,7 @@ bool ReplicaImpl::can_proceed_without(const EntryId& entry, NodeId requester) co
 /// leader repairs its log. But until then it cannot vote, and an election may need its vote. So it gets a snapshot if
 /// there is no other leader now, or if it is one of at most two voters.
 bool ReplicaImpl::must_replace_payload(const EntryId& entry, NodeId requester) const {
-  const Term here = term_at(entry.index);
+  const Term here = log_.term_at(entry.index);
   const bool has_other_entry = !here.is_none() && here != entry.term;
   if (!started_ || applier_.applied() < entry.index || has_other_entry) {
     return false;
@@ -133,7 +130,7 @@ void ReplicaImpl::start() {
     resume_apply(0);
   }
   const bool has_queued_requests = reads_.size() > 0 || proposals_.has_batch() || !reconfigurations_.empty();
-  if (has_queued_requests || readers_timer_.is_armed()) {
+  if (has_queued_requests || readers_.has_readers()) {
     schedule_iteration_end();
   }
 }
@@ -159,10 +156,11 @@ void ReplicaImpl::drop_requests() {
 void ReplicaImpl::stop() {
   CoreDriver::stop();
   throttle_timer_.cancel();
-  readers_timer_.cancel();
+  readers_.stop();
   outbox_.stop();
   applier_.stop();
   sender_.stop();
+  source_.cancel_openings();
   receiver_.stop();
   pins_.stop();
   release_files();
@@ -177,7 +175,7 @@ void ReplicaImpl::release_files() {
 /// Deletes the state files of old generations. A damaged replica keeps them until it is repaired, because they may be
 /// the last copy of the data.
 void ReplicaImpl::drop_old_files() {
-  if (files_ != nullptr && !has_loss() && adopting_.is_none()) {
+  if (files_ != nullptr && !has_loss() && !incoming_.is_installing()) {
     files_->drop_other_generations();
   }
 }
@@ -215,10 +213,10 @@ void ReplicaImpl::on_durable(WriteSeq write_seq) {
   }
   durable_.on_durable(write_seq);
   stages_.on_durable(write_seq);
-  may_be_idle_ = discarded_.index >= applier_.committed();
+  may_be_idle_ = log_.discarded().index >= applier_.committed();
   confirm(write_seq);
-  if (!adopting_.is_none() && write_seq >= adopting_ && !stopped_) {
-    adopting_ = WriteSeq();
+  if (incoming_.is_installing() && write_seq >= incoming_.installing && !stopped_) {
+    incoming_.installing = WriteSeq();
     receiver_.on_adopted_durable();
     serve_pins(0);
     drop_old_files();
@@ -278,24 +276,10 @@ void ReplicaImpl::compare_with(std::span<const NodeId> nodes) {
 }
 
 std::vector<NodeId> ReplicaImpl::former_voters() const {
-  std::vector<NodeId> former;
-  if (changes_.empty() || changes_.back().first <= lineage_.committed()) {
-    return former;
+  if (!log_.has_change_after(lineage_.committed())) {
+    return {};
   }
-  const Membership current = core_->status().membership;
-  const auto add_voters = [&](const Membership& members) {
-    std::ranges::copy_if(members.all_nodes(), std::back_inserter(former),
-                         [&](NodeId node) { return members.is_voter(node) && !current.is_voter(node); });
-  };
-  add_voters(membership_at(lineage_.committed()));
-  for (const auto& [index, members] : changes_) {
-    if (index > lineage_.committed()) {
-      add_voters(members);
-    }
-  }
-  std::ranges::sort(former);
-  former.erase(std::ranges::unique(former).begin(), former.end());
-  return former;
+  return log_.former_voters(lineage_.committed(), core_->status().membership);
 }
 
 /// Also asks the voters that have reported, because they may have removed a missing one since.
@@ -356,17 +340,7 @@ void ReplicaImpl::read(RequestId request_id) {
 
 void ReplicaImpl::note_local_read() {
   node_.meter.note_request();
-  was_read_ = true;
-  if (!readers_timer_.is_armed() && notifies_readers_ && !stopped_) {
-    on_readers_timer(0);
-  }
-}
-
-void ReplicaImpl::on_readers_timer(std::uint64_t) {
-  if (std::exchange(was_read_, false) || events_.has_local_readers()) {
-    readers_timer_.arm(node_.clock.now() + kReadersPeriod);
-  }
-  schedule_iteration_end();
+  readers_.on_read();
 }
 
 void ReplicaImpl::transfer_leadership(NodeId to) {
@@ -441,7 +415,7 @@ EntryId ReplicaImpl::last_entry() const {
   while (!terms_rise_ && node_.log.term_of(group_, last.next())) {
     last = last.next();
   }
-  return {last, term_at(last)};
+  return {last, log_.term_at(last)};
 }
 
 SlotTerms ReplicaImpl::slot_terms() {
@@ -475,7 +449,7 @@ Loss ReplicaImpl::loss_without_entries() const {
   return worse_of(
       status.loss,
       {.kind = status.uncertain_tail || rollback_ != RollbackRecovery::none ? Loss::Kind::promises : Loss::Kind::tail,
-       .end = {status.last, term_at(status.last)}});
+       .end = {status.last, log_.term_at(status.last)}});
 }
 
 bool ReplicaImpl::send(NodeId to, peer::Channel channel, Buffer message) {
@@ -494,9 +468,8 @@ void ReplicaImpl::set_cluster_version(Version version) {
 }
 
 void ReplicaImpl::end_iteration() {
-  if (const bool has_readers = readers_timer_.is_armed();
-      has_readers != std::exchange(reported_readers_, has_readers)) {
-    handle(LocalReaders{has_readers});
+  if (const std::optional<bool> has_readers = readers_.take_change()) {
+    handle(LocalReaders{*has_readers});
   }
   propose_batches();
   stages_.on_iteration_end();
@@ -619,24 +592,15 @@ bool ReplicaImpl::discard(LogIndex durable) {
   if (!started_) {
     return true;
   }
-  const LogIndex target = std::min(durable, discardable());
-  if (target > discarded_.index) {
+  const LogHoldSurvey holds(group_, self_, node_, limits_, *core_, log_, sender_);
+  const LogIndex target = std::min(durable, holds.discardable(state_machine_, /*is_in_files=*/files_ != nullptr));
+  if (target > log_.discarded().index) {
     const std::optional<Term> term = node_.log.term_of(group_, target);
-    QUORATE_ASSERT(term.has_value(), "only entries in the log are discarded", group_, target, discarded_.index);
+    QUORATE_ASSERT(term.has_value(), "only entries in the log are discarded", group_, target, log_.discarded().index);
     trace("group.discards", target.value());
-    handle(SnapshotTaken{{target, *term}, membership_at(target)});
+    handle(SnapshotTaken{{target, *term}, log_.membership_at(target)});
   }
-  return discarded_.index >= collectable();
-}
-
-const Membership& ReplicaImpl::membership_at(LogIndex index) const {
-  const Membership* found = &base_membership_;
-  for (const auto& [from, membership] : changes_) {
-    if (from <= index) {
-      found = &membership;
-    }
-  }
-  return *found;
+  return log_.discarded().index >= collectable();
 }
 
 }  // namespace quorate::group

@@ -8,7 +8,6 @@
 // time (thesis 10.2.1).
 // Owned by the host, on the node's loop.
 
-#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -29,9 +28,13 @@
 #include "group/replica/outbox.h"
 #include "group/replica/proposal_queue.h"
 #include "group/replica/put_latency_stages.h"
+#include "group/replica/reader_tracker.h"
 #include "group/replica/record_pins.h"
 #include "group/replica/replica.h"
 #include "group/replica/replica_limits.h"
+#include "group/replica/retained_log.h"
+#include "group/replica/snapshot_source.h"
+#include "group/replica/transfer_urgency.h"
 #include "group/replica/waiting_reads.h"
 #include "group/replica/write_throttle.h"
 #include "group/snapshot/receiver.h"
@@ -44,7 +47,6 @@ namespace quorate::group {
 class ReplicaImpl final : public CoreDriver,
                           public Replica,
                           public LogReader,
-                          private TransferOwner,
                           public EngineClient,
                           private SnapshotReceiverOwner,
                           private FileStateMachineOwner {
@@ -151,7 +153,7 @@ class ReplicaImpl final : public CoreDriver,
   [[nodiscard]] EntryId last_entry() const override;
   [[nodiscard]] SlotTerms slot_terms() override;
   [[nodiscard]] LogHistory history() override;
-  [[nodiscard]] LogIndex last_discarded() const override { return discarded_.index; }
+  [[nodiscard]] LogIndex last_discarded() const override { return log_.discarded().index; }
   [[nodiscard]] Lineage applied_lineage() override;
   void hold_log(const BackupProgress& progress) override { node_.owner.hold_log(group_, progress); }
   [[nodiscard]] bool read_entries(LogIndex first, LogIndex last, std::vector<consensus::Entry>& out,
@@ -186,13 +188,7 @@ class ReplicaImpl final : public CoreDriver,
   [[nodiscard]] bool must_throttle();
   [[nodiscard]] bool could_be_elected(NodeId node) const;
   void on_throttle_timer(std::uint64_t);
-  [[nodiscard]] bool is_catch_up(LogIndex first) const override;
-  [[nodiscard]] bool is_urgent(NodeId node, LogIndex first) const override;
-  [[nodiscard]] bool is_needed_for_quorum(NodeId node) const override;
-  [[nodiscard]] bool has_redundancy_without(NodeId node) const override;
-  /// The members that could acknowledge an entry now, except `node`.
-  [[nodiscard]] std::vector<NodeId> up_to_date_members_without(NodeId node) const;
-  void on_readers_timer(std::uint64_t);
+  void on_readers_changed(std::uint64_t) { schedule_iteration_end(); }
   void resume_apply(std::uint64_t);
   void report_unsent(std::uint64_t);
 
@@ -205,27 +201,17 @@ class ReplicaImpl final : public CoreDriver,
   [[nodiscard]] Lineage lineage_up_to(EntryId id) { return node_.history.is_checked ? lineage_.up_to(id) : Lineage(); }
 
   // snapshots: replica_snapshots.cc
-  void send_snapshot(NodeId to, bool replaces_payloads);
-  void on_snapshot_slot(std::uint64_t to);
-  void open_snapshot(NodeId to, LogIndex min_index, bool replaces_payloads);
-  void on_snapshot_opened(std::uint64_t to, std::shared_ptr<SnapshotFile> file);
   void on_offer(NodeId from, const SnapshotOffer& offer);
   void commit_common_prefix(NodeId from, const SnapshotOffer& offer);
   [[nodiscard]] bool wants(NodeId from, const SnapshotOffer& offer) override;
   [[nodiscard]] bool adopts(const consensus::SnapshotReceived& snapshot) override;
-  /// Does nothing while a snapshot is being sent to `to`, or the engine lacks `index`. The requester asks again.
+  /// See SnapshotSource::offer().
   void offer_snapshot(NodeId to, LogIndex index, bool replaces_payloads);
   void offer_snapshot_as_learner(std::uint64_t, NodeId to, LogIndex index) { offer_snapshot(to, index, false); }
   void adopt(EntryId snapshot);
   void adopt_before_start();
   void on_snapshot_sent(std::uint64_t, const consensus::SnapshotSent& outcome) { handle(outcome); }
   void on_snapshot_event(std::uint64_t, const SnapshotEvent& event) { events_.on_snapshot_event(event); }
-  /// The term of an entry in the log, or of the last discarded one; else none.
-  [[nodiscard]] Term term_at(LogIndex index) const;
-  /// The index up to which the log may be discarded, given what followers and backups still need from it.
-  [[nodiscard]] LogIndex discardable() const;
-  [[nodiscard]] bool counts_as_connected(NodeId node) const;
-  void add_follower_holds(const consensus::CoreStatus& status, std::vector<LogHold>& holds) const;
   void serve_pins(std::uint64_t);
 
   // for a FileStateMachine
@@ -233,8 +219,6 @@ class ReplicaImpl final : public CoreDriver,
   void on_restore_caught_up() override { receiver_.on_files_caught_up(); }
   [[nodiscard]] std::uint64_t missing_disk_bytes(std::uint64_t stored_bytes, std::uint64_t more_bytes) const override;
   void note_written(std::uint64_t bytes) override;
-  void fit_to_files(std::vector<LogHold>& holds, LogUsage& usage) const;
-  void skip_snapshot(std::uint64_t to) { on_snapshot_opened(to, nullptr); }
   void drop_old_files();
   void release_files();
 
@@ -255,10 +239,8 @@ class ReplicaImpl final : public CoreDriver,
   void process_effect(consensus::Trace& effect);
 
   [[nodiscard]] wal::LogOp to_log_op(consensus::PersistOp& op, LogIndex& lowest);
-  [[nodiscard]] const consensus::Membership& membership_at(LogIndex index) const;
 
   const bool terms_rise_;
-  const bool notifies_readers_;
   const std::uint32_t phase_1_quorum_;
   const ReplicaLimits& limits_;
   StateMachine& state_machine_;
@@ -268,27 +250,29 @@ class ReplicaImpl final : public CoreDriver,
   WriteThrottle throttle_;
   /// Armed while proposals are held back so that a slow follower can catch up.
   env::Timer throttle_timer_{node_.loop, Callback<>::to<&ReplicaImpl::on_throttle_timer>(this)};
-  /// Armed while the replica has local readers.
-  env::Timer readers_timer_{node_.loop, Callback<>::to<&ReplicaImpl::on_readers_timer>(this)};
-  bool was_read_ = false;          ///< a local read has happened since `readers_timer_` was armed
-  bool reported_readers_ = false;  ///< the value of the last LocalReaders input given to the core
+  ReaderTracker readers_;
+  RetainedLog log_;
   WaitingReads reads_;
   DurableWatermark durable_;
   PutLatencyStages stages_;
   LogLineage lineage_;
   LineageExchange exchange_;
-  Lineage offered_lineage_;  ///< of the last snapshot that the core asked for
   Term last_put_term_;
-  Outbox outbox_;
   Applier applier_;
+  TransferUrgency urgency_;
+  Outbox outbox_;
   SnapshotSender sender_;
   SnapshotReceiver receiver_;
+  SnapshotSource source_;
   RecordPins pins_;
-  struct Opening {
-    LogIndex min_index;
-    bool replaces_payloads = false;
-  };
-  std::map<NodeId, Opening> openings_;  ///< the snapshots that `files_` is still preparing, by receiver
+  /// A snapshot on its way from an offer to the log.
+  struct Incoming {
+    EntryId wanted;       ///< the last snapshot that the core asked for
+    Lineage lineage;      ///< of that snapshot
+    WriteSeq installing;  ///< the pending log write that installs it, if any
+
+    [[nodiscard]] bool is_installing() const { return !installing.is_none(); }
+  } incoming_;
 
   /// Set if the core's current input stopped a timer or confirmed that the log is empty. Either may leave the replica
   /// idle.
@@ -296,14 +280,9 @@ class ReplicaImpl final : public CoreDriver,
   LogIndex persisted_commit_;                             ///< the highest index passed to persist_commit()
   LogIndex reported_applied_;                             ///< the index of the last Applied input given to the core
   Term reported_term_;                                    ///< the term passed to the last on_term_applied
-  EntryId discarded_;                                     ///< the last entry that was discarded from the log
-  EntryId wanted_;                                        ///< the last snapshot that the core asked for
-  WriteSeq adopting_;                                     ///< the pending log write that installs a snapshot, if any
   std::vector<consensus::Reconfigure> reconfigurations_;  ///< collected in this loop iteration
   /// The leadership transfer requested in this iteration.
   std::optional<NodeId> transfer_to_;
-  consensus::Membership base_membership_;                            ///< the membership in effect at `discarded_`
-  std::vector<std::pair<LogIndex, consensus::Membership>> changes_;  ///< later memberships, by index
 
   // Buffers that every step reuses.
   std::vector<RequestId> request_ids_;
