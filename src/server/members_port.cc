@@ -24,19 +24,37 @@ namespace {
 using ChangeKind = service::MemberChange::Kind;
 constexpr std::uint32_t kDescribeMethod = 0;  // the ids of the other methods are their ChangeKind
 
+// The field numbers of membership.proto
+struct DescribeRequestFields {
+  static constexpr std::uint32_t kKnownDigest = 3;
+};
+struct DescribeResponseFields {
+  static constexpr std::uint32_t kLeader = 1, kCommit = 2, kToldByLeader = 3, kVoters = 4, kOutgoingVoters = 5,
+                                 kMembers = 6, kPhase1Quorum = 7, kPhase2Quorum = 8, kNode = 9, kIsBrief = 10;
+};
+struct MemberDescriptionFields {
+  static constexpr std::uint32_t kId = 1, kName = 2, kPeerUrls = 3, kClientUrls = 4, kMatch = 5, kUnreachable = 7;
+};
+struct NodeDescriptionFields {
+  static constexpr std::uint32_t kId = 1, kVersion = 2, kNotReady = 3, kTerm = 4, kDiskFreeBytes = 8, kDiskBytes = 9,
+                                 kClusterVersion = 12, kHealth = 23;
+};
+
 /// Decodes a membership RPC request, whose fields 1 and 2 contain ids or URLs. Returns nullopt if the request is
 /// invalid.
 std::optional<service::MemberChange> read_member_change(ChangeKind kind, ByteView request) {
   service::MemberChange change{.kind = kind, .node = {}, .urls = {}, .voters = {}, .learners = {}};
+  constexpr std::uint32_t kIdsField = 1;
+  const std::uint32_t urls_field = kind == ChangeKind::update ? kIdsField + 1 : 1;  // the URLs follow the id, if any
   codec::FieldReader fields(request);
   while (fields.next()) {
-    if (fields.is_varint(1)) {
+    if (fields.is_varint(kIdsField)) {
       (kind == ChangeKind::set ? change.voters.emplace_back() : change.node) = NodeId(fields.value());
-    } else if (kind == ChangeKind::set && fields.is_bytes(1)) {
+    } else if (kind == ChangeKind::set && fields.is_bytes(kIdsField)) {
       for (codec::Reader packed(fields.bytes()); packed.ok() && !packed.at_end();) {
         change.voters.emplace_back(packed.varint());
       }
-    } else if (fields.is_bytes(kind == ChangeKind::update ? 2 : 1)) {
+    } else if (fields.is_bytes(urls_field)) {
       const Result<Url> url = parse_url("peer-urls", fields.bytes());
       if (!url || url->is_unix() || url->host.find_first_of(", ") != std::string::npos) {
         return std::nullopt;
@@ -114,7 +132,8 @@ class MembersPort final : public ServiceFrontend, private rpc::Handler, private 
   void on_message(rpc::Call& call, Buffer message) override {
     if (call.method().id == kDescribeMethod) {
       std::uint64_t known_digest = 0;
-      std::ignore = codec::read_fields<3>(message.view(), known_digest);  // a malformed request gets a full response
+      std::ignore = codec::read_fields<DescribeRequestFields::kKnownDigest>(
+          message.view(), known_digest);  // a malformed request gets a full response
       succeed(call, describe_cluster(context_.node, cluster_version(), {}, known_digest));
     } else if (const Status allowed = check_operator(call); !allowed) {
       call.finish(rpc::Code::permission_denied, allowed.error().text);
@@ -200,13 +219,17 @@ std::unique_ptr<ServiceFrontend> make_members_port(const ServiceContext& context
 
 std::string describe_cluster(const node::Node& node, Version cluster_version, codec::FieldWriter own_fields,
                              std::uint64_t known_digest) {
+  using Described = DescribeResponseFields;
   health::NodeReport report = node.health().report();
   const bool is_brief = health::omit_common_part(report, known_digest);  // the lists below are then empty too
   const health::ServiceReport& first = report.services.front();
   const service::PublishedMembers published = node.member_sync().published();
   codec::FieldWriter response;
-  response.number(1, first.leader.value()).number(2, first.commit.value()).flag(3, first.leader == report.self);
-  for (const auto& [field, nodes] : {std::pair(4U, first.membership.voters), {5U, first.membership.outgoing_voters}}) {
+  response.number(Described::kLeader, first.leader.value())
+      .number(Described::kCommit, first.commit.value())
+      .flag(Described::kToldByLeader, first.leader == report.self);
+  for (const auto& [field, nodes] : {std::pair(Described::kVoters, first.membership.voters),
+                                     {Described::kOutgoingVoters, first.membership.outgoing_voters}}) {
     for (const NodeId voter : nodes) {
       response.number(field, voter.value());
     }
@@ -217,28 +240,35 @@ std::string describe_cluster(const node::Node& node, Version cluster_version, co
     }
     codec::FieldWriter line;
     const auto own = published.find(member.node);
-    line.number(1, member.node.value())
-        .bytes(2, own != published.end() || published.empty() ? node.name_of(member.node) : "");
+    line.number(MemberDescriptionFields::kId, member.node.value())
+        .bytes(MemberDescriptionFields::kName,
+               own != published.end() || published.empty() ? node.name_of(member.node) : "");
     for (const std::string_view url : split_items(member.urls)) {
-      line.bytes(3, url);
+      line.bytes(MemberDescriptionFields::kPeerUrls, url);
     }
     for (const std::string& url : own == published.end() ? std::vector<std::string>() : own->second.client_urls) {
-      line.bytes(4, url);
+      line.bytes(MemberDescriptionFields::kClientUrls, url);
     }
     const auto progress = std::ranges::find(first.progress, member.node, &health::Progress::node);
     const LogIndex match = progress != first.progress.end() ? progress->match : LogIndex();
     const health::PeerReport* const peer = report.find_peer(member.node);
-    line.number(5, (member.node == report.self ? first.commit : match).value());
-    response.bytes(6, line.flag(7, peer != nullptr && !peer->is_linked).take());
+    line.number(MemberDescriptionFields::kMatch, (member.node == report.self ? first.commit : match).value());
+    response.bytes(Described::kMembers,
+                   line.flag(MemberDescriptionFields::kUnreachable, peer != nullptr && !peer->is_linked).take());
   }
-  own_fields.number(1, report.self.value()).bytes(2, version_number()).bytes(3, report.not_ready);
-  own_fields.number(4, first.term.value()).number(8, report.disk.free_bytes).number(9, report.disk.total_bytes);
-  own_fields.number(12, cluster_version).bytes(23, health::encode_report(report));
+  own_fields.number(NodeDescriptionFields::kId, report.self.value())
+      .bytes(NodeDescriptionFields::kVersion, version_number())
+      .bytes(NodeDescriptionFields::kNotReady, report.not_ready);
+  own_fields.number(NodeDescriptionFields::kTerm, first.term.value())
+      .number(NodeDescriptionFields::kDiskFreeBytes, report.disk.free_bytes)
+      .number(NodeDescriptionFields::kDiskBytes, report.disk.total_bytes);
+  own_fields.number(NodeDescriptionFields::kClusterVersion, cluster_version)
+      .bytes(NodeDescriptionFields::kHealth, health::encode_report(report));
   const quorum::PhaseSizes sizes = node.identity().quorum_sizes;
-  return response.number(7, sizes.phase_1)
-      .number(8, sizes.phase_2)
-      .bytes(9, own_fields.take())
-      .flag(10, is_brief)
+  return response.number(Described::kPhase1Quorum, sizes.phase_1)
+      .number(Described::kPhase2Quorum, sizes.phase_2)
+      .bytes(Described::kNode, own_fields.take())
+      .flag(Described::kIsBrief, is_brief)
       .take();
 }
 

@@ -7,12 +7,17 @@
 #include "base/text.h"
 #include "codec/proto_fields.h"
 #include "etcd/api/protobuf_arena.h"
+#include "etcd/wire/field_numbers.h"
 #include "etcd/wire/request.h"
 #include "quorate/membership.pb.h"
 #include "service/change_request.h"
 
 namespace quorate::etcd {
 namespace {
+
+namespace numbers = wire::numbers;
+
+constexpr std::uint32_t kOperatorCallNameField = 1;  // see service::encode_operator_request()
 
 using service::AuditKind;
 
@@ -134,12 +139,15 @@ void add_audited_voters(ByteView request, AuditKind kind, json::Object& to) {
 
 /// Merges the occurrences of the permission as protobuf does. Otherwise a client could grant one and log another.
 void add_audited_permission(ByteView request, AuditKind kind, json::Object& to) {
+  using Field = numbers::Permission;
   std::uint32_t type = 0;
   ByteView key;
   ByteView range_end;
   codec::FieldReader fields(request);
-  while (const std::optional<ByteView> permission = next_element(fields, 2)) {
-    static_cast<void>(codec::read_fields<1, 2, 3>(*permission, type, key, range_end));
+  while (const std::optional<ByteView> permission =
+             next_element(fields, numbers::AuthRoleGrantPermissionRequest::kPerm)) {
+    static_cast<void>(
+        codec::read_fields<Field::kPermType, Field::kKey, Field::kRangeEnd>(*permission, type, key, range_end));
   }
   add_audited_keys(key, range_end, kind, to.text("permission", enum_name(type, {"read", "write", "readwrite"})));
 }
@@ -184,54 +192,72 @@ AuditSubject audit_subject(const AuditedRequest& audited) {
   const AuditKind kind = audited.kind;
   AuditSubject subject;
   json::Object& to = subject.fields;
+  // The requests of one case have the same field numbers.
   switch (audited.audit) {
     case Audit::always:
     case Audit::snapshot:
     case Audit::denials: break;
-    case Audit::range: add_audited_keys(field_of<1>(request), field_of<2>(request), kind, to); break;
+    case Audit::range:
+      add_audited_keys(field_of<numbers::RangeRequest::kKey>(request),
+                       field_of<numbers::RangeRequest::kRangeEnd>(request), kind, to);
+      break;
     case Audit::put:
     case Audit::delete_range:
     case Audit::txn: return kind == AuditKind::effect ? subject : subject_of_refused_write(audited);
-    case Audit::compaction: to.number("compact_revision", field_of<1, std::int64_t>(request)); break;
-    case Audit::lease_grant:
-      to.text("lease", hex_field_of<2>(request));
-      to.number("ttl", field_of<1, std::int64_t>(request));
+    case Audit::compaction:
+      to.number("compact_revision", field_of<numbers::CompactionRequest::kRevision, std::int64_t>(request));
       break;
-    case Audit::lease_revoke: to.text("lease", hex_field_of<1>(request)); break;
+    case Audit::lease_grant:
+      to.text("lease", hex_field_of<numbers::LeaseGrantRequest::kId>(request));
+      to.number("ttl", field_of<numbers::LeaseGrantRequest::kTtl, std::int64_t>(request));
+      break;
+    case Audit::lease_revoke: to.text("lease", hex_field_of<numbers::LeaseRevokeRequest::kId>(request)); break;
     case Audit::member_add:
       if (audited.response) {
         to.text("member", hex(service::read_member_response(*audited.response).value()));
       }
-      add_audited_urls(request, 1, kind, to);
-      if (field_of<2, bool>(request)) {
+      add_audited_urls(request, numbers::MemberAddRequest::kPeerUrls, kind, to);
+      if (field_of<numbers::MemberAddRequest::kIsLearner, bool>(request)) {
         to.flag("learner", true);
       }
       break;
-    case Audit::member_update: add_audited_urls(request, 2, kind, to.text("member", hex_field_of<1>(request))); break;
-    case Audit::member: to.text("member", hex_field_of<1>(request)); break;
+    case Audit::member_update:
+      add_audited_urls(request, numbers::MemberUpdateRequest::kPeerUrls, kind,
+                       to.text("member", hex_field_of<numbers::MemberUpdateRequest::kId>(request)));
+      break;
+    case Audit::member: to.text("member", hex_field_of<numbers::MemberRemoveRequest::kId>(request)); break;
     case Audit::voters: add_audited_voters(request, kind, to); break;
     case Audit::alarm:
-      subject.only_reads = field_of<1, std::int32_t>(request) == wire::AlarmRequest::get;
-      to.text("action", enum_name(field_of<1, std::uint32_t>(request), {"get", "activate", "deactivate"}));
-      to.text("member", hex_field_of<2>(request));
-      to.text("alarm", enum_name(field_of<3, std::uint32_t>(request), {"NONE", "NOSPACE", "CORRUPT"}));
+      subject.only_reads = field_of<numbers::AlarmRequest::kAction, std::int32_t>(request) == wire::AlarmRequest::get;
+      to.text("action", enum_name(field_of<numbers::AlarmRequest::kAction, std::uint32_t>(request),
+                                  {"get", "activate", "deactivate"}));
+      to.text("member", hex_field_of<numbers::AlarmRequest::kMemberId>(request));
+      to.text("alarm", enum_name(field_of<numbers::AlarmRequest::kAlarm, std::uint32_t>(request),
+                                 {"NONE", "NOSPACE", "CORRUPT"}));
       break;
     case Audit::downgrade:
-      to.text("action", enum_name(field_of<1, std::uint32_t>(request), {"validate", "enable", "cancel"}));
-      to.untrusted("version", field_of<2>(request));
+      to.text("action", enum_name(field_of<numbers::DowngradeRequest::kAction, std::uint32_t>(request),
+                                  {"validate", "enable", "cancel"}));
+      to.untrusted("version", field_of<numbers::DowngradeRequest::kVersion>(request));
       break;
     case Audit::login:
-    case Audit::user: to.untrusted("target_user", field_of<1>(request)); break;
+    case Audit::user: to.untrusted("target_user", field_of<numbers::AuthenticateRequest::kName>(request)); break;
     case Audit::user_role:
-      to.untrusted("target_user", field_of<1>(request)).untrusted("role", field_of<2>(request));
+      to.untrusted("target_user", field_of<numbers::AuthUserGrantRoleRequest::kUser>(request))
+          .untrusted("role", field_of<numbers::AuthUserGrantRoleRequest::kRole>(request));
       break;
-    case Audit::role: to.untrusted("role", field_of<1>(request)); break;
-    case Audit::role_grant: add_audited_permission(request, kind, to.untrusted("role", field_of<1>(request))); break;
+    case Audit::role: to.untrusted("role", field_of<numbers::AuthRoleAddRequest::kName>(request)); break;
+    case Audit::role_grant:
+      add_audited_permission(request, kind,
+                             to.untrusted("role", field_of<numbers::AuthRoleGrantPermissionRequest::kName>(request)));
+      break;
     case Audit::role_revoke:
-      add_audited_keys(field_of<2>(request), field_of<3>(request), kind, to.untrusted("role", field_of<1>(request)));
+      add_audited_keys(field_of<numbers::AuthRoleRevokePermissionRequest::kKey>(request),
+                       field_of<numbers::AuthRoleRevokePermissionRequest::kRangeEnd>(request), kind,
+                       to.untrusted("role", field_of<numbers::AuthRoleRevokePermissionRequest::kRole>(request)));
       break;
     case Audit::inspection:
-    case Audit::command: to.untrusted("call", field_of<1>(request)); break;
+    case Audit::command: to.untrusted("call", field_of<kOperatorCallNameField>(request)); break;
   }
   return subject;
 }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "codec/proto_fields.h"
+#include "etcd/wire/field_numbers.h"
 
 namespace quorate::etcd {
 namespace {
@@ -23,7 +24,7 @@ bool needs_command(Audit audit) {
 /// The user of a login, or the name of an operator call.
 ByteView requested_name(const Buffer& request) {
   ByteView name;
-  static_cast<void>(codec::read_fields<1>(request.view(), name));
+  static_cast<void>(codec::read_fields<wire::numbers::AuthenticateRequest::kName>(request.view(), name));
   return name;
 }
 

@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "codec/field_writer.h"
 #include "codec/varint.h"
+#include "etcd/wire/field_numbers.h"
 
 namespace quorate::etcd {
 namespace {
@@ -34,7 +35,10 @@ Buffer BufferArena::commit(const char* end) {
 }
 
 Headers::Headers(ClusterId cluster, NodeId member)
-    : identity_(codec::FieldWriter().number_if_set(1, cluster.value()).number_if_set(2, member.value()).take()) {}
+    : identity_(codec::FieldWriter()
+                    .number_if_set(wire::numbers::ResponseHeader::kClusterId, cluster.value())
+                    .number_if_set(wire::numbers::ResponseHeader::kMemberId, member.value())
+                    .take()) {}
 
 const Buffer& Headers::header(std::int64_t revision, Term term) {
   if (is_set_ && revision == revision_ && term == term_) {

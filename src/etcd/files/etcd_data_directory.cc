@@ -111,11 +111,13 @@ struct ContentHash final : group::RecordSink {
 
 /// Returns the member that a raftpb.ConfChange adds. The change's `context` field describes the member in JSON.
 std::optional<server::MemberIdentity> added_member(ByteView change) {
+  constexpr std::uint32_t kNodeField = 3;
+  constexpr std::uint32_t kContextField = 4;
   server::MemberIdentity member;
   std::string context;
   for (codec::FieldReader fields(change); fields.next();) {
-    member.id = fields.is_varint(3) ? NodeId(fields.value()) : member.id;
-    context = fields.is_bytes(4) ? std::string(fields.bytes()) : context;
+    member.id = fields.is_varint(kNodeField) ? NodeId(fields.value()) : member.id;
+    context = fields.is_bytes(kContextField) ? std::string(fields.bytes()) : context;
   }
   constexpr std::size_t kMaxContextBytes = 64U << 10;  // the parser needs ten times as much memory
   if (context.size() > kMaxContextBytes) {

@@ -91,7 +91,9 @@ void Learner::handle_append(RaftMessage& append) {
 void Learner::check_member_change(const EtcdEntry& entry) {
   std::uint32_t type = kAddVoter;
   std::uint64_t member = 0;
-  if (entry.changes_members && codec::read_fields<2, 3>(entry.data, type, member) && member == id_ &&
+  constexpr std::uint32_t kTypeField = 2;  // of raftpb.ConfChange
+  constexpr std::uint32_t kNodeField = 3;
+  if (entry.changes_members && codec::read_fields<kTypeField, kNodeField>(entry.data, type, member) && member == id_ &&
       type == kAddVoter) {
     leave(std::string(kPromoted));
   }

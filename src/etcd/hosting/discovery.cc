@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "codec/proto_fields.h"
 #include "etcd/hosting/srv_discovery.h"
+#include "etcd/wire/field_numbers.h"
 #include "etcd/wire/request.h"
 #include "net/client/rpc_client.h"
 #include "server/config/server_flags.h"
@@ -101,16 +102,16 @@ Result<std::string> discover_by_token(const DiscoveryOptions& discovery, const s
 std::vector<RegisteredMember> read_registry(ByteView range_response) {
   std::vector<RegisteredMember> members;
   for (codec::FieldReader fields(range_response); fields.next();) {
-    if (!fields.is_bytes(2)) {
+    if (!fields.is_bytes(wire::numbers::RangeResponse::kKvs)) {
       continue;
     }
     RegisteredMember& member = members.emplace_back();
     for (codec::FieldReader pair(fields.bytes()); pair.next();) {
-      if (pair.is_bytes(1)) {
+      if (pair.is_bytes(wire::numbers::KeyValue::kKey)) {
         member.key = pair.bytes();
-      } else if (pair.is_varint(2)) {
+      } else if (pair.is_varint(wire::numbers::KeyValue::kCreateRevision)) {
         member.create_revision = pair.int64();
-      } else if (pair.is_bytes(5)) {
+      } else if (pair.is_bytes(wire::numbers::KeyValue::kValue)) {
         member.value = pair.bytes();
       }
     }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "codec/proto_fields.h"
+#include "etcd/wire/field_numbers.h"
 
 namespace quorate::etcd {
 namespace {
@@ -11,7 +12,7 @@ namespace {
 /// The revision in a HashKVRequest, which is its only field.
 std::int64_t hash_revision(ByteView request) {
   std::int64_t revision = 0;
-  (void)codec::read_fields<1>(request, revision);
+  (void)codec::read_fields<wire::numbers::HashKVRequest::kRevision>(request, revision);
   return revision;
 }
 

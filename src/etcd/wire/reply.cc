@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "codec/proto_fields.h"
 #include "codec/varint.h"
+#include "etcd/wire/field_numbers.h"
 
 namespace quorate::etcd::wire {
 namespace {
@@ -51,11 +52,12 @@ std::size_t fields_size(const RangeFields& fields) {
 }
 
 char* put_fields(char* to, const RangeFields& fields) {
+  using Field = numbers::RangeResponse;
   for (ByteView kv : fields.kvs) {
-    to = put_message(to, 2, kv);
+    to = put_message(to, Field::kKvs, kv);
   }
-  to = put_number(to, 3, fields.more ? 1 : 0);
-  return put_number(to, 4, fields.count);
+  to = put_number(to, Field::kMore, fields.more ? 1 : 0);
+  return put_number(to, Field::kCount, fields.count);
 }
 
 std::size_t fields_size(const DeleteRangeFields& fields) {
@@ -67,9 +69,10 @@ std::size_t fields_size(const DeleteRangeFields& fields) {
 }
 
 char* put_fields(char* to, const DeleteRangeFields& fields) {
-  to = put_number(to, 2, fields.deleted);
+  using Field = numbers::DeleteRangeResponse;
+  to = put_number(to, Field::kDeleted, fields.deleted);
   for (ByteView kv : fields.prev_kvs) {
-    to = put_message(to, 3, kv);
+    to = put_message(to, Field::kPrevKvs, kv);
   }
   return to;
 }
@@ -94,18 +97,21 @@ std::size_t key_value_size(const KeyValue& kv) {
 }
 
 char* write_key_value(char* to, const KeyValue& kv) {
-  to = put_bytes(to, 1, kv.key);
-  to = put_number(to, 2, kv.create_revision);
-  to = put_number(to, 3, kv.mod_revision);
-  to = put_number(to, 4, kv.version);
-  to = put_bytes(to, 5, kv.value);
-  return put_number(to, 6, kv.lease);
+  using Field = numbers::KeyValue;
+  to = put_bytes(to, Field::kKey, kv.key);
+  to = put_number(to, Field::kCreateRevision, kv.create_revision);
+  to = put_number(to, Field::kModRevision, kv.mod_revision);
+  to = put_number(to, Field::kVersion, kv.version);
+  to = put_bytes(to, Field::kValue, kv.value);
+  return put_number(to, Field::kLease, kv.lease);
 }
 
 bool read_key_value(ByteView bytes, KeyValue& out) {
+  using Field = numbers::KeyValue;
   out = KeyValue{};
-  return codec::read_fields<1, 2, 3, 4, 5, 6>(bytes, out.key, out.create_revision, out.mod_revision, out.version,
-                                              out.value, out.lease);
+  return codec::read_fields<Field::kKey, Field::kCreateRevision, Field::kModRevision, Field::kVersion, Field::kValue,
+                            Field::kLease>(bytes, out.key, out.create_revision, out.mod_revision, out.version,
+                                           out.value, out.lease);
 }
 
 Buffer encode_reply(const RangeFields& fields) {
@@ -117,17 +123,21 @@ Buffer encode_reply(const DeleteRangeFields& fields) {
 }
 
 Buffer encode_put_reply(ByteView prev_kv) {
-  return make_block(bytes_size(prev_kv.size()), [prev_kv](char* to) { put_bytes(to, 2, prev_kv); });
+  return make_block(bytes_size(prev_kv.size()),
+                    [prev_kv](char* to) { put_bytes(to, numbers::PutResponse::kPrevKv, prev_kv); });
 }
 
 Buffer encode_lease_grant_reply(std::int64_t id, std::int64_t ttl) {
-  return make_block(number_size(id) + number_size(ttl),
-                    [id, ttl](char* to) { put_number(put_number(to, 2, id), 3, ttl); });
+  return make_block(number_size(id) + number_size(ttl), [id, ttl](char* to) {
+    put_number(put_number(to, numbers::LeaseGrantResponse::kId, id), numbers::LeaseGrantResponse::kTtl, ttl);
+  });
 }
 
 Buffer encode_hash_kv_reply(std::uint32_t hash, std::int64_t compact_revision, std::int64_t hash_revision) {
   return make_block(number_size(hash) + number_size(compact_revision) + number_size(hash_revision), [=](char* to) {
-    put_number(put_number(put_number(to, 2, hash), 3, compact_revision), 4, hash_revision);
+    put_number(put_number(put_number(to, numbers::HashKVResponse::kHash, hash),
+                          numbers::HashKVResponse::kCompactRevision, compact_revision),
+               numbers::HashKVResponse::kHashRevision, hash_revision);
   });
 }
 
@@ -141,8 +151,9 @@ Buffer encode_alarm_reply(std::span<const AlarmMember> alarms) {
   }
   return make_block(size, [&](char* to) {
     for (const AlarmMember& alarm : alarms) {
-      to = put_head(to, 2, body_size(alarm));
-      to = put_number(put_number(to, 1, static_cast<std::int64_t>(alarm.member)), 2, alarm.alarm);
+      to = put_head(to, numbers::AlarmResponse::kAlarms, body_size(alarm));
+      to = put_number(put_number(to, numbers::AlarmMember::kMemberId, static_cast<std::int64_t>(alarm.member)),
+                      numbers::AlarmMember::kAlarm, alarm.alarm);
     }
   });
 }
@@ -155,10 +166,10 @@ void TxnReplyWriter::add_head(std::uint32_t member, std::int64_t revision, std::
   const std::size_t op = message_size(response);
   const std::size_t start = responses_.size();
   responses_.resize(start + message_size(op) - size);
-  char* to = put_head(responses_.data() + start, 3, op);
+  char* to = put_head(responses_.data() + start, numbers::TxnResponse::kResponses, op);
   to = put_head(to, member, response);
-  to = put_head(to, 1, header);
-  put_number(to, 3, revision);
+  to = put_head(to, numbers::RangeResponse::kHeader, header);  // the same in all responses
+  put_number(to, numbers::ResponseHeader::kRevision, revision);
 }
 
 template <class Write>
@@ -182,28 +193,32 @@ void TxnReplyWriter::add_chunks(std::uint32_t member, std::int64_t revision, std
 }
 
 void TxnReplyWriter::add(const RangeFields& fields, std::int64_t revision) {
-  add_response(1, revision, fields_size(fields), [&fields](char* to) { put_fields(to, fields); });
+  add_response(numbers::ResponseOp::kResponseRange, revision, fields_size(fields),
+               [&fields](char* to) { put_fields(to, fields); });
 }
 
 void TxnReplyWriter::add(const DeleteRangeFields& fields, std::int64_t revision) {
-  add_response(3, revision, fields_size(fields), [&fields](char* to) { put_fields(to, fields); });
+  add_response(numbers::ResponseOp::kResponseDeleteRange, revision, fields_size(fields),
+               [&fields](char* to) { put_fields(to, fields); });
 }
 
 void TxnReplyWriter::add_put(ByteView prev_kv, std::int64_t revision) {
-  add_response(2, revision, bytes_size(prev_kv.size()), [prev_kv](char* to) { put_bytes(to, 2, prev_kv); });
+  add_response(numbers::ResponseOp::kResponsePut, revision, bytes_size(prev_kv.size()),
+               [prev_kv](char* to) { put_bytes(to, numbers::PutResponse::kPrevKv, prev_kv); });
 }
 
 void TxnReplyWriter::add_txn(const TxnReplyWriter& nested, bool succeeded) {
   if (nested.is_large()) {
-    add_chunks(4, 0, nested.finish_in_chunks(succeeded));
+    add_chunks(numbers::ResponseOp::kResponseTxn, 0, nested.finish_in_chunks(succeeded));
     return;
   }
-  add_response(4, 0, (succeeded ? 2 : 0) + nested.responses_.size(), [&nested, succeeded](char* to) {
-    to = put_number(to, 2, succeeded ? 1 : 0);
-    if (!nested.responses_.empty()) {
-      std::memcpy(to, nested.responses_.data(), nested.responses_.size());
-    }
-  });
+  add_response(numbers::ResponseOp::kResponseTxn, 0, (succeeded ? 2 : 0) + nested.responses_.size(),
+               [&nested, succeeded](char* to) {
+                 to = put_number(to, numbers::TxnResponse::kSucceeded, succeeded ? 1 : 0);
+                 if (!nested.responses_.empty()) {
+                   std::memcpy(to, nested.responses_.data(), nested.responses_.size());
+                 }
+               });
 }
 
 void TxnReplyWriter::add_none() { responses_.append("\x1A\0", 2); }
@@ -218,7 +233,7 @@ std::vector<Buffer> TxnReplyWriter::finish_in_chunks(bool succeeded) const {
 Buffer TxnReplyWriter::finish(bool succeeded) const {
   QUORATE_ASSERT(!is_large(), "a large response is finished in chunks", chunks_.size());
   return make_block((succeeded ? 2 : 0) + responses_.size(), [this, succeeded](char* to) {
-    to = put_number(to, 2, succeeded ? 1 : 0);
+    to = put_number(to, numbers::TxnResponse::kSucceeded, succeeded ? 1 : 0);
     if (!responses_.empty()) {
       std::memcpy(to, responses_.data(), responses_.size());
     }

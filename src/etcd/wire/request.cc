@@ -1,30 +1,33 @@
 #include "etcd/wire/request.h"
 
+#include "etcd/wire/field_numbers.h"
+
 namespace quorate::etcd::wire {
 namespace {
 
 bool merge(ByteView bytes, RangeRequest& out) {
+  using Field = numbers::RangeRequest;
   codec::FieldReader field(bytes);
   while (field.next()) {
     if (field.type() == codec::WireType::bytes) {
       switch (field.number()) {
-        case 1: out.key = field.bytes(); break;
-        case 2: out.range_end = field.bytes(); break;
+        case Field::kKey: out.key = field.bytes(); break;
+        case Field::kRangeEnd: out.range_end = field.bytes(); break;
         default: break;
       }
     } else if (field.type() == codec::WireType::varint) {
       switch (field.number()) {
-        case 3: out.limit = field.int64(); break;
-        case 4: out.revision = field.int64(); break;
-        case 5: out.sort_order = field.int32(); break;
-        case 6: out.sort_target = field.int32(); break;
-        case 7: out.serializable = field.boolean(); break;
-        case 8: out.keys_only = field.boolean(); break;
-        case 9: out.count_only = field.boolean(); break;
-        case 10: out.min_mod_revision = field.int64(); break;
-        case 11: out.max_mod_revision = field.int64(); break;
-        case 12: out.min_create_revision = field.int64(); break;
-        case 13: out.max_create_revision = field.int64(); break;
+        case Field::kLimit: out.limit = field.int64(); break;
+        case Field::kRevision: out.revision = field.int64(); break;
+        case Field::kSortOrder: out.sort_order = field.int32(); break;
+        case Field::kSortTarget: out.sort_target = field.int32(); break;
+        case Field::kSerializable: out.serializable = field.boolean(); break;
+        case Field::kKeysOnly: out.keys_only = field.boolean(); break;
+        case Field::kCountOnly: out.count_only = field.boolean(); break;
+        case Field::kMinModRevision: out.min_mod_revision = field.int64(); break;
+        case Field::kMaxModRevision: out.max_mod_revision = field.int64(); break;
+        case Field::kMinCreateRevision: out.min_create_revision = field.int64(); break;
+        case Field::kMaxCreateRevision: out.max_create_revision = field.int64(); break;
         default: break;
       }
     }
@@ -33,36 +36,41 @@ bool merge(ByteView bytes, RangeRequest& out) {
 }
 
 bool merge(ByteView bytes, PutRequest& out) {
-  return codec::read_fields<1, 2, 3, 4, 5, 6>(bytes, out.key, out.value, out.lease, out.prev_kv, out.ignore_value,
-                                              out.ignore_lease);
+  using Field = numbers::PutRequest;
+  return codec::read_fields<Field::kKey, Field::kValue, Field::kLease, Field::kPrevKv, Field::kIgnoreValue,
+                            Field::kIgnoreLease>(bytes, out.key, out.value, out.lease, out.prev_kv, out.ignore_value,
+                                                 out.ignore_lease);
 }
 
 bool merge(ByteView bytes, DeleteRangeRequest& out) {
-  return codec::read_fields<1, 2, 3>(bytes, out.key, out.range_end, out.prev_kv);
+  using Field = numbers::DeleteRangeRequest;
+  return codec::read_fields<Field::kKey, Field::kRangeEnd, Field::kPrevKv>(bytes, out.key, out.range_end, out.prev_kv);
 }
 
 bool merge(ByteView bytes, CompareRequest& out) {
+  using Field = numbers::Compare;
   constexpr std::int32_t kTargetOf[] = {CompareRequest::version, CompareRequest::create, CompareRequest::mod,
                                         CompareRequest::value, CompareRequest::lease};
   codec::FieldReader field(bytes);
   while (field.next()) {
     const std::uint32_t number = field.number();
     if (field.type() == codec::WireType::varint) {
-      if (number == 1) {
+      if (number == Field::kResult) {
         out.result = field.int32();
-      } else if (number == 2) {
+      } else if (number == Field::kTarget) {
         out.target = field.int32();
-      } else if (number == 4 || number == 5 || number == 6 || number == 8) {
-        out.operand_of = kTargetOf[number - 4];
+      } else if (number == Field::kVersion || number == Field::kCreateRevision || number == Field::kModRevision ||
+                 number == Field::kLease) {
+        out.operand_of = kTargetOf[number - Field::kVersion];
         out.operand = field.int64();
       }
     } else if (field.type() == codec::WireType::bytes) {
-      if (number == 3) {
+      if (number == Field::kKey) {
         out.key = field.bytes();
-      } else if (number == 7) {
+      } else if (number == Field::kValue) {
         out.operand_of = CompareRequest::value;
         out.operand_value = field.bytes();
-      } else if (number == 64) {
+      } else if (number == Field::kRangeEnd) {
         out.range_end = field.bytes();
       }
     }
@@ -80,16 +88,16 @@ bool check_op(ByteView bytes, int depth) {
   codec::FieldReader field(bytes);
   while (field.next()) {
     bool good = true;
-    if (field.is_bytes(1)) {
+    if (field.is_bytes(numbers::RequestOp::kRequestRange)) {
       RangeRequest ignored;
       good = merge(field.bytes(), ignored);
-    } else if (field.is_bytes(2)) {
+    } else if (field.is_bytes(numbers::RequestOp::kRequestPut)) {
       PutRequest ignored;
       good = merge(field.bytes(), ignored);
-    } else if (field.is_bytes(3)) {
+    } else if (field.is_bytes(numbers::RequestOp::kRequestDeleteRange)) {
       DeleteRangeRequest ignored;
       good = merge(field.bytes(), ignored);
-    } else if (field.is_bytes(4)) {
+    } else if (field.is_bytes(numbers::RequestOp::kRequestTxn)) {
       good = check_txn(field.bytes(), depth + 1);
     }
     if (!good) {
@@ -106,10 +114,10 @@ bool check_txn(ByteView bytes, int depth) {
   codec::FieldReader field(bytes);
   while (field.next()) {
     bool good = true;
-    if (field.is_bytes(1)) {
+    if (field.is_bytes(numbers::TxnRequest::kCompare)) {
       CompareRequest ignored;
       good = merge(field.bytes(), ignored);
-    } else if (field.is_bytes(2) || field.is_bytes(3)) {
+    } else if (field.is_bytes(numbers::TxnRequest::kSuccess) || field.is_bytes(numbers::TxnRequest::kFailure)) {
       good = check_op(field.bytes(), depth + 1);
     }
     if (!good) {
@@ -166,14 +174,14 @@ bool TxnFields::next(RequestOp& out) {
   out = RequestOp{};
   codec::FieldReader field(element);
   while (field.next()) {
-    if (field.type() != codec::WireType::bytes || field.number() > 4) {
+    if (field.type() != codec::WireType::bytes || field.number() > numbers::RequestOp::kRequestTxn) {
       continue;
     }
     const auto kind = static_cast<RequestOp::Kind>(field.number());
     if (kind != out.kind) {
       out = RequestOp{};
       out.kind = kind;
-      out.txn = TxnRequest(element, 4, field.field_offset());
+      out.txn = TxnRequest(element, numbers::RequestOp::kRequestTxn, field.field_offset());
     }
     switch (kind) {
       case RequestOp::Kind::range: (void)merge(field.bytes(), out.range); break;
@@ -216,23 +224,26 @@ bool read_request(ByteView bytes, TxnRequest& out) {
 }
 
 bool read_request(ByteView bytes, CompactionRequest& out) {
+  using Field = numbers::CompactionRequest;
   out = CompactionRequest{};
-  return codec::read_fields<1, 2>(bytes, out.revision, out.physical);
+  return codec::read_fields<Field::kRevision, Field::kPhysical>(bytes, out.revision, out.physical);
 }
 
 bool read_request(ByteView bytes, LeaseGrantRequest& out) {
+  using Field = numbers::LeaseGrantRequest;
   out = LeaseGrantRequest{};
-  return codec::read_fields<1, 2>(bytes, out.ttl, out.id);
+  return codec::read_fields<Field::kTtl, Field::kId>(bytes, out.ttl, out.id);
 }
 
 bool read_request(ByteView bytes, LeaseRevokeRequest& out) {
   out = LeaseRevokeRequest{};
-  return codec::read_fields<1>(bytes, out.id);
+  return codec::read_fields<numbers::LeaseRevokeRequest::kId>(bytes, out.id);
 }
 
 bool read_request(ByteView bytes, AlarmRequest& out) {
+  using Field = numbers::AlarmRequest;
   out = AlarmRequest{};
-  return codec::read_fields<1, 2, 3>(bytes, out.action, out.member, out.alarm);
+  return codec::read_fields<Field::kAction, Field::kMemberId, Field::kAlarm>(bytes, out.action, out.member, out.alarm);
 }
 
 }  // namespace quorate::etcd::wire

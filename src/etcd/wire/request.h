@@ -15,6 +15,7 @@
 
 #include "base/bytes.h"
 #include "codec/proto_fields.h"
+#include "etcd/wire/field_numbers.h"
 
 namespace quorate::etcd::wire {
 
@@ -115,15 +116,15 @@ class TxnRequest {
  public:
   TxnRequest() = default;
 
-  [[nodiscard]] TxnFields compares() const { return {source_, member_, offset_, 1}; }
-  [[nodiscard]] TxnFields success() const { return {source_, member_, offset_, 2}; }
-  [[nodiscard]] TxnFields failure() const { return {source_, member_, offset_, 3}; }
+  [[nodiscard]] TxnFields compares() const { return {source_, member_, offset_, numbers::TxnRequest::kCompare}; }
+  [[nodiscard]] TxnFields success() const { return {source_, member_, offset_, numbers::TxnRequest::kSuccess}; }
+  [[nodiscard]] TxnFields failure() const { return {source_, member_, offset_, numbers::TxnRequest::kFailure}; }
   /// The operations to run, given the result of the comparisons.
   [[nodiscard]] TxnFields branch(bool succeeded) const { return succeeded ? success() : failure(); }
 
-  [[nodiscard]] std::size_t compare_count() const { return count(1); }
-  [[nodiscard]] std::size_t success_count() const { return count(2); }
-  [[nodiscard]] std::size_t failure_count() const { return count(3); }
+  [[nodiscard]] std::size_t compare_count() const { return count(numbers::TxnRequest::kCompare); }
+  [[nodiscard]] std::size_t success_count() const { return count(numbers::TxnRequest::kSuccess); }
+  [[nodiscard]] std::size_t failure_count() const { return count(numbers::TxnRequest::kFailure); }
 
  private:
   friend bool read_request(ByteView bytes, TxnRequest& out);

@@ -23,13 +23,9 @@ std::string Login::forwarded_token(const std::string& authority) const {
 }
 
 std::string Login::token_in(std::string_view response) {
-  codec::FieldReader fields(response);
+  constexpr std::uint32_t kTokenField = 2;  // of etcdserverpb.AuthenticateResponse
   std::string token;
-  while (fields.next()) {
-    if (fields.is_bytes(2)) {
-      token = fields.bytes();
-    }
-  }
+  (void)codec::read_fields<kTokenField>(response, token);
   return token;
 }
 

@@ -31,16 +31,10 @@ struct Fields {
 };
 
 Fields read(ByteView message) {
+  constexpr std::uint32_t kKeyField = 1;  // of all requests in register.proto
+  constexpr std::uint32_t kValueField = 2;
   Fields fields;
-  codec::FieldReader reader(message);
-  while (reader.next()) {
-    if (reader.is_bytes(1)) {
-      fields.key = reader.bytes();
-    } else if (reader.is_bytes(2)) {
-      fields.value = reader.bytes();
-    }
-  }
-  fields.ok = reader.ok();
+  fields.ok = codec::read_fields<kKeyField, kValueField>(message, fields.key, fields.value);
   return fields;
 }
 

@@ -28,6 +28,10 @@ constexpr auto kRepeatReasonAfter = std::chrono::minutes(1);
 constexpr std::size_t kMaxQueriedPeers = 5;
 constexpr int kAdditionTimeoutMs = 10'000;
 
+constexpr std::uint32_t kAddedUrlsField = 1;  // of quorate.v1.AddLearnerRequest
+constexpr std::uint32_t kUpdatedIdField = 1;  // of etcdserverpb.MemberUpdateRequest
+constexpr std::uint32_t kUpdatedUrlsField = 2;
+
 /// A quorate.v1.MemberDescription.
 struct DescribedMember {
   NodeId id;
@@ -87,7 +91,7 @@ class SelfJoin {
     describe_timeout_ms_ = describe_timeout_ms;
     Result<ClusterIdentity> identity = fetch_identity();
     if (identity && identity->self.is_none()) {
-      QUORATE_TRY(change("/quorate.v1.Membership/AddLearner", with_own_urls({}, 1)));
+      QUORATE_TRY(change("/quorate.v1.Membership/AddLearner", with_own_urls({}, kAddedUrlsField)));
       identity = fetch_identity();
     }
     QUORATE_TRY(identity);
@@ -96,8 +100,9 @@ class SelfJoin {
     }
     // The members may have reported this node's addition before it was committed, and a new leader could still drop it.
     // So send an update with the same URLs: once that commits, so has the addition.
-    QUORATE_TRY(change("/etcdserverpb.Cluster/MemberUpdate",
-                       with_own_urls(codec::FieldWriter().number(1, identity->self.value()), 2)));
+    QUORATE_TRY(
+        change("/etcdserverpb.Cluster/MemberUpdate",
+               with_own_urls(codec::FieldWriter().number(kUpdatedIdField, identity->self.value()), kUpdatedUrlsField)));
     return identity;
   }
 

@@ -13,7 +13,10 @@ enum ServingStatus : int { serving = 1, not_serving = 2, service_unknown = 3 };
 constexpr RpcStatus kUnknownService = {rpc::Code::not_found, "unknown service"};
 
 /// Decodes the `service` field of a HealthCheckRequest. Returns false if the request is malformed.
-bool read_service(ByteView request, ByteView& service) { return codec::read_fields<1>(request, service); }
+bool read_service(ByteView request, ByteView& service) {
+  constexpr std::uint32_t kServiceField = 1;  // of grpc.health.v1.HealthCheckRequest
+  return codec::read_fields<kServiceField>(request, service);
+}
 
 }  // namespace
 

@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "codec/field_writer.h"
 #include "codec/proto_fields.h"
+#include "etcd/wire/field_numbers.h"
 
 namespace quorate::etcd {
 
@@ -41,12 +42,13 @@ void KeepAliveStream::renew(Buffer message, admission::Admission::Grant grant) {
     grant = admission->try_admit(client, kRenewal);
     if (!grant) {
       std::int64_t lease = 0;
-      if (!codec::read_fields<1>(message.view(), lease)) {
+      if (!codec::read_fields<wire::numbers::LeaseKeepAliveRequest::kId>(message.view(), lease)) {
         finish(kMalformed);
         return;
       }
-      queued_ = Buffer::adopt(
-          codec::FieldWriter().number(1, static_cast<std::uint64_t>(lease)).take());  // without any padding
+      queued_ = Buffer::adopt(codec::FieldWriter()
+                                  .number(wire::numbers::LeaseKeepAliveRequest::kId, static_cast<std::uint64_t>(lease))
+                                  .take());  // without any padding
       call_.pause_messages();
       admission->enqueue(client, kRenewal, waiter_,
                          Callback<admission::Admission::Grant>::to<&KeepAliveStream::on_admitted>(this));

@@ -7,6 +7,7 @@
 #include "codec/varint.h"
 #include "env/address.h"
 #include "etcd/api/services/large_responses.h"
+#include "etcd/wire/field_numbers.h"
 
 namespace quorate::etcd {
 namespace {
@@ -116,7 +117,7 @@ bool WatchStream::serve(const Message& message) {
     create(request);
   } else if (message.kind == Message::cancel) {
     std::int64_t id = 0;
-    if (!codec::read_fields<1>(message.body.view(), id)) {
+    if (!codec::read_fields<wire::numbers::WatchCancelRequest::kWatchId>(message.body.view(), id)) {
       return false;
     }
     cancel(id);
@@ -127,21 +128,22 @@ bool WatchStream::serve(const Message& message) {
 }
 
 bool WatchStream::parse_create(ByteView message, CreateRequest& out) {
+  using Field = wire::numbers::WatchCreateRequest;
   codec::FieldReader fields(message);
   ByteView key;
   ByteView range_end;
   while (fields.next()) {
-    if (fields.is_bytes(1)) {
+    if (fields.is_bytes(Field::kKey)) {
       key = fields.bytes();
-    } else if (fields.is_bytes(2)) {
+    } else if (fields.is_bytes(Field::kRangeEnd)) {
       range_end = fields.bytes();
-    } else if (fields.is_varint(3)) {
+    } else if (fields.is_varint(Field::kStartRevision)) {
       out.spec.start_revision = fields.int64();
-    } else if (fields.is_varint(4)) {
+    } else if (fields.is_varint(Field::kProgressNotify)) {
       out.spec.progress_notify = fields.boolean();
-    } else if (fields.is_varint(5)) {
+    } else if (fields.is_varint(Field::kFilters)) {
       add_filter(out.spec, fields.value());
-    } else if (fields.is_bytes(5)) {  // the filters in packed encoding
+    } else if (fields.is_bytes(Field::kFilters)) {  // the filters in packed encoding
       ByteView packed = fields.bytes();
       while (!packed.empty()) {
         std::uint64_t value = 0;
@@ -152,11 +154,11 @@ bool WatchStream::parse_create(ByteView message, CreateRequest& out) {
         add_filter(out.spec, value);
         packed.remove_prefix(size);
       }
-    } else if (fields.is_varint(6)) {
+    } else if (fields.is_varint(Field::kPrevKv)) {
       out.spec.prev_kv = fields.boolean();
-    } else if (fields.is_varint(7)) {
+    } else if (fields.is_varint(Field::kWatchId)) {
       out.watch_id = fields.int64();
-    } else if (fields.is_varint(8)) {
+    } else if (fields.is_varint(Field::kFragment)) {
       out.fragments = fields.boolean();
     }
   }

@@ -10,6 +10,7 @@
 #include "etcd/files/backup/buckets.h"
 #include "etcd/store/records/version_record.h"
 #include "etcd/store/standby.h"
+#include "etcd/wire/field_numbers.h"
 #include "etcd/wire/reply.h"
 #include "group/state_machine/offline_state.h"
 
@@ -56,8 +57,9 @@ Status Importer::on_item(ByteView key, ByteView value) {
   if (bucket_ == kAlarmBucket) {
     Alarms::value_type alarm;
     for (codec::FieldReader fields(key); fields.next();) {  // an etcdserverpb.AlarmMember
-      alarm.second = fields.is_varint(1) ? fields.value() : alarm.second;
-      alarm.first = fields.is_varint(2) ? static_cast<std::int32_t>(fields.value()) : alarm.first;
+      alarm.second = fields.is_varint(wire::numbers::AlarmMember::kMemberId) ? fields.value() : alarm.second;
+      alarm.first = fields.is_varint(wire::numbers::AlarmMember::kAlarm) ? static_cast<std::int32_t>(fields.value())
+                                                                         : alarm.first;
     }
     stats_.alarms.insert(alarm);
   }
@@ -145,14 +147,11 @@ Status Importer::pass_on_last(bool is_last_of_revision) {
 }
 
 Status Importer::on_lease(ByteView key, ByteView value) {
-  codec::FieldReader fields(value);
+  constexpr std::uint32_t kIdField = 1;  // of leasepb.Lease
+  constexpr std::uint32_t kTtlField = 2;
   std::int64_t id = 0;
   std::int64_t ttl = 0;
-  while (fields.next()) {
-    id = fields.is_varint(1) ? fields.int64() : id;
-    ttl = fields.is_varint(2) ? fields.int64() : ttl;
-  }
-  if (!fields.ok() || key.size() != sizeof(id) || id == 0) {
+  if (!codec::read_fields<kIdField, kTtlField>(value, id, ttl) || key.size() != sizeof(id) || id == 0) {
     return damaged_backup("a lease is not readable");
   }
   ++stats_.leases;

@@ -7,12 +7,23 @@
 #include "codec/proto_fields.h"
 #include "etcd/auth/auth_state.h"
 #include "etcd/auth/messages.h"
+#include "etcd/wire/field_numbers.h"
 
 namespace quorate::etcd::backup {
 namespace {
 
+namespace numbers = wire::numbers;
 using auth::Operation;
 using Outcome = AuthConversion::Outcome;
+
+/// The fields of etcdserverpb.InternalRaftRequest that hold a request of the Auth service.
+struct InternalRequest {
+  static constexpr std::uint32_t kAuthEnable = 1000, kAuthDisable = 1011, kAuthenticate = 1012, kAuthStatus = 1013,
+                                 kUserAdd = 1100, kUserDelete = 1101, kUserGet = 1102, kUserChangePassword = 1103,
+                                 kUserGrantRole = 1104, kUserRevokeRole = 1105, kUserList = 1106, kRoleList = 1107,
+                                 kRoleAdd = 1200, kRoleDelete = 1201, kRoleGet = 1202, kRoleGrantPermission = 1203,
+                                 kRoleRevokePermission = 1204;
+};
 
 /// A request's string and bytes fields, indexed by field number.
 struct Fields {
@@ -55,13 +66,14 @@ AuthConversion with_password(Operation operation, auth::Request request, ByteVie
 }
 
 AuthConversion add_user(const Fields& fields, ByteView salt, HashPassword hash) {
-  codec::FieldReader options(fields.bytes[3]);
+  using Field = numbers::AuthUserAddRequest;
+  codec::FieldReader options(fields.bytes[Field::kOptions]);
   bool no_password = false;
   while (options.next()) {
-    no_password = options.is_varint(1) ? options.boolean() : no_password;
+    no_password = options.is_varint(numbers::UserAddOptions::kNoPassword) ? options.boolean() : no_password;
   }
-  return with_password(Operation::user_add, {.name = fields.text(1), .no_password = no_password}, fields.bytes[2],
-                       fields.bytes[4], salt, hash);
+  return with_password(Operation::user_add, {.name = fields.text(Field::kName), .no_password = no_password},
+                       fields.bytes[Field::kPassword], fields.bytes[Field::kHashedPassword], salt, hash);
 }
 
 /// Converts an AuthRoleGrantPermissionRequest. It is decoded as an authpb.Role, which has the same fields.
@@ -73,8 +85,9 @@ AuthConversion grant_permission(const Fields& fields, ByteView request) {
   if (role->permissions.empty()) {
     return {Outcome::no_effect, {}};
   }
-  return command(Operation::role_grant_permission,
-                 {.name = fields.text(1), .has_permission = true, .permission = std::move(role->permissions.back())});
+  return command(Operation::role_grant_permission, {.name = fields.text(numbers::AuthRoleGrantPermissionRequest::kName),
+                                                    .has_permission = true,
+                                                    .permission = std::move(role->permissions.back())});
 }
 
 }  // namespace
@@ -85,29 +98,41 @@ AuthConversion convert_auth_request(std::uint32_t number, ByteView request, Byte
     return {Outcome::malformed, {}};
   }
   switch (number) {
-    case 1000: return command(Operation::enable);
-    case 1011: return command(Operation::disable);
-    case 1012:  // Authenticate: nothing to import, because tokens do not outlive the process that issued them
-    case 1013:  // AuthStatus, and the other reads
-    case 1102:
-    case 1106:
-    case 1107:
-    case 1202: return {Outcome::no_effect, {}};
-    case 1100: return add_user(fields, salt, hash);
-    case 1101: return command(Operation::user_delete, {.name = fields.text(1)});
-    case 1103:
-      return with_password(Operation::user_change_password, {.name = fields.text(1)}, fields.bytes[2], fields.bytes[3],
-                           salt, hash);
-    case 1104: return command(Operation::user_grant_role, {.name = fields.text(1), .role = fields.text(2)});
-    case 1105: return command(Operation::user_revoke_role, {.name = fields.text(1), .role = fields.text(2)});
-    case 1200: return command(Operation::role_add, {.name = fields.text(1)});
-    case 1201: return command(Operation::role_delete, {.name = fields.text(1)});
-    case 1203: return grant_permission(fields, request);
-    case 1204:
-      return command(Operation::role_revoke_permission,
-                     {.name = fields.text(1),
-                      .has_permission = true,
-                      .permission = {auth::Permission::read, fields.text(2), fields.text(3)}});
+    case InternalRequest::kAuthEnable: return command(Operation::enable);
+    case InternalRequest::kAuthDisable: return command(Operation::disable);
+    case InternalRequest::kAuthenticate:  // nothing to import, because tokens do not outlive the process that issued
+                                          // them
+    case InternalRequest::kAuthStatus:
+    case InternalRequest::kUserGet:
+    case InternalRequest::kUserList:
+    case InternalRequest::kRoleList:
+    case InternalRequest::kRoleGet: return {Outcome::no_effect, {}};
+    case InternalRequest::kUserAdd: return add_user(fields, salt, hash);
+    case InternalRequest::kUserDelete:
+      return command(Operation::user_delete, {.name = fields.text(numbers::AuthUserDeleteRequest::kName)});
+    case InternalRequest::kUserChangePassword:
+      return with_password(Operation::user_change_password,
+                           {.name = fields.text(numbers::AuthUserChangePasswordRequest::kName)},
+                           fields.bytes[numbers::AuthUserChangePasswordRequest::kPassword],
+                           fields.bytes[numbers::AuthUserChangePasswordRequest::kHashedPassword], salt, hash);
+    case InternalRequest::kUserGrantRole:
+      return command(Operation::user_grant_role, {.name = fields.text(numbers::AuthUserGrantRoleRequest::kUser),
+                                                  .role = fields.text(numbers::AuthUserGrantRoleRequest::kRole)});
+    case InternalRequest::kUserRevokeRole:
+      return command(Operation::user_revoke_role, {.name = fields.text(numbers::AuthUserRevokeRoleRequest::kName),
+                                                   .role = fields.text(numbers::AuthUserRevokeRoleRequest::kRole)});
+    case InternalRequest::kRoleAdd:
+      return command(Operation::role_add, {.name = fields.text(numbers::AuthRoleAddRequest::kName)});
+    case InternalRequest::kRoleDelete:
+      return command(Operation::role_delete, {.name = fields.text(numbers::AuthRoleDeleteRequest::kRole)});
+    case InternalRequest::kRoleGrantPermission: return grant_permission(fields, request);
+    case InternalRequest::kRoleRevokePermission:
+      return command(
+          Operation::role_revoke_permission,
+          {.name = fields.text(numbers::AuthRoleRevokePermissionRequest::kRole),
+           .has_permission = true,
+           .permission = {auth::Permission::read, fields.text(numbers::AuthRoleRevokePermissionRequest::kKey),
+                          fields.text(numbers::AuthRoleRevokePermissionRequest::kRangeEnd)}});
     default: return {Outcome::unknown, {}};
   }
 }

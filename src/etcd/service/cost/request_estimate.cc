@@ -4,6 +4,7 @@
 
 #include "codec/proto_fields.h"
 #include "etcd/service/cost/memory_estimate.h"
+#include "etcd/wire/field_numbers.h"
 #include "etcd/wire/reply.h"
 #include "etcd/wire/request.h"
 
@@ -82,10 +83,11 @@ RequestEstimate estimate_with_previous(ByteView request, const store::Store& sto
 }  // namespace
 
 RequestEstimate estimate_range(ByteView request, const store::Store& /*store*/) {
+  using Field = wire::numbers::RangeRequest;
   ByteView key;
   ByteView range_end;
   std::int64_t sort_target = 0;
-  (void)codec::read_fields<1, 2, 6>(request, key, range_end, sort_target);
+  (void)codec::read_fields<Field::kKey, Field::kRangeEnd, Field::kSortTarget>(request, key, range_end, sort_target);
   Duration base = admission::kCostOfScan;
   if (range_end.empty()) {
     base = admission::kCostOfRead;
@@ -98,7 +100,7 @@ RequestEstimate estimate_range(ByteView request, const store::Store& /*store*/) 
 RequestEstimate estimate_write(ByteView request, const store::Store& /*store*/) {
   codec::FieldReader field(request);
   return {.cost = admission::kCostOfWrite + admission::cost_of({.written_bytes = request.size()}),
-          .key = field.next() && field.is_bytes(1) ? field.bytes() : ByteView()};
+          .key = field.next() && field.is_bytes(wire::numbers::PutRequest::kKey) ? field.bytes() : ByteView()};
 }
 
 RequestEstimate estimate_put(ByteView request, const store::Store& store) {
@@ -139,7 +141,7 @@ RequestEstimate estimate_list(ByteView /*request*/, const store::Store& /*store*
 
 RequestEstimate estimate_role_get(ByteView request, const store::Store& store) {
   ByteView name;
-  (void)codec::read_fields<1>(request, name);
+  (void)codec::read_fields<wire::numbers::AuthRoleGetRequest::kRole>(request, name);
   auth::Request role;
   role.name = name;
   Buffer body;
