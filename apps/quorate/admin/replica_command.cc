@@ -94,7 +94,8 @@ class ReplicaComparer {
 
   Result<Report> compare_at(const std::string& endpoint, GroupId id, const std::string& name) {
     const std::uint64_t ticket = std::uniform_int_distribution<std::uint64_t>()(random_);
-    const std::string request = codec::FieldWriter().number(1, id.value()).number(2, ticket).take();
+    const std::string request =
+        codec::encode_message(server::CompareRequest{id, ticket}, server::kCompareRequestFields);
     QUORATE_TRY(call(endpoint, service::kCommandMethod, server::kCompareCall, request));
     while (true) {
       const auto response = call(endpoint, service::kInspectMethod, server::kComparisonReportCall, request);

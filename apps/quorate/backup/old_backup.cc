@@ -113,11 +113,17 @@ class RangeFileConverter {
   }
 
  private:
+  // The fields of the frames T, R and P, and of a pair in P
+  static constexpr std::uint32_t kTimestampField = 1;
+  static constexpr std::uint32_t kStartField = 1, kIsManualField = 2;
+  static constexpr std::uint32_t kPairField = 1;
+  static constexpr std::uint32_t kKeyField = 1, kValueField = 2, kExpiryField = 3;
+
   /// Returns false if the frame is malformed.
   Result<bool> add_frame(ByteView kind, ByteView content) {
     if (kind == "T" && out_.part.splits.empty()) {
       std::uint64_t timestamp = 0;
-      const bool is_read = codec::read_fields<1>(content, timestamp);
+      const bool is_read = codec::read_fields<kTimestampField>(content, timestamp);
       out_.part.service = ranges::service_name(ranges::KeySpaceKind::transactional);
       out_.part.version = static_cast<std::int64_t>(timestamp);
       return is_read;
@@ -125,7 +131,7 @@ class RangeFileConverter {
     if (kind == "R") {
       ByteView start;
       bool is_manual = false;
-      const bool is_read = codec::read_fields<1, 2>(content, start, is_manual);
+      const bool is_read = codec::read_fields<kStartField, kIsManualField>(content, start, is_manual);
       out_.part.splits.push_back({std::string(start), is_manual});
       return is_read;
     }
@@ -139,7 +145,8 @@ class RangeFileConverter {
       ByteView key;
       ByteView value;
       std::uint64_t expiry_s = 0;
-      if (!pairs.is_bytes(1) || !codec::read_fields<1, 2, 3>(pairs.bytes(), key, value, expiry_s)) {
+      if (!pairs.is_bytes(kPairField) ||
+          !codec::read_fields<kKeyField, kValueField, kExpiryField>(pairs.bytes(), key, value, expiry_s)) {
         return false;
       }
       codec::Writer record;

@@ -20,14 +20,14 @@ class RequestedComparisons {
     if (jobs_.size() >= kMaxJobs) {  // interrupted commands have left their results
       std::erase_if(jobs_, [](const auto& one) { return one.second->has_ended(); });
     }
-    std::uint64_t group = 0;
+    CompareRequest wanted;
     if (jobs_.size() >= kMaxJobs) {
       done(fail(ErrorCode::busy, std::to_string(kMaxJobs) + " comparisons are already running", "try again later"));
-    } else if (!codec::read_fields<1>(request, group)) {
+    } else if (!codec::decode_into(request, wanted, kCompareRequestFields)) {
       done(fail(ErrorCode::invalid, "the request is malformed"));
     } else {
       const auto job = jobs_[std::string(request)] = std::make_shared<Job>();
-      check.compare(GroupId(group), node::ConsistencyCheck::kAtFullSpeed, [job](const node::ComparisonReport& report) {
+      check.compare(wanted.group, node::ConsistencyCheck::kAtFullSpeed, [job](const node::ComparisonReport& report) {
         job->report = report;
         job->respond();
       });

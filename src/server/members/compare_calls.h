@@ -27,6 +27,13 @@ inline constexpr auto kComparableGroupsFields = [](auto& field, auto& groups) {
   field(1, groups, [](auto& inner, auto& group) { inner.in_order(group.id, group.name); });
 };
 
+/// The request of kCompareCall and of kComparisonReportCall.
+struct CompareRequest {
+  GroupId group{};
+  std::uint64_t ticket = 0;  ///< a random number that identifies the comparison
+};
+inline constexpr auto kCompareRequestFields = [](auto& field, auto& one) { field.in_order(one.group, one.ticket); };
+
 /// Adds nothing if the cluster's protocol has no log.
 void add_compare_calls(node::Node& node, service::OperatorCalls& calls);
 
