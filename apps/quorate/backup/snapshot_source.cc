@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "backup/services.h"
+#include "base/text.h"
 #include "cluster/client.h"
 #include "cluster/snapshot_save.h"
 #include "etcd/rpc.pb.h"
