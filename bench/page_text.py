@@ -116,7 +116,7 @@ def background(report, size):
          *p99("new member: p99 of small puts, ms", "before the new member: p99 of small puts, ms")),
         ("move", "Other ranges move", *p99("other ranges", "without moves")),
         ("move", "The put's own range moves", *p99("the range that moves", "without moves")))
-    yield "These ratios vary widely. In [other runs](../internals/measurements.md#latency-while-replicas-move), moves tripled the p99."
+    yield "These ratios vary widely."
 
 
 def large_store(report, size):
@@ -128,7 +128,7 @@ def large_store(report, size):
         "etcd", ("large/store", f"Store of {size.large_gb:g} GB", *restart),
         *(("large/store", what, Metric("time", f"{name}, s", "s"), Metric("p99 of other puts", f"{name}: p99 of small puts, ms", "ms"))
           for name, what in works.items()))
-    yield "Quorate [paces a catch-up](../internals/decisions/background-work.md) while it has clients, as it does here."
+    yield "Quorate [paces a catch-up](../internals/design/storage.md#background-work) while it has clients, as it does here."
     if "huge" in report.results:
         yield "`./dev bench page --job huge` adds a member in a cgroup, whose limit includes the page cache:"
         yield report.alone(("huge/store", f"{size.huge_gb:g} GB, {size.memory_gib} GiB of memory", Metric("time to load", "fill, s", "s"),

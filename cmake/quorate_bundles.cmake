@@ -1,5 +1,5 @@
 # Related folders are compiled as one file, a bundle. So the compiler reads their headers and instantiates their templates only once
-# (docs/internals/decisions/time-of-a-build.md). The unit tests link the same objects as the programs.
+# (docs/internals/design/code.md#build-time). The unit tests link the same objects as the programs.
 #
 # A name in an anonymous namespace must be unique among the folders of a bundle that have the same namespace. A folder that is in no
 # bundle is compiled as one file of its own.

@@ -5,7 +5,7 @@ ARCHITECTURE.md is under 300 lines, and every path in backquotes in it exists. I
 of changes names at most three files a row, and the text to search for is in one of them. In all documents, a path in
 backquotes that begins with a folder of this repository exists, and so does the target of every relative link. The anchor
 of a link to a document is one of its headings. The documents and anchors that source files cite under docs/ exist too.
-The index of the design decisions links to each of them.
+The index of the design pages links to each of them.
 """
 
 import itertools
@@ -17,7 +17,7 @@ import sys
 MAX_LINES = {"ARCHITECTURE.md": 299}
 CHANGES = "| to change | open | search for |"  # the head of ARCHITECTURE.md's table of changes
 MAX_FILES = 3  # that a row of it may name
-DECISIONS = "docs/internals/decisions/README.md"
+DECISIONS = "docs/internals/design/README.md"
 CODE = re.compile(r"`([^`\n]+)`")
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 PATH = re.compile(r"[\w.{},*-]+(/[\w.{},*-]+)*/?")

@@ -69,7 +69,7 @@ def check_text(name, text):
         if CONFLICT.match(line):
             found.append(f"{where}: leftover of a merge")
         if needs_codes and READS_MESSAGE.search(line):
-            found.append(f"{where}: reads a message; use a code or a field (docs/internals/decisions/error-codes.md)")
+            found.append(f"{where}: reads a message; use a code or a field (docs/internals/design/code.md#error-codes)")
         if line != line.rstrip() and not name.endswith(".md"):
             found.append(f"{where}: trailing blanks")
     if PROGRAM.fullmatch(name) and name.endswith(".cc"):

@@ -96,7 +96,7 @@ constexpr const char* kForMigrating = "Commands for users who come from etcd or 
 constexpr const char* kForDevelopers = "Commands for developers and students";
 constexpr const char* kForEveryone = "Commands about this program";
 
-/// Names follow docs/internals/decisions/command-grammar.md.
+/// Names follow docs/internals/design/code.md#the-grammar-of-commands.
 constexpr MainCommand kMainCommands[] = {
     {kForNewUsers, "dev", dev::dev_main, "run a local three-node cluster and inject faults (start here)"},
     {kForOperators, "serve", [](std::span<const std::string> args) { return serve_command(args, ".quorate"); },

@@ -1,5 +1,5 @@
 #pragma once
-// Decides when a client's request may run, for all ports of a node (docs/internals/decisions/admission.md).
+// Decides when a client's request may run, for all ports of a node (docs/internals/design/overload.md#admission).
 //
 // A request states its Demand. It waits for its turn in the fair queue of its kind, and then for the memory that it
 // needs. It gets both as one Grant.

@@ -1,6 +1,6 @@
 #pragma once
 // Admits the requests of clients, and queues them fairly while the node is overloaded
-// (docs/internals/decisions/fair-shares.md). The order is that of self-clocked fair queueing (Golestani, 1994).
+// (docs/internals/design/overload.md#fair-queues). The order is that of self-clocked fair queueing (Golestani, 1994).
 //
 // The cost of a request is the loop time that it is estimated to take. A flow is one user on one connection.
 //

@@ -1,6 +1,6 @@
 #pragma once
 // The admission's rule for memory: who waits in an account's line, and who may pass it
-// (docs/internals/decisions/back-pressure.md).
+// (docs/internals/design/overload.md#client-memory).
 //
 // Clients that have stalled keep an account at its share until they are disconnected. So each account has an
 // overdraft, for the items that must not wait that long.

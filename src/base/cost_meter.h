@@ -1,5 +1,5 @@
 #pragma once
-// Counts what a request does, and compares it with a budget (docs/internals/decisions/bounded-cost.md).
+// Counts what a request does, and compares it with a budget (docs/internals/design/requests.md#the-budget-of-a-write).
 //
 // If a meter decides the result of a committed command, all replicas must agree:
 //   1. Its budget comes from the log.

@@ -1,7 +1,7 @@
 #pragma once
 // Expected failures as values. An error code exists only if some caller reacts to it differently. The text is
 // human-readable: it names what failed, the value and the limit. No decision reads the text
-// (docs/internals/decisions/error-codes.md).
+// (docs/internals/design/code.md#error-codes).
 
 #include <cstdint>
 #include <expected>

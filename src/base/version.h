@@ -3,7 +3,7 @@
 //
 // Any addition to these formats increments the version. A node understands all versions up to its own. The cluster
 // version is the minimum over all members, and a new feature is used only once the cluster version has reached it. See
-// docs/internals/decisions/rolling-upgrades.md.
+// docs/internals/design/membership.md#the-cluster-version.
 
 #include <cstdint>
 

@@ -1,6 +1,6 @@
 #pragma once
 // The rule by which an overloaded node refuses requests that would miss their deadline
-// (docs/internals/decisions/admission.md). Each queue of requests applies it with its own latency.
+// (docs/internals/design/overload.md#admission). Each queue of requests applies it with its own latency.
 //
 // Pure.
 

@@ -1,6 +1,6 @@
 #pragma once
 // The rule that paces all background work: it gets half of the CPU that is idle, and at least a floor, so that it
-// always ends (docs/internals/decisions/background-work.md).
+// always ends (docs/internals/design/storage.md#background-work).
 //
 // Pure functions. group/headroom_meter.h measures their input.
 

@@ -1,7 +1,7 @@
 #pragma once
 // A large request that a follower has forwarded is not sent back to it. The leader sends only the command's header,
 // and the follower completes the entry from the request, which it still holds for its client. So a write through a
-// follower crosses its link once (docs/internals/decisions/links.md).
+// follower crosses its link once (docs/internals/design/network.md#peer-links).
 //
 // Invariant: a completed payload has the checksum of the leader's. If the follower no longer has the request, the
 // message counts as lost, and the leader sends the whole entry again.

@@ -1,6 +1,6 @@
 #pragma once
 // A member's part in the recovery of a cluster that has lost a majority of its voters. It applies to the groups that
-// span all members, and not to ranges (docs/internals/decisions/quorum-recovery.md).
+// span all members, and not to ranges (docs/internals/design/recovery.md#quorum-loss).
 //
 // It is a file in the data directory, and takes effect when the node starts. Each survivor gets it twice:
 //

@@ -1,5 +1,5 @@
 #pragma once
-// Divides a node's memory limit (docs/internals/decisions/memory-plan.md).
+// Divides a node's memory limit (docs/internals/design/overload.md#the-memory-plan).
 //
 //   | process | caches | reserve | stored data ->      free      <- clients |
 //

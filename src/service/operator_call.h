@@ -31,7 +31,7 @@ struct OperatorCaller {
 
 /// Protects the *private data* of a service that has access rules of its own, such as ZooKeeper's tree. Any member can
 /// receive that data. So in a cluster that has some, only an operator may change the members, or decide who is root.
-/// See docs/internals/decisions/backup-rights.md.
+/// See docs/internals/design/security.md#rights-to-backups.
 struct OperatorRights {
   /// True if this member hosts or stores private data. Call it once the node has begun to open its services.
   std::function<bool()> has_private_data = [] { return false; };

@@ -1,4 +1,4 @@
-"""A store that is large enough to save its index, in the hands of two programs (docs/internals/decisions/saved-index.md)."""
+"""A store that is large enough to save its index, in the hands of two programs (docs/internals/design/storage.md#the-saved-index)."""
 
 import contextlib
 import subprocess

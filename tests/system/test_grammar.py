@@ -1,4 +1,4 @@
-"""The grammar of commands (docs/internals/decisions/command-grammar.md)."""
+"""The grammar of commands (docs/internals/design/code.md#the-grammar-of-commands)."""
 
 import re
 import subprocess

@@ -1,4 +1,4 @@
-# The steps of `./dev verify`. step.cmake explains the notation, and docs/internals/decisions/one-gate.md the rules.
+# The steps of `./dev verify`. step.cmake explains the notation, and docs/internals/testing.md#the-rules-of-ci the rules.
 cmake_minimum_required(VERSION 4.4)
 project(verify LANGUAGES NONE)
 enable_testing()

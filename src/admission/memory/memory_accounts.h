@@ -1,6 +1,6 @@
 #pragma once
 // Divides the memory of a node's clients, across all ports. When it is short, clients first wait, then get refusals,
-// and only then lose their connections (docs/internals/decisions/back-pressure.md).
+// and only then lose their connections (docs/internals/design/overload.md#client-memory).
 //
 // Invariants:
 //   1. Waiting cannot deadlock. A large request is reserved whole before it is read, so it needs no further memory.

@@ -5,7 +5,7 @@
 // files may be stale.
 //
 // A list from --members-file is authoritative: the members that it does not name are removed, and its servers create a
-// cluster only on request (docs/internals/decisions/members-file.md).
+// cluster only on request (docs/internals/design/membership.md#the-members-file).
 // Pure functions.
 
 #include <string>

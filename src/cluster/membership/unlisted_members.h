@@ -12,7 +12,7 @@
 //   do.
 //   4. A half-written file looks like a shorter list. So a list counts only once a job has named the same servers, or
 //      after it has stayed the same for 30 election timeouts.
-// Owned by the node, on its loop. Design: docs/internals/decisions/members-file.md.
+// Owned by the node, on its loop. Design: docs/internals/design/membership.md#the-members-file.
 
 #include <cstdint>
 #include <functional>

@@ -1,6 +1,6 @@
 #pragma once
 // Decides the next step of the recovery of a lost quorum, from the surveys of all members that respond
-// (docs/internals/decisions/quorum-recovery.md). The caller keeps no state, so anyone can continue after an
+// (docs/internals/design/recovery.md#quorum-loss). The caller keeps no state, so anyone can continue after an
 // interruption: survey, plan, deliver, and repeat until no step is left.
 //
 // Invariants:

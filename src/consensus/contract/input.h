@@ -35,7 +35,7 @@ struct Receive {
   ByteView message;
   std::span<const Entry> entries;
   /// True if the node has memory for more entries that are not durable yet. A follower then keeps up with its leader
-  /// while its disk stalls (docs/internals/decisions/stalled-disks.md).
+  /// while its disk stalls (docs/internals/design/faults.md#stalled-disks).
   bool has_room = false;
 };
 

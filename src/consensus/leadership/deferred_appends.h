@@ -1,6 +1,6 @@
 #pragma once
 // Part of leader_based_core.h: the leader batches the appends to followers that it does not need for a commit quorum
-// (docs/internals/decisions/deferred-appends.md). A follower is *spare* if the last commit was reached without its
+// (docs/internals/design/replication.md). A follower is *spare* if the last commit was reached without its
 // acknowledgement.
 //
 // Invariants: 1. entries are deferred only while the notice timer runs, and are sent no later than when it fires.

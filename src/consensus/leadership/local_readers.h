@@ -1,6 +1,6 @@
 #pragma once
 // Part of leader_based_core.h: the leader delays entries and commit notifications only where no client can notice it
-// (docs/internals/decisions/local-readers.md). A follower reports in each heartbeat response whether it has readers.
+// (docs/internals/design/replication.md). A follower reports in each heartbeat response whether it has readers.
 //
 // Invariant: a follower with readers gets each entry when it is appended, and each commit index when it is reached.
 

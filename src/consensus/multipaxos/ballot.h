@@ -3,7 +3,7 @@
 // same ballot (P-11).
 //
 // A member's number depends only on its node id, so it is the same in every membership and is never reused
-// (docs/internals/decisions/multipaxos.md). A value type.
+// (docs/internals/design/replication.md#multi-paxos). A value type.
 
 #include <compare>
 #include <cstdint>

@@ -168,7 +168,7 @@ LogIndex MultiPaxosCore::chosen_until(LogIndex slot, std::span<const NodeId> vot
 
 /// Advances chosen_ over all consecutive slots that have a quorum; each slot may be chosen by a different quorum. A
 /// membership change needs a quorum of the old voters and one of the new voters
-/// (docs/internals/decisions/multipaxos.md).
+/// (docs/internals/design/replication.md#multi-paxos).
 void MultiPaxosCore::advance_chosen() {
   const LogIndex before = chosen_;
   const LogIndex limit = leader_state_->change ? leader_state_->change->previous() : leader_state_->last;

@@ -1,6 +1,6 @@
 // Membership changes. One slot decides a change; a quorum of the old voters and a quorum of the new ones must accept
 // it. No later slot is proposed until it is committed. So each slot has one set of voters, and every proposer for that
-// slot knows it (docs/internals/decisions/multipaxos.md has the argument).
+// slot knows it (docs/internals/design/replication.md#multi-paxos has the argument).
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 #pragma once
 // Decides when a replica of an idle group stops its timers, and what wakes it (CoreConfig::may_quiesce;
-// docs/internals/decisions/heartbeats-per-group.md).
+// docs/internals/design/replication.md#heartbeats-and-quiescence).
 //
 // A leader is idle when its whole log is committed, a quorum of connected voters has it, and no request waits. It then
 // sends Quiesce to each follower that has the whole log, and stops its heartbeats. Quiesce needs no response: a

@@ -1,6 +1,6 @@
 #pragma once
 // A thread that sends stream keepalives during a long, CPU-bound loop iteration
-// (docs/internals/decisions/busy-loop.md).
+// (docs/internals/design/faults.md#busy-event-loops).
 //
 // Invariants:
 // 1. It sends only while the loop's thread uses CPU time. No keepalives are sent while the loop waits for a stalled

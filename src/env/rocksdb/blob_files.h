@@ -1,6 +1,6 @@
 #pragma once
 // Garbage collection and verification of RocksDB's blob files, which hold the large values. Compactions move only the
-// references to these values (docs/internals/decisions/blob-files.md).
+// references to these values (docs/internals/design/storage.md#blob-files).
 //
 // RocksDB counts a value as garbage once a compaction has dropped its reference, and deletes a file that has only
 // garbage. Used in this folder only. All functions block.

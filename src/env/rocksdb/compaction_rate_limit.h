@@ -1,6 +1,6 @@
 #pragma once
 // Paces RocksDB's flushes and compactions, and keeps them from saturating the disk, which would delay WAL syncs
-// (docs/internals/decisions/background-work.md).
+// (docs/internals/design/storage.md#background-work).
 //
 // Invariant: they reach full speed before their backlog makes a writer wait.
 // Used by store.cc only.

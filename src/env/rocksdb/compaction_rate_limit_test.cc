@@ -1,4 +1,4 @@
-// Tests the limits on the disk load of RocksDB's background work (docs/internals/decisions/background-work.md).
+// Tests the limits on the disk load of RocksDB's background work (docs/internals/design/storage.md#background-work).
 
 #include "env/rocksdb/compaction_rate_limit.h"
 

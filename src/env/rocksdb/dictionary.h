@@ -1,5 +1,5 @@
 #pragma once
-// A zstd dictionary, and the sample of values from which it is trained (docs/internals/decisions/dictionaries.md).
+// A zstd dictionary, and the sample of values from which it is trained (docs/internals/design/storage.md#dictionaries).
 //
 // A Dictionary is immutable, and any thread may use it. Used in this folder only.
 

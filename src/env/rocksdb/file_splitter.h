@@ -1,5 +1,5 @@
 #pragma once
-// Decides where a compaction begins a new file (docs/internals/decisions/background-work.md).
+// Decides where a compaction begins a new file (docs/internals/design/storage.md#background-work).
 //
 // A flushed file has a group's meta record, erasures of old records, and new records. So it spans nearly all keys, and
 // RocksDB would rewrite all files in that span at each level. The splitter gives each of these parts its own files.

@@ -1,5 +1,5 @@
 #pragma once
-// Estimates the disk space of erased and replaced records (docs/internals/decisions/space-returns.md).
+// Estimates the disk space of erased and replaced records (docs/internals/design/storage.md#reclaiming-space).
 //
 // Each table file has a sample of its records among its properties. A sampled record is garbage if a lookup of its key
 // no longer returns its value. A record that refers to a blob file counts with the size of its blob. Used in this

@@ -1,6 +1,6 @@
 #pragma once
 // Compresses large values once, in their flush, with a dictionary of the store. Compactions then move them unchanged.
-// Reasons: docs/internals/decisions/dictionaries.md. Format: docs/internals/formats/data_directory.md.
+// Reasons: docs/internals/design/storage.md#dictionaries. Format: docs/internals/formats/data_directory.md.
 //
 // Invariants: 1. a dictionary is durable before any value is compressed with it.
 //             2. a dictionary is erased only after a scan has found no value that needs it.

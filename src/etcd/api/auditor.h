@@ -1,6 +1,6 @@
 #pragma once
 // Follows each call from its authentication to its end, and passes audit records to ApiConfig::on_audit
-// (docs/internals/decisions/audit-log.md). Once a call has submitted a command, the CommandAuditor records it instead.
+// (docs/internals/design/security.md). Once a call has submitted a command, the CommandAuditor records it instead.
 //
 // Invariants:
 //   1. A call that may have changed something gets a record, even if its client has disconnected.

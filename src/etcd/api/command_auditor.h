@@ -1,5 +1,5 @@
 #pragma once
-// Records the commands that this member submits to the log (docs/internals/decisions/audit-log.md).
+// Records the commands that this member submits to the log (docs/internals/design/security.md#the-audit-log).
 //
 //   submitted --the call ends--> abandoned --1 s--> overdue, and recorded as `unknown`
 //       |                            |                  |

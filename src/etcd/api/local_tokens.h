@@ -4,7 +4,7 @@
 // Invariants:
 //   1. A token is valid only on this member, and only for the methods with MethodTraits::takes_local_token.
 //   2. Any change of users or roles ends it. So it shows no data that is newer than a change of its password.
-// Owned by the Api, on the loop. See docs/internals/decisions/backup-rights.md.
+// Owned by the Api, on the loop. See docs/internals/design/security.md#rights-to-backups.
 
 #include <algorithm>
 #include <cstdint>

@@ -5,7 +5,7 @@
 // Invariants:
 //   1. The member that is kept has every committed entry, and the state file names it before etcd is changed.
 //   2. Each change is preceded by a check that the alarm is still up.
-// Pure. docs/internals/decisions/following-etcd.md has the reasons.
+// Pure. docs/internals/design/backups.md#migrating-from-a-running-etcd has the reasons.
 
 #include <optional>
 #include <string>

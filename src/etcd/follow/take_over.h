@@ -1,5 +1,5 @@
 #pragma once
-// The switch from etcd to its standby (docs/internals/decisions/following-etcd.md):
+// The switch from etcd to its standby (docs/internals/design/backups.md#migrating-from-a-running-etcd):
 //
 //   1. Compare and check (readiness.h). Then raise the alarm: etcd refuses all changes of keys and leases.
 //   2. Wait until the standby has applied the alarm, and has etcd's revision.

@@ -1,4 +1,4 @@
-// When the cluster version is raised. See docs/internals/decisions/rolling-upgrades.md.
+// When the cluster version is raised. See docs/internals/design/membership.md#the-cluster-version.
 
 #include "etcd/service/version_monitor.h"
 

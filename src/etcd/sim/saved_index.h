@@ -1,5 +1,5 @@
 #pragma once
-// Varies, damages and checks the saved indexes of a node's stores (docs/internals/decisions/saved-index.md).
+// Varies, damages and checks the saved indexes of a node's stores (docs/internals/design/storage.md#the-saved-index).
 // All of this happens at the start of an incarnation.
 
 #include "base/trace.h"

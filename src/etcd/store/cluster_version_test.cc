@@ -1,4 +1,4 @@
-// How the cluster version follows the members' versions. See docs/internals/decisions/rolling-upgrades.md.
+// How the cluster version follows the members' versions. See docs/internals/design/membership.md#the-cluster-version.
 
 #include <gtest/gtest.h>
 

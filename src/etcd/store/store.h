@@ -154,7 +154,7 @@ struct Alarm {
 /// The maximum TTL of a lease in seconds, as in etcd.
 inline constexpr std::int64_t kMaxLeaseTtl = 9'000'000'000;
 
-/// Where and when a store saves its key index (docs/internals/decisions/saved-index.md).
+/// Where and when a store saves its key index (docs/internals/design/storage.md#the-saved-index).
 struct SavedIndexOptions {
   /// The directory for the index files. If null, no index is read or saved. It must outlive the store, and must not run
   /// callbacks after the store is destroyed.

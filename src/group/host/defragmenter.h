@@ -2,7 +2,7 @@
 // Removes deleted data from the node's files: first from the storage engine, and then from the log.
 //
 // Invariant: it takes no entry from a follower or a backup. Entries that are retained for them stay in the log.
-// Owned by the host, on the loop. Reasons: docs/internals/decisions/space-returns.md.
+// Owned by the host, on the loop. Reasons: docs/internals/design/storage.md#reclaiming-space.
 
 #include <functional>
 #include <memory>

@@ -16,7 +16,7 @@
 //    Every later incarnation starts with that loss.
 // 3. Records are not dropped before the loss is repaired: they may be the last copy.
 // The log of an uninitialized replica also serves as the tombstone of a replica that has left the node.
-// Pure functions. docs/internals/decisions/damaged-logs.md shows why this is safe.
+// Pure functions. docs/internals/design/recovery.md#damaged-logs shows why this is safe.
 
 #include <vector>
 

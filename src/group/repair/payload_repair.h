@@ -19,7 +19,7 @@
 //    committed unless another node reports that it does not need it.
 // 4. At most kMaxEntriesPerRequest responses are pending, across all nodes.
 // 5. No node is asked again for a payload that it may still be sending, unless it is too old for probes.
-// Owned by a host, on its loop. docs/internals/decisions/damaged-logs.md shows why this is safe.
+// Owned by a host, on its loop. docs/internals/design/recovery.md#damaged-logs shows why this is safe.
 
 #include <cstdint>
 #include <deque>

@@ -1,6 +1,6 @@
 #pragma once
 // Periodically rereads the node's log and records to detect damage. So a damaged disk is noticed while other nodes
-// still have the lost data, not only when the data is needed (docs/internals/decisions/damaged-logs.md).
+// still have the lost data, not only when the data is needed (docs/internals/design/recovery.md#damaged-logs).
 //
 // Invariants:
 // 1. One pass at a time, the log before the records. The interval to the next pass begins when the last one ends.

@@ -157,7 +157,7 @@ void CoreDriver::on_peer_up(NodeId node, Incarnation incarnation) { handle(PeerU
 void CoreDriver::on_peer_down(NodeId node, Incarnation incarnation) { handle(PeerDown{node, incarnation}); }
 
 /// Postpones an election or heartbeat timer while the relevant peers report a busy loop, because a busy node neither
-/// sends heartbeats nor responds to them (docs/internals/decisions/busy-loop.md).
+/// sends heartbeats nor responds to them (docs/internals/design/faults.md#busy-event-loops).
 void CoreDriver::on_timer(std::uint64_t, TimerKind kind) {
   if (const Duration wait = wait_for_busy_peers(kind); wait > Duration()) {
     trace("group.peer_busy");

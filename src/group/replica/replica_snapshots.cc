@@ -110,7 +110,7 @@ void ReplicaImpl::on_offer(NodeId from, const SnapshotOffer& offer) {
 
 /// Commits the part of the log that the offered snapshot contains. That part may bootstrap other groups, which are
 /// not in the snapshot. The leader has discarded these entries, so no append can tell that they are committed.
-/// docs/internals/decisions/ranges.md argues why this is safe.
+/// docs/internals/design/ranges.md#ranges argues why this is safe.
 void ReplicaImpl::commit_common_prefix(NodeId from, const SnapshotOffer& offer) {
   const CoreStatus own = status();
   if (!started_ || !is_range(group_) || !terms_rise_ || own.role == Role::leader) {

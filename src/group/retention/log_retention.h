@@ -3,7 +3,7 @@
 //
 // Each follower and backup has a hold on the entries that it lacks. The rule gives each hold the longest suffix of the
 // log that it may keep. Safety never depends on it: a reader that needs more starts again from a snapshot.
-// Pure functions. Reasons: docs/internals/decisions/slow-followers.md.
+// Pure functions. Reasons: docs/internals/design/storage.md#log-retention.
 
 #include <cstdint>
 

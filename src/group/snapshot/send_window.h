@@ -1,6 +1,6 @@
 #pragma once
 // The chunks of one snapshot that the sender has read, and that the receiver has not acknowledged. Compresses them off
-// the loop (docs/internals/decisions/compressed-snapshots.md).
+// the loop (docs/internals/design/storage.md#compression).
 //
 // Invariants:
 // 1. Chunks are numbered from 0, without gaps.

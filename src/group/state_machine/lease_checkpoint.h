@@ -1,6 +1,6 @@
 #pragma once
 // A lease checkpoint: a command that records the idle times of some leases or sessions. A lease's idle time is a lower
-// bound of the time that leaders have waited for its renewal (docs/internals/decisions/lease-checkpoints.md).
+// bound of the time that leaders have waited for its renewal (docs/internals/design/replication.md#lease-expiry).
 //
 // Pure functions, shared by all state machines that have leases. Format: docs/internals/formats/command.md.
 

@@ -1,6 +1,6 @@
 #pragma once
 // The adaptive timeout of one link: how long the peer may be silent before it is suspected of having failed
-// (docs/internals/decisions/adaptive-timeout.md). It is one heartbeat interval plus three times the longest recent
+// (docs/internals/design/replication.md). It is one heartbeat interval plus three times the longest recent
 // delay.
 //
 // Invariants:

@@ -1,6 +1,6 @@
 #pragma once
 // The IP addresses that gossip has given for one peer. Each node announces its own, and its peers repeat it. So a peer
-// that has moved is found while DNS still has its former address (docs/internals/decisions/announced-addresses.md).
+// that has moved is found while DNS still has its former address (docs/internals/design/network.md).
 //
 // Invariants:
 // 1. Each member contributes one address at most, so a hostile one cannot displace those of the others.

@@ -1,6 +1,6 @@
 #pragma once
 // Detours: byte streams between two members that cannot connect, through a third member that has direct links to both
-// (docs/internals/decisions/lasting-faults.md). A link runs its usual handshake over such a stream, inside TLS if the
+// (docs/internals/design/faults.md). A link runs its usual handshake over such a stream, inside TLS if the
 // node uses TLS. So the relay can neither read the stream nor speak as one of its ends.
 //
 //   origin --- relay frame ---> relay --- relayed frame ---> target

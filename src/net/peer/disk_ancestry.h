@@ -6,7 +6,7 @@
 // 1. A start is durable here before any peer sees it, and a position is durable in the log before any peer sees it.
 // 2. Restarts do not change a verdict. Only a finished repair does, or so many starts with writes that the list
 //    no longer reaches back.
-// A value. See docs/internals/decisions/one-history.md.
+// A value. See docs/internals/design/recovery.md#rollbacks-and-forks.
 
 #include <cstddef>
 #include <cstdint>

@@ -7,7 +7,7 @@
 //    different one.
 // 3. A certificate without an allowed name is always refused if it has no hosts or is for clients only.
 // The connecting side needs no such check, because TLS has verified the certificate against the address that it dialed.
-// Pure. The reasons are in docs/internals/decisions/certificates-of-members.md.
+// Pure. The reasons are in docs/internals/design/security.md#peer-certificates.
 
 #include <optional>
 #include <span>

@@ -1,6 +1,6 @@
 #pragma once
 // The clock that a node gives to its services. It adds the time of a majority of the voters, by which all data expires
-// (docs/internals/decisions/majority-time.md).
+// (docs/internals/design/replication.md#majority-time).
 //
 // Invariants:
 //   1. A minority of the clocks can neither advance MajorityTime::earliest nor delay MajorityTime::latest by more than

@@ -3,7 +3,7 @@
 //
 // The original member has cast votes and acknowledged entries that the copy does not have. If a supervisor restarted
 // the copy until the member is briefly down, the copy would take its place. So the refusal is stored:
-// docs/internals/decisions/copied-disks.md.
+// docs/internals/design/recovery.md#copied-disks.
 // Owned by the node, on the loop.
 
 #include <cstdint>

@@ -4,7 +4,7 @@
 // A node that starts from a copied disk finds the original cluster's addresses there, and must never connect to them.
 // So a connection to a member's stored address is redirected to that member's address in the list. This node never
 // connects to an unlisted member, and waits for that member to connect instead.
-// Reasons and limits: docs/internals/decisions/copied-disks.md.
+// Reasons and limits: docs/internals/design/recovery.md#copied-disks.
 // Owned by the node, on the loop.
 
 #include <string>

@@ -2,7 +2,7 @@
 // The proof that allows a replica's erasure: a current group has every entry that the replica has committed.
 //
 // The table that places a group is no proof. If disks were rolled back, the group may have moved on without entries
-// that only this replica still has. docs/internals/model-of-erasure.md describes the model that checks these rules.
+// that only this replica still has. docs/internals/models.md#erasure describes the model that checks these rules.
 // Values and pure functions. Format: docs/internals/formats/group_message.md.
 
 #include <cstdint>

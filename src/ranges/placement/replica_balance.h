@@ -1,7 +1,7 @@
 #pragma once
 // Moves replicas from active nodes to nodes that accept more. The goals, in order: isolation by zone and host, even
 // replica counts, no overloaded node, even sizes. A later goal never worsens an earlier one, so the moves terminate
-// (docs/internals/decisions/placement.md).
+// (docs/internals/design/ranges.md#placement).
 
 #include "ranges/placement/projected_cluster.h"
 

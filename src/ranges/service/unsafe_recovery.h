@@ -1,5 +1,5 @@
 #pragma once
-// Plans and executes a RecoverCommand on the node that received it (docs/internals/decisions/ranges.md).
+// Plans and executes a RecoverCommand on the node that received it (docs/internals/design/ranges.md#ranges).
 //
 // It queries all nodes that are up for their copies of the keys, and chooses the newest one for each key. The range
 // table then bootstraps a replacement range on each node that has such a copy.

@@ -7,7 +7,7 @@
 //   3. The range's leader counts only those members toward the majority of the next voters.
 //
 // So a removal either precedes the response, which shows it, or it is checked against the announced voters (needs() in
-// placement.h). Nothing is stored. docs/internals/model-of-erasure.md describes the model that checks this.
+// placement.h). Nothing is stored. docs/internals/models.md#erasure describes the model that checks this.
 // Owned by the key space, on the loop.
 
 #include <cstdint>

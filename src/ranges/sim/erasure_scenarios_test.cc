@@ -1,4 +1,4 @@
-// The counterexamples of docs/internals/model-of-erasure.md, on the real code. scenario_for_test.h describes the steps.
+// The counterexamples of docs/internals/models.md#erasure, on the real code. scenario_for_test.h describes the steps.
 
 #include <cmath>
 #include <functional>

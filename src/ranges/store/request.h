@@ -105,7 +105,7 @@ struct Measured {
   std::uint64_t measurements = 0;     ///< RangeState::measurements when the scan began
 };
 
-/// One attempt to merge a source range into the target, its left neighbour (docs/internals/decisions/ranges.md).
+/// One attempt to merge a source range into the target, its left neighbour (docs/internals/design/ranges.md#ranges).
 /// Merge commands relax the usual check of Request::version. Seal checks only `source_version`. A target that is
 /// reserved for this merge accepts Reserve, Absorb and Release with any version, because its version may rise
 /// meanwhile: that happens when it refuses the Seal of another merge.

@@ -1,6 +1,6 @@
 #pragma once
 // Files that make etcd refuse Quorate's directories. Without them etcd finds no data of its own, serves an empty store,
-// and deletes the content of its --wal-dir (docs/internals/decisions/fenced-directories.md).
+// and deletes the content of its --wal-dir (docs/internals/design/backups.md#fenced-data-directories).
 //
 // Invariants:
 //   1. The fence is durable before a node writes to its log, and before any file of etcd is moved.

@@ -1,5 +1,5 @@
 #pragma once
-// Writes the audit records of all products as JSON lines (docs/internals/decisions/audit-log.md).
+// Writes the audit records of all products as JSON lines (docs/internals/design/security.md#the-audit-log).
 //
 // Invariants:
 //   1. The caller never waits for the output. Lines are written in order, by a thread that starts with the first one.

@@ -1,5 +1,5 @@
 #pragma once
-// --skip-entry: replaces committed commands by no-ops (docs/internals/decisions/skipping-an-entry.md).
+// --skip-entry: replaces committed commands by no-ops (docs/internals/design/recovery.md#skipping-an-entry).
 //
 // Invariant: members with the same cluster id have skipped the same entries, and none has stored their effects.
 // Blocking; used before the node starts.

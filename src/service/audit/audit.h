@@ -1,5 +1,5 @@
 #pragma once
-// The parts that the products' audit records share (docs/internals/decisions/audit-log.md).
+// The parts that the products' audit records share (docs/internals/design/security.md#the-audit-log).
 //
 // Pure.
 

@@ -1,5 +1,5 @@
 #pragma once
-// Decides when a leader may propose a costly command (docs/internals/decisions/fair-shares.md).
+// Decides when a leader may propose a costly command (docs/internals/design/overload.md#fair-queues).
 //
 // Invariants:
 //   1. At most one costly command is unapplied, even if its client has stopped waiting for it.

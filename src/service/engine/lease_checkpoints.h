@@ -1,6 +1,6 @@
 #pragma once
 // Logs the idle times of the leases that a leader has inherited, so that the next leader continues their countdown.
-// docs/internals/decisions/lease-checkpoints.md has the safety argument.
+// docs/internals/design/replication.md#lease-expiry has the safety argument.
 //
 // Invariants:
 //   1. No renewal is acknowledged while its lease has an idle time, or a proposed checkpoint could give it one.

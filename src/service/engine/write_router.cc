@@ -58,7 +58,7 @@ bool WriteRouter::is_behind() const {
 }
 
 /// True if a client's command needs a newer cluster version, so that some member might not understand it
-/// (docs/internals/decisions/rolling-upgrades.md).
+/// (docs/internals/design/membership.md#the-cluster-version).
 bool WriteRouter::is_too_early(const Request& request) const {
   return !request.is_internal &&
          !context_.knows_command(request.operation, request.bytes.view(), context_.replica->cluster_version());

@@ -1,6 +1,6 @@
 #pragma once
 // Decides whether this member serves the clients of one group, and says why not
-// (docs/internals/decisions/serving-state.md).
+// (docs/internals/design/faults.md#the-serving-state).
 //
 //   awaiting_leader <--> catching_up --has caught up--> serving <----------------------+
 //          |                  |                            | lags by max_lag           | has stayed current

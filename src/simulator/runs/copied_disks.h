@@ -2,7 +2,7 @@
 // An operator starts a second host from a copy of a running server's disk. The original servers must be unaffected.
 //
 // Each function advances virtual time, and reports violations to the cluster. No fault may be active: a copy cannot be
-// distinguished from a restart while the original is unreachable (docs/internals/decisions/copied-disks.md).
+// distinguished from a restart while the original is unreachable (docs/internals/design/recovery.md#copied-disks).
 
 #include "simulator/sim/cluster.h"
 

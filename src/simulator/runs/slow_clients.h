@@ -4,7 +4,7 @@
 //
 // Invariants:
 //   CM-1. Data and clients stay within the pool of the memory plan. They may exceed it by what data and watches gain
-//         during the flood, because an admitted message is not taken back (docs/internals/decisions/memory-plan.md).
+//         during the flood, because an admitted message is not taken back (docs/internals/design/overload.md).
 //   CM-2. Requests and responses stay within what the watches leave of the clients' limit.
 //   CM-3. Each request of a client that reads ends, by its response or with its connection. Nothing is held afterwards.
 //   CM-4. A modest client that reads at once is not disconnected.

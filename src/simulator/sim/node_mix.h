@@ -2,7 +2,7 @@
 // Chooses the version and the flags for each incarnation of a node, so that the nodes of a run differ.
 //
 // An operator upgrades the nodes one by one, and may downgrade them again. Downgrades stop when the last node has the
-// new version, because the cluster version may then rise (docs/internals/decisions/rolling-upgrades.md).
+// new version, because the cluster version may then rise (docs/internals/design/membership.md#the-cluster-version).
 // Until then, that node either runs the old version, or runs the new one and holds the cluster version.
 // Owned by the cluster.
 

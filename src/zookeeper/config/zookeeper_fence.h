@@ -1,6 +1,6 @@
 #pragma once
 // A file that makes ZooKeeper refuse a dataDir in which Quorate has the data. Without it ZooKeeper serves an empty
-// tree, or the tree as of the import (docs/internals/decisions/fenced-directories.md).
+// tree, or the tree as of the import (docs/internals/design/backups.md#fenced-data-directories).
 //
 // Invariant: ZooKeeper's own files are never changed. Blocking.
 

@@ -1,6 +1,6 @@
 #pragma once
 // Tracks the in-flight writes of this node's clients. The writes that one client sends in a loop iteration
-// share a command, within limits: docs/internals/decisions/write-batches.md explains why.
+// share a command, within limits: docs/internals/design/requests.md#batches-of-zookeeper-writes explains why.
 //
 // Invariant: every write ends in complete(), which calls ClientConnection::on_write_done(). That call receives the
 // store's reply while the write is being applied, or no reply if the request engine has abandoned the command. A

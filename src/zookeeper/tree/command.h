@@ -68,7 +68,7 @@ struct WriteCommand {
 };
 
 /// Several writes with consecutive sequence numbers. The batch has the same effects and replies as one WriteCommand per
-/// write (docs/internals/decisions/write-batches.md).
+/// write (docs/internals/design/requests.md#batches-of-zookeeper-writes).
 struct WriteBatchCommand {
   std::int64_t session = 0;
   std::uint64_t connect_index = 0;

@@ -9,7 +9,7 @@
 //   1. A step contains the records of all changes up to its last entry, as they were after that entry.
 //   2. The storage engine receives whole steps, in order.
 //   3. The end of a large session follows a step whose state has `ending`. Its nodes are retired, and their records are
-//      erased in slices between that step and the next (docs/internals/decisions/large-sessions.md).
+//      erased in slices between that step and the next (docs/internals/design/requests.md#large-zookeeper-sessions).
 // Owned by the store.
 
 #include <cstddef>

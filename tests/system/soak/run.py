@@ -1,6 +1,6 @@
 """./dev check soak: runs all services under steady load and mild faults, and fails if a resource keeps growing.
 
-Exit code 0: passed. 1: failed, or not finished. See docs/internals/soak.md.
+Exit code 0: passed. 1: failed, or not finished. See docs/internals/testing.md#soak-test.
 """
 
 import argparse

@@ -1,6 +1,6 @@
 {{- /*
 Records the values on which the data depends, and is kept like the volumes. The API server refuses to change it, so this needs no `lookup`.
-It also refuses to make it mutable again, which prevents a restore beside existing data. See docs/internals/decisions/rendered-chart.md.
+It also refuses to make it mutable again, which prevents a restore beside existing data. See docs/internals/design/membership.md#the-chart-without-helm.
 */ -}}
 {{- $name := printf "%s-fixed" (include "quorate.stableName" .) }}
 {{- $fixed := dict "name" (include "quorate.name" .) "nameLabel" (include "quorate.appName" .) "consensus" .Values.consensus

@@ -1,4 +1,4 @@
-{{- /* The members file and the Job that waits for it: docs/internals/decisions/members-file.md. */ -}}
+{{- /* The members file and the Job that waits for it: docs/internals/design/membership.md#the-members-file. */ -}}
 {{- $file := printf "%s-members" (include "quorate.name" .) }}
 {{- /* The members must know the new size before the StatefulSet stops any pod. */}}
 apiVersion: v1

@@ -1,5 +1,5 @@
 #pragma once
-// Decides when a large store saves its key index to a file (docs/internals/decisions/saved-index.md). The store's meta
+// Decides when a large store saves its key index to a file (docs/internals/design/storage.md). The store's meta
 // record contains the "head" (IndexHead), which identifies the current index file.
 //
 // A save appends the versions that the file lacks. Once the file has too many such runs, or too many compacted

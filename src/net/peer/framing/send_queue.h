@@ -1,6 +1,6 @@
 #pragma once
 // The messages that a node has for one peer, from Mesh::send() until the peer acknowledges them
-// (docs/internals/decisions/links.md).
+// (docs/internals/design/network.md#peer-links).
 //
 //   add() --> one lane per channel and group --> fragments, round-robin, within the window --+
 //                                                                                            +--> sent --> acknowledged

@@ -1,6 +1,6 @@
 #pragma once
 // How many bytes a link may have in flight: as many as its peer has acknowledged recently, and a little more
-// (docs/internals/decisions/links.md). "Recently" is the horizon, which is somewhat longer than a round trip without
+// (docs/internals/design/network.md). "Recently" is the horizon, which is somewhat longer than a round trip without
 // this node's own queue. So the window grows exponentially until the path is full, and then the last byte in flight
 // arrives within about one horizon. That bounds the wait of an urgent message, whether the queue is in a kernel, a
 // proxy or a relay.

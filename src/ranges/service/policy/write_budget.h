@@ -1,5 +1,5 @@
 #pragma once
-// Chooses the budget of a transactional write (docs/internals/decisions/bounded-cost.md).
+// Chooses the budget of a transactional write (docs/internals/design/requests.md#the-budget-of-a-write).
 //
 // The write loads and rewrites records whose size the leader does not know. So the leader reserves a guess, and logs it
 // as the budget. A write that exceeds it changes nothing, and is proposed again with more. Pure functions.

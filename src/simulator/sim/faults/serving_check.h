@@ -1,5 +1,5 @@
 #pragma once
-// Invariant V-13, for a cluster with a healthy majority (docs/internals/decisions/serving-state.md):
+// Invariant V-13, for a cluster with a healthy majority (docs/internals/design/faults.md#the-serving-state):
 //
 //   1. Within a bound, a member that reaches this majority applies a committed change, or has sent its clients away.
 //   2. Within a bound, a member that is current serves.

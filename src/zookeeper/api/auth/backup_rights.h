@@ -3,7 +3,7 @@
 // adding a member. These are the operators of service::OperatorRights.
 //
 // Invariant: this right comes only from what clients cannot change. The tree's content never grants it, because clients
-// write it. Owned by the tree's hosting, on the loop. See docs/internals/decisions/backup-rights.md.
+// write it. Owned by the tree's hosting, on the loop. See docs/internals/design/security.md#rights-to-backups.
 
 #include <functional>
 #include <optional>

@@ -1,5 +1,5 @@
 #pragma once
-// Reports the writes of this member's clients to ZnodeConfig::on_audit (docs/internals/decisions/audit-log.md).
+// Reports the writes of this member's clients to ZnodeConfig::on_audit (docs/internals/design/security.md).
 //
 // Invariants:
 //   1. A change is reported from the tree's own list of changes, when it is applied. The client may have left.

@@ -1,5 +1,5 @@
 //! Moves, splits, merges and erasure, beside rollbacks and the removal of members.
-//! docs/internals/model-of-erasure.md describes the three models.
+//! docs/internals/models.md#erasure describes the three models.
 
 mod proof;
 mod removal;
