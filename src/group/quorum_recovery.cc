@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <memory>
 #include <string_view>
+#include <utility>
 
 #include "codec/crc32c.h"
 #include "codec/field_list.h"
 #include "codec/reader.h"
 #include "codec/writer.h"
+#include "consensus/contract/recency.h"
 
 namespace quorate::group {
 namespace {
@@ -37,7 +39,7 @@ const QuorumRecovery::Source* QuorumRecovery::source_of(GroupId group) const {
 
 bool QuorumRecovery::allows_campaign(GroupId group, EntryId last) const {
   const Source* const source = source_of(group);
-  return source == nullptr || recency_of_end(last) > recency_of_end(source->end);
+  return source == nullptr || consensus::is_more_recent(last, source->end);
 }
 
 /// Only the membership group has URLs, and promotes learners by itself. The other groups follow it.

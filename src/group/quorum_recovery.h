@@ -16,7 +16,6 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "base/ids.h"
@@ -57,9 +56,6 @@ struct QuorumRecovery {
 
   friend bool operator==(const QuorumRecovery&, const QuorumRecovery&) = default;
 };
-
-/// Orders the ends of logs as an election does.
-[[nodiscard]] inline std::pair<Term, LogIndex> recency_of_end(EntryId last) { return {last.term, last.index}; }
 
 [[nodiscard]] std::string encode_quorum_recovery(const QuorumRecovery& recovery);
 /// Returns nullopt if the bytes are empty or malformed.

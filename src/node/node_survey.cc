@@ -4,34 +4,23 @@
 #include <utility>
 
 #include "group/range_groups.h"
-#include "group/replica/log_reader.h"
+#include "group/replica/replica.h"
 #include "node/node.h"
 
 namespace quorate::node {
 namespace {
 
-cluster::Survey::Log survey_log(const Node& node, GroupId id) {
+cluster::Survey::Log survey_group(const Node& node, GroupId id) {
   group::Replica& replica = node.host().replica(id);
-  group::LogReader& reader = group::LogReader::of(replica);
-  const consensus::CoreStatus status = replica.status();
-  group::LogHistory history = reader.history();
-  return {.group = id,
-          .name = node.name_of(id),
-          .last = reader.last_entry(),
-          .committed = history.committed,
-          .applied = replica.applied(),
-          .lineage = std::move(history.lineage),
-          .membership = status.membership,
-          .has_leader = !status.leader.is_none() && node.member_sync().members().is_linked(status.leader),
-          .is_damaged = status.loss.kind != consensus::Loss::Kind::none,
-          .is_untrusted = replica.has_untrusted_state() || status.uncertain_tail};
+  const NodeId leader = replica.status().leader;
+  const bool has_leader = !leader.is_none() && node.member_sync().members().is_linked(leader);
+  return {cluster::survey_log(replica), id, node.name_of(id), replica.applied(), has_leader};
 }
 
 /// True if the most recent log has all committed entries, and a membership applies as soon as it is appended.
-bool can_force_membership(const Node& node, GroupId id) {
-  const bool has_independent_slots = !group::LogReader::of(node.host().replica(id)).slot_terms().lineage.runs.empty();
-  return node.options().cores.uses_members_before_commit && !has_independent_slots &&
-         node.quorum_sizes_of(id).are_majorities();
+bool can_force_membership(const Node& node, const cluster::Survey::Log& log) {
+  return node.options().cores.uses_members_before_commit && !log.has_independent_slots &&
+         node.quorum_sizes_of(log.group).are_majorities();
 }
 
 }  // namespace
@@ -65,8 +54,8 @@ Result<cluster::Survey> survey_of(const Node& node) {
     if (group::is_range(id)) {
       break;
     }
-    survey.logs.push_back(survey_log(node, id));
-    if (!can_force_membership(node, id)) {
+    survey.logs.push_back(survey_group(node, id));
+    if (!can_force_membership(node, survey.logs.back())) {
       survey.objection =
           "runs " + node.name_of(id) +
           " with Multi-Paxos or with flexible quorums; see docs/operating/disaster-recovery.md#quorum-loss";

@@ -9,13 +9,14 @@
 
 #include "base/hash.h"
 #include "base/text.h"
+#include "cluster/recovery/newest_copy.h"
+#include "consensus/contract/recency.h"
 #include "consensus/quorum/quorum.h"
 
 namespace quorate::cluster {
 namespace {
 
 using group::QuorumRecovery;
-using group::recency_of_end;
 using Surveys = std::vector<const Survey*>;
 
 /// A recovery raises the cluster id by at most this much, depending on its survivors. So two recoveries with different
@@ -51,11 +52,12 @@ bool is_running(const Surveys& surveys, NodeId node) {
 
 /// The member with the most recent log of `group`. At least one must have that group.
 const Survey& most_recent(const Surveys& surveys, GroupId group) {
-  return *std::ranges::max(surveys, {}, [group](const Survey* survey) {
-    const Survey::Log none;
-    const Survey::Log& log = survey->log_of(group) != nullptr ? *survey->log_of(group) : none;
-    return std::tuple(&log != &none, recency_of_end(log.last), !log.is_damaged, !log.is_untrusted,
-                      log.membership.is_voter(survey->node));
+  Surveys holders = surveys;
+  std::erase_if(holders, [group](const Survey* survey) { return survey->log_of(group) == nullptr; });
+  const auto candidate_of = [group](const Survey& survey) { return Candidate{*survey.log_of(group)}; };
+  return *choose_newest(holders, candidate_of, [group](const Survey& survey) {
+    const Survey::Log& log = *survey.log_of(group);
+    return std::tuple(!log.is_damaged, !log.is_untrusted, log.membership.is_voter(survey.node));
   });
 }
 
@@ -102,7 +104,7 @@ bool has_running_quorum(const Surveys& survivors, const Survey::Log& newest) {
   const auto counts = [&](NodeId node) {
     const Survey* const survey = survey_from(survivors, node);
     const Survey::Log* const log = survey == nullptr ? nullptr : survey->log_of(newest.group);
-    return runs(node) && (can_repair || log == nullptr || (!log->is_damaged && !log->is_untrusted));
+    return runs(node) && (can_repair || log == nullptr || log->is_sound());
   };
   return quorum::has_quorum({members.voters, members.outgoing_voters, members.weights}, counts);
 }
@@ -126,7 +128,8 @@ std::vector<RecoveryStep::Group> choose_sources(const Surveys& survivors) {
   return groups;
 }
 
-/// Invariant 3.
+/// Invariant 3. The source must also be able to win an election, because QuorumRecovery::allows_campaign() relies on
+/// it.
 Status check_source(const Surveys& survivors, const RecoveryStep::Group& group) {
   const Survey& source = *survey_from(survivors, group.source.node);
   const Survey::Log& newest = *source.log_of(group.source.group);
@@ -136,7 +139,7 @@ Status check_source(const Surveys& survivors, const RecoveryStep::Group& group) 
   }
   for (const Survey* other : survivors) {
     const Survey::Log* const log = other->log_of(newest.group);
-    if (log != nullptr && (log->committed > newest.last.index ||
+    if (log != nullptr && (log->committed > newest.last.index || consensus::is_more_recent(log->last, newest.last) ||
                            !group::find_fork(newest.lineage, log->lineage, log->committed, true).is_none())) {
       return fail(ErrorCode::invalid,
                   source.name + " and " + other->name + " have different histories of " + group.name,
@@ -271,7 +274,7 @@ Status check_release(const Survey& own, const QuorumRecovery& wanted) {
   }
   for (const QuorumRecovery::Source& source : wanted.sources) {
     const EntryId last = own.log_of(source.group) != nullptr ? own.log_of(source.group)->last : EntryId();
-    if (source.node == own.node ? last != source.end : recency_of_end(last) > recency_of_end(source.end)) {
+    if (source.node == own.node ? last != source.end : consensus::is_more_recent(last, source.end)) {
       return fail(ErrorCode::busy, "the log of " + own.name + " is not the one for which the recovery was planned");
     }
   }

@@ -20,12 +20,11 @@ class RecoveryStepTest : public ::testing::Test {
       survey.members.push_back(
           {NodeId(other), "n" + std::to_string(other), "url", {}, false, other >= 4 || other == number});
     }
-    survey.logs.push_back({.group = GroupId(1),
-                           .name = "etcd",
-                           .last = {LogIndex(last), Term(2)},
-                           .committed = LogIndex(5),
-                           .lineage = {{{LogIndex(1), LogIndex(last), Term(2), 77}}},
-                           .membership = {nodes({1, 2, 3, 4, 5}), {}, nodes({6})}});
+    const LogCopy log{.last = {LogIndex(last), Term(2)},
+                      .committed = LogIndex(5),
+                      .lineage = {{{LogIndex(1), LogIndex(last), Term(2), 77}}},
+                      .membership = {nodes({1, 2, 3, 4, 5}), {}, nodes({6})}};
+    survey.logs.push_back({log, GroupId(1), "etcd"});
     return survey;
   }
   static std::vector<NodeId> nodes(const std::vector<std::uint64_t>& numbers) {
@@ -222,6 +221,14 @@ TEST_F(RecoveryStepTest, RefusesToDropACommittedEntry) {
   EXPECT_EQ(step().groups[0].source.node, NodeId(4));
   surveys[2].cluster = ClusterId(5000);
   EXPECT_EQ(refusal(), "n6 and n4 belong to different clusters");
+}
+
+TEST_F(RecoveryStepTest, RefusesASourceThatWouldLoseAnElection) {
+  Survey::Log& other = surveys[0].logs[0];
+  other.committed = LogIndex(3);
+  other.last = {LogIndex(4), Term(3)};
+  other.lineage = {{{LogIndex(1), LogIndex(3), Term(2), 77}, {LogIndex(4), LogIndex(4), Term(3), 78}}};
+  EXPECT_EQ(refusal(), "n5 and n4 have different histories of etcd");
 }
 
 TEST_F(RecoveryStepTest, ALostMemberThatReturnsTakesPartOnlyUntilTheSourcesAreChosen) {

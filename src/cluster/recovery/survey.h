@@ -8,24 +8,18 @@
 #include <vector>
 
 #include "base/version.h"
-#include "group/lineage/lineage.h"
+#include "cluster/recovery/log_copy.h"
 #include "group/quorum_recovery.h"
 
 namespace quorate::cluster {
 
 struct Survey {
-  /// The replica of a group that spans all members.
-  struct Log {
+  /// The replica of a group that spans all members. Independent slots are not encoded: see `objection`.
+  struct Log : LogCopy {
     GroupId group{};
     std::string name{};
-    EntryId last{};
-    LogIndex committed{};
     LogIndex applied{};
-    group::Lineage lineage{};
-    consensus::Membership membership{};  ///< the latest one in the log
     bool has_leader = false;
-    bool is_damaged = false;    ///< it lacks entries or votes that only other members can repair
-    bool is_untrusted = false;  ///< its vote may not count, because its disk may have been rolled back
   };
   struct Member {
     NodeId node{};
@@ -44,8 +38,8 @@ struct Survey {
   std::vector<Member> members{};
   std::vector<Log> logs{};                          ///< not empty; the first is that of the membership group
   std::optional<group::QuorumRecovery> recovery{};  ///< the one that has set `cluster`
-  Version cluster_version = 0;
-  std::uint64_t used_range_ids = 0;  ///< see used_range_ids_of()
+  Version cluster_version = 0;                      ///< only the command of release 0.7 reads it
+  std::uint64_t used_range_ids = 0;                 ///< see used_range_ids_of()
 
   [[nodiscard]] bool is_frozen() const { return recovery && recovery->is_frozen(); }
   /// These two return null if there is none.

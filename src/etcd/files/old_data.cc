@@ -5,7 +5,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <tuple>
 #include <utility>
 
 #include "backup/replay.h"
@@ -14,6 +13,7 @@
 #include "codec/reader.h"
 #include "codec/writer.h"
 #include "consensus/contract/membership_codec.h"
+#include "consensus/contract/recency.h"
 #include "consensus/protocols/protocols.h"
 #include "env/memory/record_store.h"
 #include "env/posix/entropy.h"
@@ -76,7 +76,7 @@ StoreSources choose_sources(const std::map<NodeId, StoreOffer>& offers) {
   for (const auto& [member, offer] : offers) {
     for (const auto& [number, last] : offer.last) {
       StoreSource& best = sources.try_emplace(number, StoreSource{member, last}).first->second;
-      if (std::tie(last.term, last.index) > std::tie(best.last.term, best.last.index)) {
+      if (consensus::is_more_recent(last, best.last)) {
         best = {member, last};
       }
     }

@@ -1,21 +1,19 @@
 #include "group/lineage/lineage_exchange.h"
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
+#include "consensus/contract/recency.h"
 #include "group/message.h"
 #include "group/state_machine/file_state_machine.h"
 
 namespace quorate::group {
 namespace {
 
-bool is_more_recent(EntryId one, EntryId other) {
-  return std::pair(one.term, one.index) > std::pair(other.term, other.index);
-}
+using consensus::is_more_recent;
 
 /// Of two equal logs, the one with the higher commit index knows more about its voters.
-auto recency_of(const auto& log) { return std::tuple(log.end.term, log.end.index, log.committed); }
+auto recency_of(const auto& log) { return std::pair(consensus::recency_of(log.end), log.committed); }
 
 }  // namespace
 

@@ -10,6 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "cluster/recovery/recovery_step.h"
+#include "consensus/contract/recency.h"
 #include "node/node_survey.h"
 #include "ranges/sim/clients.h"
 #include "ranges/sim/scenario_for_test.h"
@@ -177,7 +178,7 @@ class LostZone : public Scenario, public ::testing::WithParamInterface<std::uint
     std::map<GroupId, EntryId> newest;
     for (const cluster::Survey& survey : before) {
       for (const cluster::Survey::Log& log : survey.logs) {
-        newest[log.group] = std::ranges::max(newest[log.group], log.last, {}, group::recency_of_end);
+        newest[log.group] = std::ranges::max(newest[log.group], log.last, {}, consensus::recency_of);
       }
     }
     for (const cluster::Survey& survey : surveys()) {

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <set>
 
+#include "cluster/recovery/stopped_logs.h"
 #include "group/host/force_new_cluster.h"
 #include "group/lineage/log_lineage.h"
-#include "group/lineage/stopped_logs.h"
 #include "node/node.h"
 #include "server/data/rejoin.h"
 
@@ -29,8 +29,8 @@ consensus::Membership membership_at_origin(const posix::DataOrigin& origin, Grou
   return membership;
 }
 
-group::StoppedLog summarize_stopped_log(const StoppedMember& member, wal::RecoveredGroup log) {
-  group::StoppedLog summary{
+cluster::StoppedLog summarize_stopped_log(const StoppedMember& member, wal::RecoveredGroup log) {
+  cluster::StoppedLog summary{
       .path = member.path(),
       .member = member.identity().member,
       .lineage = member.lineage_of(log),
@@ -72,7 +72,7 @@ std::vector<GroupId> StoppedCluster::groups() const {
 
 Result<StoppedCluster::NewestLog> StoppedCluster::newest_log_of(GroupId group, const consensus::Protocol& protocol) {
   std::vector<NewestLog> candidates;
-  std::vector<group::StoppedLog> summaries;
+  std::vector<cluster::StoppedLog> summaries;
   for (const auto& member : members_) {
     const auto log = std::ranges::find(member->groups(), group, &wal::RecoveredGroup::group);
     if (log != member->groups().end()) {
@@ -81,11 +81,11 @@ Result<StoppedCluster::NewestLog> StoppedCluster::newest_log_of(GroupId group, c
       summaries.push_back(summarize_stopped_log(*member, *log));
     }
   }
-  const group::ElectionRules rules{
+  const cluster::ElectionRules rules{
       .sizes = protocol.supports_quorum_sizes() ? identity().quorum_sizes : quorum::PhaseSizes(),
       .terms_rise = protocol.cores.ids_identify_prefix};
-  NewestLog newest = candidates[static_cast<std::size_t>(&group::newest_log(summaries, rules) - summaries.data())];
-  newest.has_all_writes = group::check_has_all_writes(summaries, rules);
+  NewestLog newest = candidates[static_cast<std::size_t>(&cluster::newest_log(summaries, rules) - summaries.data())];
+  newest.has_all_writes = cluster::check_has_all_writes(summaries, rules);
   return newest;
 }
 

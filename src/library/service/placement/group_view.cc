@@ -2,10 +2,11 @@
 
 #include <algorithm>
 #include <map>
-#include <tuple>
+#include <utility>
 
 #include "base/hash.h"
 #include "base/text.h"
+#include "cluster/recovery/newest_copy.h"
 #include "consensus/contract/membership_codec.h"
 #include "library/service/member_options.h"
 #include "library/state/group_number.h"
@@ -22,53 +23,31 @@ std::uint64_t plan_id_of(GroupId successor, NodeId source, LogIndex end) {
   return hasher.value();
 }
 
-/// The index up to which `copy` has the entries that any replica knows to be committed.
-LogIndex committed_prefix(const ReplicaReport& copy, const ReplicaReports& reports) {
-  LogIndex prefix;
-  for (const auto& [member, other] : reports) {
-    if (other.group == copy.group) {
-      const LogIndex common = std::min(copy.last.index, other.slots.committed);
-      const LogIndex stale = group::find_fork(copy.slots.lineage, other.slots.lineage, common, /*terms_rise=*/false);
-      prefix = std::max(prefix, stale.is_none() ? common : std::min(common, stale.previous()));
+cluster::LogCopy log_copy_of(const ReplicaReport& report) {
+  return {.last = report.last,
+          .committed = report.slots.committed,
+          .lineage = report.slots.lineage,
+          .has_independent_slots = !report.slots.lineage.runs.empty(),
+          .uncommitted = report.slots.uncommitted};
+}
+
+/// The member with the newest copy of the latest timeline that has one.
+const ReplicaReports::value_type& choose_source(const GroupView& view, const ReplicaReports& reports) {
+  using Report = ReplicaReports::value_type;
+  // A former host may be erasing its copy.
+  const auto is_kept = [&view](const Report& one) { return one.second.group != view.id || view.is_host(one.first); };
+  const auto timeline_rank = [&](const Report& one) { return std::pair(is_kept(one), one.second.group); };
+  const GroupId timeline = std::ranges::max_element(reports, {}, timeline_rank)->second.group;
+  std::vector<const Report*> copies;
+  for (const Report& one : reports) {
+    if (one.second.group == timeline) {
+      copies.push_back(&one);
     }
   }
-  return prefix;
-}
-
-/// The highest term in which any replica has accepted `entry`. One replica's own term would not give a total order.
-Term highest_acceptance(GroupId group, EntryId entry, const ReplicaReports& reports) {
-  Term highest = entry.term;
-  for (const auto& [member, copy] : reports) {
-    for (const consensus::AcceptedRun& run : copy.slots.uncommitted) {
-      const bool has_entry = run.term == entry.term && run.first <= entry.index && entry.index <= run.last;
-      if (copy.group == group && has_entry) {
-        highest = std::max(highest, run.accepted);
-      }
-    }
-  }
-  return highest;
-}
-
-/// The term that tells whether `copy` is more recent than `other`. If slots can be stale, the last one proves nothing.
-/// The first slot in which the logs differ decides then, as in phase 1 of Paxos. None if there is no such slot.
-Term deciding_term(const ReplicaReport& copy, const ReplicaReport& other, const ReplicaReports& reports) {
-  const group::Lineage& own = copy.slots.lineage;
-  if (own.runs.empty() || other.slots.lineage.runs.empty()) {
-    return copy.last.term;
-  }
-  const LogIndex slot = group::find_fork(own, other.slots.lineage, copy.last.index, /*terms_rise=*/false);
-  const Term proposed = std::ranges::lower_bound(own.runs, slot, {}, &group::Lineage::Run::last)->term;
-  return slot.is_none() ? Term() : highest_acceptance(copy.group, {slot, proposed}, reports);
-}
-
-/// True if `other` has a slot that `source` lacks, and that may have been chosen.
-bool has_other_slots(const ReplicaReport& other, const ReplicaReport& source) {
-  return other.group == source.group && std::ranges::any_of(other.slots.uncommitted, [&](const auto& run) {
-           const group::Lineage open{{{std::max(run.first, source.slots.committed.next()), run.last, run.term}}};
-           return run.last > source.last.index ||
-                  (run.last > source.slots.committed &&
-                   !group::find_fork(open, source.slots.lineage, run.last, /*terms_rise=*/false).is_none());
-         });
+  const auto candidate_of = [&](const Report& one) {
+    return cluster::Candidate{.log = log_copy_of(one.second), .is_last_resort = !is_kept(one)};
+  };
+  return *cluster::choose_newest(copies, candidate_of, [](const Report& one) { return one.second.is_running; });
 }
 
 std::string line_of(const v1::ReplicaStatus& replica) {
@@ -161,14 +140,7 @@ v1::Result<v1::RecoveryPlan> GroupView::plan(const ReplicaReports& reports) cons
   if (!hosts) {
     return hosts.error();
   }
-  const auto rank = [&](const auto& one, const auto& other) {
-    const ReplicaReport& copy = one.second;
-    const bool is_kept = copy.group != id || is_host(one.first);  // a former host may be erasing its copy
-    return std::tuple(is_kept, copy.group, committed_prefix(copy, reports), deciding_term(copy, other.second, reports),
-                      copy.last.index, copy.is_running);
-  };
-  const auto& [source, best] = *std::ranges::max_element(
-      reports, [&](const auto& one, const auto& other) { return rank(one, other) < rank(other, one); });
+  const auto& [source, best] = choose_source(*this, reports);
   const auto can_vote = [&](NodeId voter) {
     return reports.contains(voter) && reports.at(voter).group == id && reports.at(voter).is_sound;
   };
@@ -190,7 +162,7 @@ v1::Result<v1::RecoveryPlan> GroupView::plan(const ReplicaReports& reports) cons
                      ", including unacknowledged ones. Commands that only the lost hosts have are lost, even if they "
                      "were acknowledged. All other copies will be deleted.";
   for (const auto& [member, copy] : reports) {
-    if (has_other_slots(copy, best)) {
+    if (copy.group == best.group && cluster::has_other_slots(log_copy_of(copy), log_copy_of(best))) {
       text += " " + name_of(member) + " has entries that do not fit this log. They are lost too.";
     }
   }

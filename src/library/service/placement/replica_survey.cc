@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "cluster/recovery/log_copy.h"
 #include "codec/reader.h"
 #include "codec/writer.h"
 #include "consensus/contract/membership_codec.h"
@@ -11,7 +12,9 @@
 namespace quorate::library {
 namespace {
 
-void write_slots(codec::Writer& out, const group::SlotTerms& slots) {
+/// Empty unless the log has independent slots.
+void write_slots(codec::Writer& out, const cluster::LogCopy& log) {
+  const cluster::LogCopy slots = log.has_independent_slots ? log : cluster::LogCopy();
   group::write_lineage(out, slots.lineage);
   out.u64(slots.committed.value());
   out.varint(slots.uncommitted.size());
@@ -59,18 +62,18 @@ Buffer ReplicaSurvey::respond(ByteView query) const {
       group::Replica& replica = node_.host().replica(group);
       const consensus::CoreStatus core = replica.status();
       const StateMachineStatus state_machine = service->status();
-      const EntryId last = group::LogReader::of(replica).last_entry();
+      const cluster::LogCopy log = cluster::survey_log(replica);
       const auto is_linked = [this](NodeId voter) { return node_.member_sync().members().is_linked(voter); };
       out.u64(group.value());
-      out.u64(last.index.value());
-      out.u64(last.term.value());
-      out.u8(core.loss.kind == consensus::Loss::Kind::none && !core.uncertain_tail && !replica.has_untrusted_state());
+      out.u64(log.last.index.value());
+      out.u64(log.last.term.value());
+      out.u8(log.is_sound());
       out.u8(!core.leader.is_none() && !core.membership.voters.empty() && service::has_quorum({core}, is_linked));
       out.u8(state_machine.is_open && !state_machine.stopped && state_machine.pending_loads == 0);
       out.u64(state_machine.applied);
-      out.sized_bytes(consensus::encode_membership(core.membership).view());
-      write_slots(out, group::LogReader::of(replica).slot_terms());
-      out.sized_bytes(node::encode_held_history({group::LogReader::of(replica).history().lineage}));
+      out.sized_bytes(consensus::encode_membership(log.membership).view());
+      write_slots(out, log);
+      out.sized_bytes(node::encode_held_history({log.lineage}));
       out.sized_bytes(node::testimony_of(replica));
       break;
     }

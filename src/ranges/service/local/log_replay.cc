@@ -1,5 +1,6 @@
 #include "ranges/service/local/log_replay.h"
 
+#include "cluster/recovery/log_copy.h"
 #include "consensus/contract/membership_codec.h"
 #include "group/replica/log_reader.h"
 #include "group/state_machine/record_space.h"
@@ -12,15 +13,14 @@ constexpr std::uint64_t kReplayWorkPerSlice = 2048;
 }  // namespace
 
 Copy applied_copy_of(const LocalRange& range) {
-  const consensus::CoreStatus status = range.replica->status();
-  EntryId last = group::LogReader::of(*range.replica).last_entry();
+  const cluster::LogCopy log = cluster::survey_log_end(*range.replica);
+  EntryId last = log.last;
   if (range.waits_for_replacement() && !range.leader.is_none()) {
     // This replica has stopped applying at a split that moves the keys being recovered to another range. Its leader
     // keeps appending, but entries after the split cannot change those keys, so ignore them.
     last.index = range.state_machine.applied();
   }
-  const bool may_be_rolled_back =
-      range.replica->has_untrusted_state() || !range.may_campaign() || (range.is_outdated && !range.leader.is_none());
+  const bool may_be_rolled_back = !range.may_campaign() || (range.is_outdated && !range.leader.is_none());
   return {.start = range.descriptor().start,
           .end = range.descriptor().end,
           .node = range.replica->self(),
@@ -29,7 +29,7 @@ Copy applied_copy_of(const LocalRange& range) {
           .applied = range.state_machine.applied(),
           .last = last,
           .until = range.state_machine.applied(),
-          .is_damaged = may_be_rolled_back || status.uncertain_tail || status.loss.kind != consensus::Loss::Kind::none};
+          .is_damaged = may_be_rolled_back || !log.is_sound()};
 }
 
 LogReplay::LogReplay(const LocalRange& range, LogIndex until, env::RecordStore& records)

@@ -3,16 +3,16 @@
 #include <algorithm>
 #include <map>
 #include <set>
-#include <tuple>
+#include <utility>
 
+#include "cluster/recovery/newest_copy.h"
 #include "codec/field_list.h"
 
 namespace quorate::ranges {
 namespace {
 
-/// Chooses the newest copy of `key`. Among the replicas of one range, that is the one whose log would win an election,
-/// unless it lacks entries that another replica has applied. Between two ranges, the one with the greater version owned
-/// the key later (descriptor.h).
+/// Chooses the newest copy of `key`. The replicas of one range are copies of one log. Between two ranges, the one with
+/// the greater version owned the key later (descriptor.h).
 const Copy* newest_copy_of(std::span<const Copy> copies, ByteView key) {
   std::map<RangeId, std::vector<const Copy*>> by_range;
   for (const Copy& copy : copies) {
@@ -20,12 +20,13 @@ const Copy* newest_copy_of(std::span<const Copy> copies, ByteView key) {
       by_range[copy.range].push_back(&copy);
     }
   }
+  const auto candidate_of = [](const Copy& copy) {
+    return cluster::Candidate{{.last = copy.last, .committed = copy.applied}};
+  };
+  const auto preference_of = [](const Copy& copy) { return std::pair(copy.until, copy.applied); };
   const Copy* newest = nullptr;
-  for (const auto& one : by_range) {
-    const LogIndex applied = std::ranges::max(one.second, {}, &Copy::applied)->applied;
-    const Copy* best = std::ranges::max(one.second, {}, [applied](const Copy* copy) {
-      return std::tuple(copy->last.index >= applied, copy->last.term, copy->last.index, copy->until, copy->applied);
-    });
+  for (const auto& [range, replicas] : by_range) {
+    const Copy* best = cluster::choose_newest(replicas, candidate_of, preference_of);
     newest = newest == nullptr || best->version > newest->version ? best : newest;
   }
   return newest;

@@ -1,8 +1,8 @@
-#include "group/lineage/stopped_logs.h"
+#include "cluster/recovery/stopped_logs.h"
 
 #include <gtest/gtest.h>
 
-namespace quorate::group {
+namespace quorate::cluster {
 namespace {
 
 std::vector<NodeId> stopped_nodes(std::initializer_list<std::uint64_t> ids) { return {ids.begin(), ids.end()}; }
@@ -86,5 +86,18 @@ TEST(StoppedLogs, WithGapsOneLogMustSupersedeAllOthers) {
   EXPECT_EQ(stopped_verdict(logs, with_gaps), "n2");
 }
 
+TEST(StoppedLogs, WithGapsAChosenValueBeatsALaterProposal) {
+  std::vector<StoppedLog> logs = {stopped_log(1, {1, 2, 2}), stopped_log(2, {1, 1, 1})};
+  logs[0].committed = LogIndex(1);
+  logs[1].committed = LogIndex(3);
+  EXPECT_EQ(stopped_verdict(logs, {.terms_rise = false}), "n2");
+}
+
+TEST(StoppedLogs, ALaterTermThatLacksACommittedEntryIsAnotherHistory) {
+  std::vector<StoppedLog> logs = {stopped_log(1, {1, 2}), stopped_log(2, {1, 1, 1})};
+  logs[1].committed = LogIndex(3);
+  EXPECT_EQ(stopped_verdict(logs), "'n2' and 'n1' have different histories");
+}
+
 }  // namespace
-}  // namespace quorate::group
+}  // namespace quorate::cluster

@@ -13,12 +13,12 @@
 #include "consensus/quorum/phase_sizes.h"
 #include "group/lineage/lineage.h"
 
-namespace quorate::group {
+namespace quorate::cluster {
 
 struct StoppedLog {
   std::string path;  ///< for errors
   NodeId member;
-  Lineage lineage{};                   ///< up to the first gap
+  group::Lineage lineage{};            ///< up to the first gap
   std::vector<EntryId> entries{};      ///< the last discarded entry and all later ones, also after a gap
   LogIndex committed{};                ///< as far as the member knew
   consensus::Membership membership{};  ///< the last one in the log, committed or not
@@ -31,10 +31,10 @@ struct ElectionRules {
   bool terms_rise = true;  ///< see consensus::CoreFactory::ids_identify_prefix
 };
 
-/// The most up-to-date of `logs`, which is not empty. A quarantined member comes last.
+/// The newest of `logs`, which is not empty (newest_copy.h). A quarantined member comes last.
 [[nodiscard]] const StoppedLog& newest_log(std::span<const StoppedLog> logs, const ElectionRules& rules);
 
 /// Fails with `invalid`, and says why, unless newest_log() has every acknowledged write.
 [[nodiscard]] Status check_has_all_writes(std::span<const StoppedLog> logs, const ElectionRules& rules);
 
-}  // namespace quorate::group
+}  // namespace quorate::cluster

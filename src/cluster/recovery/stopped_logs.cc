@@ -1,11 +1,12 @@
-#include "group/lineage/stopped_logs.h"
+#include "cluster/recovery/stopped_logs.h"
 
 #include <algorithm>
-#include <tuple>
 
 #include "base/text.h"
+#include "cluster/recovery/newest_copy.h"
+#include "consensus/contract/recency.h"
 
-namespace quorate::group {
+namespace quorate::cluster {
 namespace {
 
 /// True if a new leader with both logs would keep what `log` has. Only for protocols whose terms need not rise.
@@ -19,7 +20,10 @@ Status check_one_history(const StoppedLog& newest, const StoppedLog& other, cons
   const std::string both = "'" + newest.path + "' and '" + other.path + "'";
   const LogIndex committed = std::min(newest.committed, other.committed);
   const bool lacks_committed = newest.lineage.last().index < other.committed && rules.terms_rise;
-  if (lacks_committed || !find_fork(newest.lineage, other.lineage, committed, rules.terms_rise).is_none()) {
+  const bool loses_election =
+      rules.terms_rise && consensus::is_more_recent(other.lineage.last(), newest.lineage.last());
+  if (lacks_committed || loses_election ||
+      !group::find_fork(newest.lineage, other.lineage, committed, rules.terms_rise).is_none()) {
     return fail(ErrorCode::invalid, both + " have different histories");
   }
   if (!rules.terms_rise && !supersedes(newest, other)) {
@@ -62,14 +66,24 @@ Status check_election_quorum(std::span<const StoppedLog> logs, const StoppedLog&
 }  // namespace
 
 const StoppedLog& newest_log(std::span<const StoppedLog> logs, const ElectionRules& rules) {
-  return *std::ranges::max_element(logs, {}, [&](const StoppedLog& log) {
-    const auto is_superseded = [&log](const StoppedLog& other) {
-      return other.is_quarantined || supersedes(log, other);
-    };
-    const EntryId last = log.lineage.last();
-    return std::tuple(!log.is_quarantined, rules.terms_rise || std::ranges::all_of(logs, is_superseded),
-                      rules.terms_rise ? last.term : Term(), last.index);
-  });
+  const bool are_all_quarantined = std::ranges::all_of(logs, &StoppedLog::is_quarantined);
+  std::vector<const StoppedLog*> eligible;
+  for (const StoppedLog& log : logs) {
+    if (!log.is_quarantined || are_all_quarantined) {
+      eligible.push_back(&log);
+    }
+  }
+  const auto candidate_of = [&rules](const StoppedLog& log) {
+    return Candidate{{.last = log.lineage.last(),
+                      .committed = log.committed,
+                      .lineage = log.lineage,
+                      .has_independent_slots = !rules.terms_rise}};
+  };
+  const auto supersedes_all = [&](const StoppedLog& log) {
+    return rules.terms_rise ||
+           std::ranges::all_of(eligible, [&log](const StoppedLog* other) { return supersedes(log, *other); });
+  };
+  return *choose_newest(eligible, candidate_of, supersedes_all);
 }
 
 Status check_has_all_writes(std::span<const StoppedLog> logs, const ElectionRules& rules) {
@@ -85,4 +99,4 @@ Status check_has_all_writes(std::span<const StoppedLog> logs, const ElectionRule
   return check_election_quorum(logs, newest, rules);
 }
 
-}  // namespace quorate::group
+}  // namespace quorate::cluster
