@@ -15,6 +15,7 @@
 #include "range/subcommands.h"
 #include "range/survivors.h"
 #include "ranges/admin/recovery_preview.h"
+#include "ranges/admin/recovery_selection.h"
 #include "server/command_line/output.h"
 
 namespace quorate::range_cli {
@@ -22,63 +23,12 @@ namespace {
 
 constexpr std::size_t kRangesAtOnce = 32;
 
-struct Recovery {
-  ranges::Descriptor named;  ///< the lost range, or the one it was split from if the range table never learned of it
-  ranges::RecoveryPlan plan;
-
-  [[nodiscard]] std::string_view loss_of(const ranges::Copy& copy) const {
-    if (copy.range.is_none()) {
-      return "ALL KEYS: no copy is left, so this key range will be empty";
-    }
-    if (copy.version < named.version) {
-      return "ALL WRITES since a split or merge that this copy has missed";
-    }
-    if (copy.is_damaged) {
-      return "the last writes, and those that damage or a rollback took from this copy";
-    }
-    // Only the range's voters are known to have received its writes until the end.
-    const bool is_on_voter = copy.range == plan.range && named.has_voter(copy.node);
-    if (is_on_voter) {
-      return "the last writes, if only the lost nodes had them; more if this node was down";
-    }
-    return "ALL WRITES since this copy was last updated";
-  }
-};
+using Recovery = ranges::RangeRecovery;
 
 std::string copy_text(const ranges::Copy& copy) {
   return copy.range.is_none() ? "none"
                               : "range " + std::to_string(copy.range.value()) + ", version " +
                                     std::to_string(copy.version) + ", index " + std::to_string(copy.until.value());
-}
-
-bool cannot_serve(const ranges::RangeReport& range) {
-  return range.condition == ranges::Condition::no_majority || range.condition == ranges::Condition::no_leader;
-}
-
-/// The ranges that have no leader or no majority, or that are followed by a gap in the key space.
-Result<std::vector<ranges::Descriptor>> find_suspects(RangeClient& client, const Options& options) {
-  std::vector<ranges::Descriptor> suspects;
-  ranges::Descriptor left;
-  const auto add = [&](const ranges::Descriptor& range) {
-    const bool is_listed = !suspects.empty() && suspects.back().id == range.id;
-    const bool is_selected = options.ranges.empty() || std::ranges::count(options.ranges, range.id.value()) > 0;
-    if (is_selected && !is_listed) {
-      suspects.push_back(range);
-    }
-  };
-  QUORATE_TRY(client.for_each_range({.limit = options.limit}, [&](const ranges::RangeReport& range) {
-    if (!left.end.empty() && left.end < range.descriptor.start) {
-      add(left);
-    }
-    if (cannot_serve(range)) {
-      add(range.descriptor);
-    }
-    left = range.descriptor;
-  }));
-  if (!left.end.empty()) {
-    add(left);
-  }
-  return suspects;
 }
 
 /// Calls `work` for many recoveries at once, until one fails. They begin in key order, because a range may wait for its
@@ -119,9 +69,10 @@ Result<std::vector<Recovery>> plan_recoveries(RangeClient& client, const Options
   std::vector<Recovery> suspects;
   for (const ranges::KeySpaceKind kind : client.key_spaces()) {
     client.use(kind);
-    const Result<std::vector<ranges::Descriptor>> found = find_suspects(client, options);
-    QUORATE_TRY(found);
-    for (const ranges::Descriptor& range : *found) {
+    ranges::SuspectRanges found(options.ranges);
+    const auto visit = [&found](const ranges::RangeReport& range) { found.visit(range); };
+    QUORATE_TRY(client.for_each_range({.limit = options.limit}, visit));
+    for (const ranges::Descriptor& range : found.finish()) {
       suspects.push_back({range, {}});
     }
   }
@@ -136,17 +87,7 @@ Result<std::vector<Recovery>> plan_recoveries(RangeClient& client, const Options
     });
   };
   QUORATE_TRY(for_all_together(client, suspects, "planned", fetch_plan));
-  std::vector<Recovery> recoveries;
-  for (Recovery& one : suspects) {
-    // The left neighbour's log may have a merge that absorbs this range.
-    const bool is_covered = !recoveries.empty() &&
-                            ranges::kind_of(recoveries.back().named.id) == ranges::kind_of(one.named.id) &&
-                            recoveries.back().plan.copies.back().contains(one.named.start);
-    if (!is_covered && !one.plan.copies.empty()) {
-      recoveries.push_back(std::move(one));
-    }
-  }
-  return recoveries;
+  return ranges::needed_recoveries(std::move(suspects));
 }
 
 std::vector<NodeId> survivors_of(const cluster::RecoveryStep& step) {
@@ -208,7 +149,7 @@ Status check_nothing_to_do(RangeClient& client, const Options& options) {
     client.use(kind);
     const auto check_range = [&](const ranges::RangeReport& range) {
       std::erase(unknown, range.descriptor.id.value());
-      if (stalled.empty() && cannot_serve(range)) {
+      if (stalled.empty() && ranges::cannot_serve(range)) {
         stalled = "range " + std::to_string(range.descriptor.id.value()) + " cannot serve. " +
                   (range.pending.empty() || range.leader.is_none()
                        ? "Run this command again, without the ids of ranges"
@@ -296,25 +237,16 @@ std::unexpected<Error> needs_consent() {
               "started, do that instead. Otherwise make sure that none ever starts again, and add --accept-data-loss");
 }
 
-/// A name that no member has is skipped, because an earlier run may have removed that node. A misspelled name does no
-/// harm: the recovery then waits for the node that was meant.
-Result<std::vector<NodeId>> find_lost(const RangeClient& client, const Survivors& survivors, std::string_view names) {
+Result<std::vector<NodeId>> find_lost(const Survivors& survivors, std::string_view names) {
   if (survivors.surveys().empty()) {
-    return client.find_nodes(names);
+    return fail(ErrorCode::busy, "no member has responded to the survey. No range was changed");
   }
-  std::vector<NodeId> lost;
-  for (const std::string_view name : split_items(names)) {
-    const std::vector<NodeId> found = survivors.find(name);
-    if (found.size() > 1) {
-      return fail(ErrorCode::invalid, "several nodes are named " + std::string(name), "specify the node by its ID");
-    }
-    if (found.empty()) {
-      print_format(stderr, "%s is not a member; it may have been removed already\n", std::string(name).c_str());
-    }
-    lost.insert(lost.end(), found.begin(), found.end());
+  const Result<cluster::LostMembers> lost = cluster::find_lost_members(survivors.surveys(), names);
+  QUORATE_TRY(lost);
+  for (const std::string& name : lost->unknown) {
+    print_format(stderr, "%s is not a member; it may have been removed already\n", name.c_str());
   }
-  std::ranges::sort(lost);
-  return lost;
+  return lost->nodes;
 }
 
 /// Only a recovery of all ranges removes nodes, because ranges that were not selected may still need them.
@@ -395,20 +327,16 @@ Status remove_lost(const RangeClient& client, const std::vector<NodeId>& lost, s
 Status recover_ranges(RangeClient& client, const Options& options) {
   std::FILE* const out = options.is_json() ? stderr : stdout;
   Survivors survivors(client);
-  const Result<std::vector<NodeId>> lost = find_lost(client, survivors, options.lost);
+  const Result<std::vector<NodeId>> lost = find_lost(survivors, options.lost);
   QUORATE_TRY(lost);
   QUORATE_TRY(recover_groups(client, survivors, options, *lost, out));
   Result<std::vector<Recovery>> recoveries = plan_recoveries(client, options, *lost);
   if (!recoveries) {
-    const bool may_lack_quorum = survivors.surveys().empty() && recoveries.error().code == ErrorCode::busy;
-    return fail(recoveries.error().code,
-                recoveries.error().text + ". No range was changed" +
-                    (may_lack_quorum ? ". Members of release 0.6 need a quorum of the cluster's voters for this" : ""));
+    return fail(recoveries.error().code, recoveries.error().text + ". No range was changed");
   }
   if (options.is_json()) {
     print_data(recoveries_json(client, *recoveries));
   }
-  // Without surveys, nothing has checked that the lost nodes are down.
   const std::string removed = is_whole(options) ? survivors.names_of(*lost) : "";
   if (recoveries->empty()) {
     QUORATE_TRY(check_nothing_to_do(client, options));

@@ -6,7 +6,6 @@
 #include <set>
 #include <utility>
 
-#include "base/text.h"
 #include "net/client/login.h"
 #include "server/command_line/output.h"
 #include "server/members/recovery_calls.h"
@@ -69,36 +68,6 @@ void Survivors::survey(const std::vector<std::string>& endpoints) {
   }
 }
 
-std::vector<NodeId> Survivors::find(std::string_view name) const {
-  std::set<NodeId> found;
-  for (const cluster::Survey& one : surveys_) {
-    for (const cluster::Survey::Member& member : one.members) {
-      if (member.name == name || hex(member.node.value()) == name) {
-        found.insert(member.node);
-      }
-    }
-  }
-  return {found.begin(), found.end()};
-}
-
-std::string Survivors::names_of(const std::vector<NodeId>& nodes) const {
-  std::map<NodeId, std::string> known;
-  for (const cluster::Survey& one : surveys_) {
-    for (const cluster::Survey::Member& member : one.members) {
-      if (std::ranges::count(nodes, member.node) != 0 &&
-          (!known.contains(member.node) || member.name != hex(member.node.value()))) {
-        known[member.node] = member.name;
-      }
-    }
-  }
-  std::vector<std::string> names;
-  for (const auto& [node, name] : known) {
-    names.push_back(name);
-  }
-  std::ranges::sort(names);
-  return join(names, ",");
-}
-
 Status Survivors::take_step(const std::vector<NodeId>& survivors, const std::vector<NodeId>& lost) {
   std::vector<std::string> endpoints;
   for (const NodeId survivor : survivors) {
@@ -106,33 +75,13 @@ Status Survivors::take_step(const std::vector<NodeId>& survivors, const std::vec
   }
   surveys_.clear();
   survey(endpoints);
-  if (surveys_.size() < survivors.size()) {
-    return fail(ErrorCode::busy, std::to_string(surveys_.size()) + " of " + std::to_string(survivors.size()) +
-                                     " survivors have restarted");
-  }
-  const Result<std::optional<cluster::RecoveryStep>> step = cluster::plan_recovery_step(surveys_, lost);
-  QUORATE_TRY(step);
-  if (*step) {
-    for (const NodeId receiver : (*step)->receivers) {
-      const bool has_leader = std::ranges::find(surveys_, receiver, &cluster::Survey::node)->logs.front().has_leader;
-      const std::string_view method = has_leader ? service::kCommandMethod : service::kInspectMethod;
-      const std::string request = group::encode_quorum_recovery((*step)->recovery);
-      QUORATE_TRY(call_at(endpoint_of(receiver), server::kRecoverCall, request, method));
-    }
-    return fail(ErrorCode::busy, (*step)->recovery.is_frozen() ? "the survivors restart with a new cluster ID"
-                                                               : "the survivors restart from the most recent logs");
-  }
-  for (const cluster::Survey& one : surveys_) {
-    const auto is_linked = [&one](NodeId other) { return one.find(other) != nullptr && one.find(other)->is_linked; };
-    const auto has_joined = [&](const cluster::Survey::Log& log) {
-      const bool is_recovered = one.recovery && one.recovery->source_of(log.group) != nullptr;
-      return !is_recovered || (log.has_leader && one.recovery->allows_campaign(log.group, log.last));
-    };
-    if (!std::ranges::all_of(survivors, is_linked) || !std::ranges::all_of(one.logs, has_joined)) {
-      return fail(ErrorCode::busy, one.name + " has not caught up with the new leaders");
-    }
-  }
-  return {};
+  const auto deliver = [this](NodeId receiver, cluster::Rights rights, const group::QuorumRecovery& step) -> Status {
+    const std::string_view method =
+        rights == cluster::Rights::linearizable ? service::kCommandMethod : service::kInspectMethod;
+    QUORATE_TRY(call_at(endpoint_of(receiver), server::kRecoverCall, group::encode_quorum_recovery(step), method));
+    return {};
+  };
+  return cluster::advance_recovery(surveys_, survivors, lost, deliver);
 }
 
 Status Survivors::recover(const std::vector<NodeId>& survivors, const std::vector<NodeId>& lost) {

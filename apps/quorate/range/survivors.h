@@ -1,6 +1,6 @@
 #pragma once
 // The first half of `quorate range recover`: asks all members directly, and recovers the groups that span all of them.
-// cluster/recovery/recovery_step.h decides; this class only carries the calls. Blocking.
+// cluster/recovery/survivors.h decides; this class only carries the calls. Blocking.
 
 #include <map>
 #include <optional>
@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/recovery/recovery_step.h"
+#include "cluster/recovery/survivors.h"
 #include "range/client.h"
 #include "service/operator_call.h"
 
@@ -19,12 +19,11 @@ class Survivors {
   /// Surveys the members at the client's endpoints, and all that they know.
   explicit Survivors(const RangeClient& client);
 
-  /// Empty if no member has responded, as with release 0.6.
+  /// Empty if no member has responded.
   [[nodiscard]] const std::vector<cluster::Survey>& surveys() const { return surveys_; }
-  /// The members that have this name or id.
-  [[nodiscard]] std::vector<NodeId> find(std::string_view name) const;
-  /// A sorted list. It leaves out the nodes that no survivor knows as members.
-  [[nodiscard]] std::string names_of(const std::vector<NodeId>& nodes) const;
+  [[nodiscard]] std::string names_of(const std::vector<NodeId>& nodes) const {
+    return cluster::surveyed_names(surveys_, nodes);
+  }
   /// A client that logs in at this member, and calls only it.
   [[nodiscard]] RangeClient client_of(NodeId survivor) const { return client_at(endpoint_of(survivor)); }
   /// Sends an operator call that needs no leader.

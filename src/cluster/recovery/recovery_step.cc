@@ -24,8 +24,6 @@ using Surveys = std::vector<const Survey*>;
 constexpr std::uint64_t kMaxClusterIdStep = 1U << 20;
 /// A survivor may have missed this many recoveries that were begun. It limits what a later recovery inherits.
 constexpr std::uint64_t kMaxMissedRecoveries = 100;
-/// Release 0.6 ignores a stored recovery. It does not start once the cluster has this version.
-constexpr Version kQuorumRecoveryVersion = 6;
 
 bool is_in(std::span<const NodeId> nodes, NodeId node) { return std::ranges::count(nodes, node) != 0; }
 
@@ -151,12 +149,6 @@ Status check_source(const Surveys& survivors, const RecoveryStep::Group& group) 
 
 /// Invariant 1, as far as it concerns the members that are not declared lost.
 Status check_survivors(const Surveys& survivors, const consensus::Membership& members, std::span<const NodeId> lost) {
-  if (std::ranges::max(survivors, {}, &Survey::cluster_version)->cluster_version < kQuorumRecoveryVersion) {
-    return fail(ErrorCode::invalid,
-                "the cluster has lost its quorum while members could still run release 0.6, which cannot take part "
-                "in this recovery",
-                "see docs/operating/disaster-recovery.md#quorum-loss");
-  }
   std::vector<std::string> silent;
   for (const NodeId node : members.all_nodes()) {
     if (!is_in(lost, node) && survey_from(survivors, node) == nullptr) {

@@ -14,7 +14,6 @@ class RecoveryStepTest : public ::testing::Test {
     Survey survey{.cluster = ClusterId(100),
                   .node = NodeId(number),
                   .name = "n" + std::to_string(number),
-                  .cluster_version = kNewestVersion,
                   .used_range_ids = last};
     for (std::uint64_t other = 1; other <= 6; ++other) {
       survey.members.push_back(
@@ -154,15 +153,6 @@ TEST_F(RecoveryStepTest, DoesNotSpreadTheUrlsThatOneMemberHasAccepted) {
   deliver(forged, 1);
   EXPECT_EQ(step().recovery.survivors[1].urls, "url");
   EXPECT_EQ(step().receivers, nodes({4, 5, 6}));
-}
-
-TEST_F(RecoveryStepTest, RefusesAClusterThatCanStillBeRolledBack) {
-  for (Survey& survey : surveys) {
-    survey.cluster_version = kOldestVersion;
-  }
-  EXPECT_NE(refusal().find("release 0.6"), std::string::npos);
-  surveys[1].cluster_version = kNewestVersion;
-  EXPECT_EQ(refusal(), "a step");
 }
 
 TEST_F(RecoveryStepTest, AMemberThatRunsWithAnEmptyDiskIsLost) {
