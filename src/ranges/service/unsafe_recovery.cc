@@ -28,6 +28,14 @@ bool lacks_majority(const Descriptor& range, const auto& is_out) {
          (!range.is_steady() && 2 * (voters + learners) + 1 >= range.voters.size() + range.learners.size());
 }
 
+/// True if a majority of the voters of `range` has an undamaged replica among `copies`.
+bool has_intact_majority(const Descriptor& range, const std::vector<Copy>& copies) {
+  return !lacks_majority(range, [&](NodeId node) {
+    return std::ranges::none_of(
+        copies, [&](const Copy& copy) { return copy.node == node && copy.range == range.id && !copy.is_damaged; });
+  });
+}
+
 /// Returns `range`, extended by the merges that are in its replicas' logs but not yet in the range table. The absorbed
 /// neighbours are already sealed for the merge, so they no longer serve requests.
 Descriptor with_logged_merges(Descriptor range, const std::vector<Copy>& copies) {
@@ -91,84 +99,53 @@ void UnsafeRecovery::on_sweep(std::uint64_t, Table::Call& running, CallStatus st
   if (status != CallStatus::pending) {
     running_.finish(running,
                     fail(ErrorCode::busy, status == CallStatus::stopped ? "this node is stopping" : running.waits_for));
-  } else if (End end = running.is_writing ? End() : advance(running)) {
+  } else if (End end = std::holds_alternative<Writing>(running.state) ? End() : advance(running)) {
     running_.finish(running, std::move(*end));
   }
 }
 
+/// Looks at the range table again in each sweep, because the range may get a leader or change during a survey.
 UnsafeRecovery::End UnsafeRecovery::advance(Table::Call& running) {
   const RecoverCommand& command = running.command;
-  const RangeTable& range_table = range_table_.table();
-  const RangeEntry* entry = range_table.find(command.range);
-  if (entry == nullptr && !range_table.gone.contains(command.range)) {
+  const RangeTable& table = range_table_.table();
+  const RangeEntry* entry = table.find(command.range);
+  if (entry == nullptr && table.gone.contains(command.range)) {
+    return RecoveryPlan();
+  }
+  if (entry == nullptr) {
     return fail(ErrorCode::not_found, "there is no range " + std::to_string(command.range.value()));
   }
   const bool has_leader = !cluster_.leader_of(command.range).is_none();
-  const bool is_led = entry != nullptr && has_leader;
-  if (is_led && entry->descriptor.is_steady() &&
-      lacks_majority(entry->descriptor, [&](NodeId node) { return is_lost(command, node); })) {
+  if (has_leader && entry->descriptor.is_steady() && has_lost_majority(command, entry->descriptor)) {
     running.waits_for = subject_text(entry->descriptor) + " still has a leader; are the lost nodes stopped?";
     return std::nullopt;
   }
-  if (entry == nullptr || (has_leader && !range_table.has_gap_after(entry->descriptor))) {
+  if (has_leader && !table.has_gap_after(entry->descriptor)) {
     return RecoveryPlan();
   }
-  const Descriptor& listed = entry->descriptor;
-  const Descriptor subject = has_leader ? Descriptor{.start = listed.end} : listed;
-  if (const Status valid = check_silent_nodes(command, &subject); !valid) {
-    return std::unexpected(valid.error());
-  }
-  if (!running.is_plan && !has_leader) {
-    running.left = std::max(running.left, judge_left(running, listed));
-  }
-  const std::optional<std::vector<Copy>> copies = query_nodes(running, subject);
-  if (!copies) {
+  const Subject subject{.listed = entry->descriptor, .is_gap = has_leader};
+  const Descriptor keys = subject.keys();
+  QUORATE_TRY(check_silent_nodes(command, &keys));
+  const std::optional<Surveyed> surveyed = survey(running, subject);
+  return surveyed ? act_on(running, subject, *surveyed) : std::nullopt;
+}
+
+UnsafeRecovery::End UnsafeRecovery::act_on(Table::Call& running, const Subject& subject, const Surveyed& surveyed) {
+  const Descriptor& listed = subject.listed;
+  if (!subject.is_gap && has_intact_majority(listed, surveyed.copies)) {
+    running.waits_for = subject_text(listed) + " has no leader, but a majority of its voters is up and has its data";
     return std::nullopt;
   }
-  const Left left = std::exchange(running.left, Left::settled);
-  const auto is_gone = [&](NodeId node) { return is_lost(command, node); };
-  const auto is_out = [&](NodeId node) {
-    return std::ranges::none_of(
-        *copies, [&](const Copy& copy) { return copy.node == node && copy.range == listed.id && !copy.is_damaged; });
-  };
-  if (!has_leader && !lacks_majority(listed, is_out)) {
-    running.waits_for = subject_text(subject) + " has no leader, but a majority of its voters is up and has its data";
-    return std::nullopt;
-  }
-  const Descriptor merged = with_logged_merges(subject, *copies);
-  RecoveryPlan plan = plan_of(merged, *copies);
+  RecoveryPlan plan = plan_of(with_logged_merges(subject.keys(), surveyed.copies), surveyed.copies);
   const auto is_from_voter = [&](const Copy& copy) { return copy.range == listed.id && listed.has_voter(copy.node); };
-  if (const Status valid =
-          std::ranges::all_of(plan.copies, is_from_voter) ? Status() : check_silent_nodes(command, nullptr);
-      !valid) {
-    return std::unexpected(valid.error());
+  if (!std::ranges::all_of(plan.copies, is_from_voter)) {
+    QUORATE_TRY(check_silent_nodes(running.command, nullptr));
   }
   if (running.is_plan) {
     return plan;
   }
-  if ((has_leader || !lacks_majority(listed, is_gone)) && !has_watched(running)) {
-    return std::nullopt;
-  }
-  if (may_be_absorbed(command, listed, left, *copies)) {
-    running.waits_for = "a range on the left of " + subject_text(listed) +
-                        " has no leader, or is merging; start its nodes, or recover it too";
-    return std::nullopt;
-  }
-  if (!has_recorded_ends(running, plan, *copies)) {
-    return std::nullopt;
-  }
-  const NodeId first = plan.copies.front().node;
-  const auto has_note = [](const auto& node) { return node.second.has_seen_rollback; };
-  const RangeTable& table = range_table_.table();
-  const bool can_note = table.nodes.contains(first) && context_.options.kind == KeySpaceKind::transactional;
-  if (can_note && std::ranges::none_of(table.nodes, has_note)) {
-    write(running, NoteRollback{first});  // the chosen copy may lack a part of a transaction
-  } else if (has_leader) {
-    write(running, FillGap{listed, first, further_replacements(plan.copies)});
-  } else if (merged != subject) {
-    write(running, ReportDescriptors{{merged}});
-  } else {
-    write(running, ReplaceRange{listed, first, further_replacements(plan.copies)});
+  if (may_replace(running, subject, surveyed)) {
+    write_next(running, subject, plan, surveyed.copies);
   }
   return std::nullopt;
 }
@@ -186,8 +163,8 @@ std::string UnsafeRecovery::end_of(const Descriptor& range) const {
 
 /// Picks the newest copy of each key. If no node has a copy of some interval, it is assigned to the node that has a
 /// neighbouring interval, so that it needs no separate range.
-RecoveryPlan UnsafeRecovery::plan_of(const Descriptor& subject, const std::vector<Copy>& copies) const {
-  RecoveryPlan plan{.range = subject.id, .copies = newest_copies(copies, subject.start, end_of(subject))};
+RecoveryPlan UnsafeRecovery::plan_of(const Descriptor& keys, const std::vector<Copy>& copies) const {
+  RecoveryPlan plan{.range = keys.id, .copies = newest_copies(copies, keys.start, end_of(keys))};
   const auto first = std::ranges::find_if(plan.copies, [](const Copy& copy) { return !copy.range.is_none(); });
   NodeId node = first == plan.copies.end() ? context_.self : first->node;
   for (Copy& copy : plan.copies) {
@@ -201,6 +178,10 @@ RecoveryPlan UnsafeRecovery::plan_of(const Descriptor& subject, const std::vecto
 bool UnsafeRecovery::is_lost(const RecoverCommand& command, NodeId node) const {
   return std::ranges::count(command.lost, node) > 0 ||
          !context_.node.member_sync().members().status().membership.contains(node);
+}
+
+bool UnsafeRecovery::has_lost_majority(const RecoverCommand& command, const Descriptor& range) const {
+  return lacks_majority(range, [&](NodeId node) { return is_lost(command, node); });
 }
 
 /// Fails if a node declared lost is running, or if another node is unreachable: it may come back with a newer copy. If
@@ -222,49 +203,77 @@ Status UnsafeRecovery::check_silent_nodes(const RecoverCommand& command, const D
   return {};
 }
 
-/// Asks all nodes for their copies. Returns nullopt until every node that is up has responded. The next call then
-/// starts a new query.
-std::optional<std::vector<Copy>> UnsafeRecovery::query_nodes(Running& running, const Descriptor& subject) {
-  CopiesQuery& query = running.query;
-  if (query.number == 0 || query.subject != subject) {
-    query = {.subject = subject, .number = context_.new_ticket(), .query_at = query.query_at};
+/// Begins or continues a survey. Returns its result, and leaves the command idle, once every node that is up has
+/// responded.
+std::optional<UnsafeRecovery::Surveyed> UnsafeRecovery::survey(Running& running, const Subject& subject) {
+  const Surveying* const earlier = std::get_if<Surveying>(&running.state);
+  if (earlier == nullptr || earlier->keys != subject.keys()) {
+    running.state =
+        Surveying{subject.keys(), context_.new_ticket(), earlier == nullptr ? Left::settled : earlier->left};
   }
-  const bool asks = context_.now() >= query.query_at;
+  Surveying& surveying = std::get<Surveying>(running.state);
+  if (!running.is_plan && !subject.is_gap) {
+    surveying.left = std::max(surveying.left, judge_left(running, subject.listed));
+  }
+  if (!has_all_responses(running, surveying)) {
+    return std::nullopt;
+  }
+  Surveyed surveyed{.copies = {}, .left = surveying.left};
+  for (auto& [node, own] : surveying.responses) {
+    std::ranges::move(own, std::back_inserter(surveyed.copies));
+  }
+  running.state = Idle();
+  return surveyed;
+}
+
+/// Also asks the nodes that have not responded, if that is due.
+bool UnsafeRecovery::has_all_responses(Running& running, const Surveying& surveying) {
+  const Descriptor& keys = surveying.keys;
+  const bool asks = context_.now() >= running.query_at;
   if (asks) {
-    query.query_at = context_.now() + context_.election_timeout / kQueriesPerElectionTimeout;
+    running.query_at = context_.now() + context_.election_timeout / kQueriesPerElectionTimeout;
   }
   bool has_all = cluster_.health_of(context_.self) == NodeView::Health::up;
   for (const NodeView& node : cluster_.nodes()) {
-    if (node.health != NodeView::Health::up || query.responses.contains(node.id)) {
+    if (node.health != NodeView::Health::up || surveying.responses.contains(node.id)) {
       continue;
     }
     has_all = false;
     running.waits_for =
-        node.name + " has not listed its copies of " + subject_text(subject) + ": it is still applying its log";
+        node.name + " has not listed its copies of " + subject_text(keys) + ": it is still applying its log";
     if (asks) {
-      range_table_.send(node.id, CopiesRequest{context_.incarnation, query.number, subject.start, end_of(subject)});
+      range_table_.send(node.id, CopiesRequest{context_.incarnation, surveying.number, keys.start, end_of(keys)});
     }
   }
-  if (!has_all) {
-    return std::nullopt;
-  }
-  std::vector<Copy> copies;
-  for (auto& [node, own] : query.responses) {
-    std::ranges::move(own, std::back_inserter(copies));
-  }
-  query.number = 0;
-  return copies;
+  return has_all;
 }
 
 void UnsafeRecovery::on_copies(NodeId from, CopiesResponse reported) {
   running_.for_each([&](Running& running) {
-    if (reported.incarnation == context_.incarnation && reported.number == running.query.number) {
-      running.query.responses[from] = std::exchange(reported.copies, {});
+    Surveying* const surveying = std::get_if<Surveying>(&running.state);
+    if (surveying != nullptr && reported.incarnation == context_.incarnation && reported.number == surveying->number) {
+      surveying->responses[from] = std::exchange(reported.copies, {});
     }
   });
 }
 
 // ---- the change ---------------------------------------------------------------------------------------------
+
+/// False while the keys may still get a leader by themselves, or a range on the left may absorb them.
+bool UnsafeRecovery::may_replace(Running& running, const Subject& subject, const Surveyed& surveyed) {
+  if (subject.is_gap || !has_lost_majority(running.command, subject.listed)) {
+    running.waits_for = subject_text(subject.keys()) + " may still recover on its own";
+    if (!has_watched(subject.keys().start)) {
+      return false;
+    }
+  }
+  if (may_be_absorbed(running.command, subject.listed, surveyed)) {
+    running.waits_for = "a range on the left of " + subject_text(subject.listed) +
+                        " has no leader, or is merging; start its nodes, or recover it too";
+    return false;
+  }
+  return true;
+}
 
 /// The log of a range on the left may contain an uncommitted entry that completes a merge with `range`. If it were
 /// committed after the recovery, two ranges would own the same keys. No new such entry can appear, because `range` has
@@ -272,7 +281,6 @@ void UnsafeRecovery::on_copies(NodeId from, CopiesResponse reported) {
 /// or were just replaced, have no leader. They are skipped, so that they are all recovered together.
 UnsafeRecovery::Left UnsafeRecovery::judge_left(Running& running, const Descriptor& range) const {
   const auto& entries = range_table_.table().ranges;
-  const auto is_gone = [&](NodeId node) { return is_lost(running.command, node); };
   Left best = Left::settled;
   for (auto at = entries.find(range.start); at != entries.begin(); best = Left::lost) {
     const RangeEntry& entry = (--at)->second;
@@ -282,7 +290,7 @@ UnsafeRecovery::Left UnsafeRecovery::judge_left(Running& running, const Descript
       return !cluster_.view_of(entry.descriptor).is_merging || has_had_time ? best : Left::unsettled;
     }
     const bool is_replacement = entry.is_bootstrapped && !entry.replaced_range.is_none();
-    if (!is_replacement && !(entry.descriptor.is_steady() && lacks_majority(entry.descriptor, is_gone))) {
+    if (!is_replacement && !(entry.descriptor.is_steady() && has_lost_majority(running.command, entry.descriptor))) {
       running.left_leads_since.reset();
       return Left::unsettled;
     }
@@ -292,51 +300,67 @@ UnsafeRecovery::Left UnsafeRecovery::judge_left(Running& running, const Descript
 
 /// A merge in the log of a range without a leader shows as a later copy of the keys, provided that all nodes were
 /// asked.
-bool UnsafeRecovery::may_be_absorbed(const RecoverCommand& command, const Descriptor& range, Left left,
-                                     const std::vector<Copy>& copies) const {
-  if (left != Left::lost) {
-    return left == Left::unsettled;
+bool UnsafeRecovery::may_be_absorbed(const RecoverCommand& command, const Descriptor& range,
+                                     const Surveyed& surveyed) const {
+  if (surveyed.left != Left::lost) {
+    return surveyed.left == Left::unsettled;
   }
   const auto is_later = [&](const Copy& copy) {
     return copy.range != range.id && copy.version > range.version && copy.contains(range.start);
   };
-  return !check_silent_nodes(command, nullptr) || std::ranges::any_of(copies, is_later);
+  return !check_silent_nodes(command, nullptr) || std::ranges::any_of(surveyed.copies, is_later);
 }
 
-bool UnsafeRecovery::has_watched(Running& running) {
-  running.waits_for = subject_text(running.query.subject) + " may still recover on its own";
+/// Continues the watch of the keys from `start` on. True if it has lasted long enough.
+bool UnsafeRecovery::has_watched(const std::string& start) {
   const Instant now = context_.now();
   std::erase_if(watches_, [&](const auto& one) { return now > one.second.seen_at + 2 * context_.election_timeout; });
   if (range_table_.leader().is_none()) {
     return false;
   }
-  Watch& watch = watches_.try_emplace(running.query.subject.start, Watch{.since = now}).first->second;
+  Watch& watch = watches_.try_emplace(start, Watch{.since = now}).first->second;
   watch.seen_at = now;
   return now >= watch.since + kElectionTimeoutsOfAWatch * context_.election_timeout;
 }
 
-/// Records the histories of the chosen copies, unless their ranges go on. Replicas that have no more are erased after
-/// the recovery. The others are set aside.
-bool UnsafeRecovery::has_recorded_ends(Table::Call& running, const RecoveryPlan& plan,
-                                       const std::vector<Copy>& copies) {
+/// First records the histories of the chosen copies, unless their ranges go on. Replicas that have no more are erased
+/// after the recovery. The others are set aside.
+void UnsafeRecovery::write_next(Table::Call& running, const Subject& subject, const RecoveryPlan& plan,
+                                const std::vector<Copy>& copies) {
   const auto written = service::ResponseCallback::to<&UnsafeRecovery::on_written>(this, running.ticket);
-  running.is_writing = std::ranges::any_of(plan.copies, [&](const Copy& copy) {
+  running.state = Writing();
+  for (const Copy& copy : plan.copies) {
     const bool goes_on = copy.range != plan.range && range_table_.table().find(copy.range) != nullptr;
-    return !goes_on && is_wholly_chosen(copy, plan.copies, copies) &&
-           range_table_.record_end(copy.range, copy.history, written).has_value();
-  });
-  return !running.is_writing;
+    if (!goes_on && is_wholly_chosen(copy, plan.copies, copies) &&
+        range_table_.record_end(copy.range, copy.history, written).has_value()) {
+      return;
+    }
+  }
+  running.waits_for = "the range table has no leader, or no majority";
+  range_table_.propose(next_change(subject, plan, copies), written);
 }
 
-void UnsafeRecovery::write(Table::Call& running, const RangeTableCommand& command) {
-  running.is_writing = true;
-  running.waits_for = "the range table has no leader, or no majority";
-  range_table_.propose(command, service::ResponseCallback::to<&UnsafeRecovery::on_written>(this, running.ticket));
+RangeTableCommand UnsafeRecovery::next_change(const Subject& subject, const RecoveryPlan& plan,
+                                              const std::vector<Copy>& copies) const {
+  const NodeId first = plan.copies.front().node;
+  const auto has_note = [](const auto& node) { return node.second.has_seen_rollback; };
+  const RangeTable& table = range_table_.table();
+  const bool can_note = table.nodes.contains(first) && context_.options.kind == KeySpaceKind::transactional;
+  if (can_note && std::ranges::none_of(table.nodes, has_note)) {
+    return NoteRollback{first};  // the chosen copy may lack a part of a transaction
+  }
+  if (subject.is_gap) {
+    return FillGap{subject.listed, first, further_replacements(plan.copies)};
+  }
+  if (const Descriptor merged = with_logged_merges(subject.listed, copies); merged != subject.listed) {
+    return ReportDescriptors{{merged}};
+  }
+  return ReplaceRange{subject.listed, first, further_replacements(plan.copies)};
 }
 
 void UnsafeRecovery::on_written(std::uint64_t ticket, const service::Response& /*response*/) {
   if (Running* running = running_.find(ticket); running != nullptr) {
-    running->is_writing = false;
+    running->state = Idle();
   }
 }
 
