@@ -7,6 +7,7 @@
 
 mod erasure;
 mod forgetful_disks;
+mod recovery;
 mod search;
 
 use std::process::ExitCode;
@@ -16,7 +17,7 @@ use search::{Expect, Search, Tier};
 
 /// Each model is a module with a function `searches`.
 fn all_searches() -> Vec<Search> {
-    let models: &[fn() -> Vec<Search>] = &[forgetful_disks::searches, erasure::searches];
+    let models: &[fn() -> Vec<Search>] = &[forgetful_disks::searches, erasure::searches, recovery::searches];
     models.iter().flat_map(|searches| searches()).collect()
 }
 
