@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/name_list.h"
 #include "base/text.h"
+#include "consensus/contract/recency.h"
 #include "consensus/quorum/weights.h"
 
 namespace quorate::health {
@@ -353,7 +354,7 @@ std::vector<const NodeReport*> ClusterSummary::survivors_of(const ServiceSummary
   std::ranges::stable_sort(survivors, std::greater<>(), [&](const NodeReport* node) {
     const ServiceReport& its = *node->find_service(*service.report);
     const EntryId last = knows_all_logs ? its.last_entry : EntryId();
-    return std::tuple(last.term, last.index, its.revision);
+    return std::pair(consensus::recency_of(last), its.revision);
   });
   return survivors;
 }

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <optional>
-#include <tuple>
 #include <utility>
 
+#include "consensus/contract/recency.h"
 #include "node/health/member_findings.h"
 #include "node/health/service_findings.h"
 
@@ -28,11 +28,11 @@ bool is_leaderless(const ClusterSummary& summary, const ServiceSummary& service)
 
 /// A sort key for a member's copy of a service. Logs compare as in an election. A member that follows a leader reports
 /// no last entry, and counts as newer.
-using Recency = std::tuple<bool, Term, LogIndex>;
+using Recency = std::pair<bool, consensus::Recency>;
 
 Recency recency_of(const NodeReport& node, const ServiceSummary& service) {
   const ServiceReport* const its = node.find_service(*service.report);
-  return its == nullptr ? Recency() : Recency(!its->leader.is_none(), its->last_entry.term, its->last_entry.index);
+  return its == nullptr ? Recency() : Recency(!its->leader.is_none(), consensus::recency_of(its->last_entry));
 }
 
 /// The members that can continue alone. A quarantined member counts too, because its disk may be the one to keep.
