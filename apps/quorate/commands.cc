@@ -40,12 +40,10 @@ namespace {
 
 int protocol_command(std::span<const std::string> args) {
   CLI::App app("show the consensus protocols of this build", "quorate protocol");
-  app.require_subcommand(1)
-      ->add_subcommand("list",
-                       "list the values of --consensus; the first is the default, and paxos (Basic Paxos) serves only "
-                       "the write-once register")
-      ->add_flag("--all")  // hidden: 0.6 needed it to list paxos
-      ->group("");
+  app.require_subcommand(1)->add_subcommand(
+      "list",
+      "list the values of --consensus; the first is the default, and paxos (Basic Paxos) serves only "
+      "the write-once register");
   if (const std::optional<int> ended = parse_command_line(app, args)) {
     return *ended;
   }

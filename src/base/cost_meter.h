@@ -9,8 +9,6 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "base/version.h"
-
 namespace quorate {
 
 struct Cost {
@@ -44,14 +42,13 @@ class CostMeter {
 
 /// A budget in the upper 56 bits of a number, rounded up to multiples of 1,024. The lowest byte is left to the service.
 struct PackedBudget {
-  static constexpr Version kFirstVersion = 4;
   static constexpr std::uint64_t kUnit = 1024;
   static constexpr std::uint64_t kMaxUnits = (1U << 28) - 1;
 
-  /// 0 while some member may ignore budgets. Both parts of `budget` must be at least 1.
-  [[nodiscard]] static constexpr std::uint64_t pack(Cost budget, Version cluster_version) {
+  /// Both parts of `budget` must be at least 1.
+  [[nodiscard]] static constexpr std::uint64_t pack(Cost budget) {
     const auto units = [](std::uint64_t amount) { return std::min((amount - 1) / kUnit + 1, kMaxUnits); };
-    return cluster_version < kFirstVersion ? 0 : units(budget.bytes) << 36 | units(budget.work) << 8;
+    return units(budget.bytes) << 36 | units(budget.work) << 8;
   }
   /// kUnlimitedCost if `packed` has no budget.
   [[nodiscard]] static constexpr Cost unpack(std::uint64_t packed) {

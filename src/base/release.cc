@@ -14,8 +14,7 @@ struct NamedRelease {
   Version version = 0;
 };
 
-constexpr std::array kReleases{NamedRelease{kOldestRelease, kOldestVersion}, NamedRelease{"0.7", 6},
-                               NamedRelease{"0.8", 7}};
+constexpr std::array kReleases{NamedRelease{kOldestRelease, kOldestVersion}, NamedRelease{"0.8", 7}};
 static_assert(kReleases.back().version == kNextVersion - 1, "name the release that will have the new version");
 
 /// Patch releases never change a format.
@@ -39,7 +38,8 @@ Result<Version> version_of_release(std::string_view release) {
     std::string expected = "one of the releases " + join(kReleases, ", ", &NamedRelease::name);
     if (without_patch(release) == kLastUnsupportedRelease) {
       expected += std::string(". If the cluster is still held at ") + kLastUnsupportedRelease +
-                  ", release that hold first: run all members with Quorate " + kOldestRelease + " and without a limit";
+                  ", release that hold first: run all members with Quorate " + kOldestRelease +
+                  " and without a limit, or restart all members with this release";
     }
     return fail(ErrorCode::invalid, std::move(expected));
   }

@@ -17,8 +17,8 @@ inline constexpr Version kNextVersion = 8;
 
 /// The oldest version that a peer may run as, and the release that has it. Every cluster uses at least this version,
 /// from its first entry on. Stored data may be of any earlier version (src/migration).
-inline constexpr Version kOldestVersion = 5;
-inline constexpr const char* kOldestRelease = "0.6";
+inline constexpr Version kOldestVersion = 6;
+inline constexpr const char* kOldestRelease = "0.7";
 
 /// The newest version that this program supports.
 #ifdef QUORATE_NEXT_VERSION

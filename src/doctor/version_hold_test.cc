@@ -19,17 +19,17 @@ TEST(VersionHoldTest, NamesTheMembersAndTheLimitsThatDoNotProtect) {
     std::string findings;
   };
   const Case cases[] = {
-      {{6, 6, 6}, {0, 0, 0}, 6, "6 (release 0.7)", ""},
-      {{6, 6, 6}, {5, 5, 5}, 5, "5 (release 0.6), held at release 0.6 by n1, n2 and n3", ""},
-      {{6, 6, 6}, {5, 5, 5}, 0, "0, held at release 0.6 by n1, n2 and n3", ""},
-      {{5, 5, 6}, {0, 0, 5}, 5, "5 (release 0.6), held at release 0.6 by n3", ""},
-      {{6, 6, 6}, {5, 5, 0}, 5, "5 (release 0.6), held at release 0.6 by n1 and n2", "version_held_by_some"},
-      {{6, 6, 6}, {6, 5, 6}, 5, "5 (release 0.6), held at release 0.6 by n2", "version_held_by_some"},
-      {{5, 6, 6}, {4, 0, 0}, 4, "4, held at version 4 by n1", "version_hold_unsupported"},
-      {{6, 6, 6},
-       {5, 0, 0},
-       6,
-       "6 (release 0.7), already above the --max-cluster-version of n1",
+      {{7, 7, 7}, {0, 0, 0}, 7, "7 (release 0.8)", ""},
+      {{7, 7, 7}, {6, 6, 6}, 6, "6 (release 0.7), held at release 0.7 by n1, n2 and n3", ""},
+      {{7, 7, 7}, {6, 6, 6}, 0, "0, held at release 0.7 by n1, n2 and n3", ""},
+      {{6, 6, 7}, {0, 0, 6}, 6, "6 (release 0.7), held at release 0.7 by n3", ""},
+      {{7, 7, 7}, {6, 6, 0}, 6, "6 (release 0.7), held at release 0.7 by n1 and n2", "version_held_by_some"},
+      {{7, 7, 7}, {7, 6, 7}, 6, "6 (release 0.7), held at release 0.7 by n2", "version_held_by_some"},
+      {{6, 6, 6}, {5, 0, 0}, 5, "5, held at version 5 by n1", "version_hold_unsupported"},
+      {{7, 7, 7},
+       {6, 0, 0},
+       7,
+       "7 (release 0.8), already above the --max-cluster-version of n1",
        "version_above_limit"},
   };
   for (const Case& one : cases) {

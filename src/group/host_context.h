@@ -68,8 +68,6 @@ class ReplicaOwner {
   virtual void quarantine(peer::Divergence /*divergence*/) {}
   /// Stops all replicas permanently, without reporting an error.
   virtual void stop_replicas() {}
-  /// Called when HostContext::cluster_version has been set.
-  virtual void on_cluster_version() {}
   /// See Replica::note_chosen_leader().
   virtual void on_leader_chosen(GroupId /*group*/, NodeId /*node*/) {}
 };
@@ -105,8 +103,9 @@ struct HostContext {
   ReplicaOwner& owner;
   env::Compressor* compressor = nullptr;  ///< see Environment
   Version version = kNewestVersion;       ///< the version that this node runs
-  Version cluster_version = 0;
-  Version snapshot_version = 0;  ///< the format of an incoming snapshot has shown that the cluster has this version
+  Version cluster_version = kOldestVersion;
+  /// The cluster version in this node's data. It is lower while the node catches up from data of an earlier release.
+  Version stored_version = 0;
   peer::Mesh* mesh = nullptr;
   std::size_t proposed_bytes = 0;          ///< total size of all replicas' proposals that are not applied yet
   std::uint64_t postponed_appliers = 0;    ///< number of appliers that continue in the next loop iteration

@@ -1,6 +1,6 @@
 #pragma once
 // One direction of a link with a rate and a delay, for tests of two components that talk to each other. Urgent messages
-// overtake ordered ones, unless the peer is too old for that.
+// overtake ordered ones.
 
 #include <algorithm>
 #include <deque>
@@ -20,14 +20,12 @@ class SlowLink final : public FakeMesh {
 
   bool send(NodeId, peer::Channel, GroupId, std::span<const Buffer> parts) override { return add(ordered_, parts); }
   bool send_urgent(NodeId, peer::Channel, GroupId, std::span<const Buffer> parts) override {
-    return add(peer_version >= 6 ? urgent_ : ordered_, parts);
+    return add(urgent_, parts);
   }
   [[nodiscard]] std::optional<Instant> up_since(NodeId) const override {
     return up ? std::optional(up_since_) : std::nullopt;
   }
-  [[nodiscard]] std::vector<peer::LinkStatus> links() const override {
-    return {{.node = to_, .up = up, .version = peer_version}};
-  }
+  [[nodiscard]] std::vector<peer::LinkStatus> links() const override { return {{.node = to_, .up = up}}; }
 
   /// Call it once a millisecond. Returns the messages that arrive. A link that is down keeps its queue.
   [[nodiscard]] std::vector<Buffer> step() {
@@ -59,7 +57,6 @@ class SlowLink final : public FakeMesh {
 
   std::size_t bytes_per_ms = 2500;
   Duration delay = std::chrono::milliseconds(15);
-  Version peer_version = kNewestVersion;
   std::uint64_t accepted_bytes = 0;
   std::function<bool(const Buffer&)> drops;  ///< chooses messages that take their time, but never arrive
 

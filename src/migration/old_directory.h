@@ -16,7 +16,7 @@
 namespace quorate::migration {
 
 struct OldDirectory {
-  std::string release;  ///< the release that used it last, as far as its files tell: "0.4 or earlier", "0.5 or 0.6"
+  std::string release;  ///< the release that used it last, as far as its files tell: "0.4 or earlier", "0.5 to 0.7"
 };
 
 /// Returns nullopt unless the directory needs a migration. Changes nothing. Errors as for posix::DataDirectory::look().

@@ -37,7 +37,9 @@ std::optional<WaitingResponse> waiting_response_in(const Result<Buffer>& respons
 
 std::unexpected<Error> started_too_early(const std::string& reason) {
   return fail(ErrorCode::invalid, reason + ". This member's data was not migrated, so its old release can still start",
-              "stop all members, and then start all with this release: docs/operating/upgrades.md#older-releases");
+              std::string("finish the upgrade to ") + kOldestRelease +
+                  " first, or stop all members, and then start all with this release: "
+                  "docs/operating/upgrades.md#older-releases");
 }
 
 }  // namespace

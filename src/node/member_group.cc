@@ -88,10 +88,8 @@ bool MemberGroup::is_linked(NodeId member) const {
 }
 
 std::optional<Version> MemberGroup::first_version_of(std::uint8_t kind, ByteView /*request*/) const {
-  if (kind == kPlacementCommand) {
-    return kPlacementVersion;
-  }
-  return kind == kPublishCommand || kind == kListCommand ? std::optional<Version>(0) : std::nullopt;
+  const bool is_known = kind == kPublishCommand || kind == kListCommand || kind == kPlacementCommand;
+  return is_known ? std::optional<Version>(0) : std::nullopt;
 }
 
 void MemberGroup::on_command_applied(const group::RequestOrigin& origin) {

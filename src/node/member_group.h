@@ -27,11 +27,6 @@ class MemberGroup final : public Service,
                           private cluster::MemberStateMachine::Observer {
  public:
   static constexpr GroupId kGroup{800'000};
-  static constexpr Version kPlacementVersion = 3;
-  /// Needed for MemberTable::replacing(), GroupPlacement::before and query().
-  static constexpr Version kReplacementVersion = 4;
-  /// Needed for GroupPlacement::end.
-  static constexpr Version kEndVersion = 6;
 
   explicit MemberGroup(Node& node);
 
@@ -49,8 +44,7 @@ class MemberGroup final : public Service,
   /// Proposes to add `group` to listed_groups(), with the cluster's current members as its initial members. Check
   /// listed_groups() for the result, because the command has no effect if the members change meanwhile. Safe to retry.
   Ticket list_group(GroupId group, Instant deadline, service::ResponseCallback to);
-  /// Proposes a step of a placement, such as MemberTable::placing(). Check table() for the result. Safe to retry. The
-  /// cluster must have version kPlacementVersion.
+  /// Proposes a step of a placement, such as MemberTable::placing(). Check table() for the result. Safe to retry.
   Ticket change_placement(Buffer command, Instant deadline, service::ResponseCallback to);
   /// On the leader: true while a command that is not applied yet might list a group, or change a placement.
   [[nodiscard]] bool may_list_more() const;

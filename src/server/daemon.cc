@@ -281,7 +281,6 @@ Status Daemon::open_records() {
     read_damaged_records_ |= reason.code == ErrorCode::corrupt;
     on_failed(reason);
   };
-  hooks.cluster_version = [this] { return record_cluster_version(); };
   Result<std::unique_ptr<env::RecordStore>> records =
       env::open_rocksdb_store(options_.member.data_dir + "/" + kEngineDirectory, engine, std::move(hooks));
   if (!records) {
@@ -292,19 +291,15 @@ Status Daemon::open_records() {
   return {};
 }
 
-/// Returns the version whose file formats the storage engine may use. An older program would take such files for
-/// damage, and set them aside. So the directory must refuse it first.
-Version Daemon::record_cluster_version() {
+/// Makes an older program refuse the directory, before it opens the storage engine and takes newer files for damage.
+void Daemon::record_cluster_version() {
   const bool is_running = resource_monitor_ != nullptr && ended_.has_value();
   if (!is_running || !protocol_.keeps_log()) {
-    return 0;
+    return;
   }
-  const Version version = node_->host().known_cluster_version();
-  if (const Status recorded = resources_.directory->require_version(version); !recorded) {
+  if (const Status recorded = resources_.directory->require_version(node_->host().known_cluster_version()); !recorded) {
     on_failed(recorded.error());
-    return 0;
   }
-  return version;
 }
 
 Status Daemon::open_services() {
@@ -650,7 +645,7 @@ std::string Daemon::metrics_text() const {
 /// Polls the flag that the signal handler sets, since a handler cannot safely do more.
 void Daemon::watch_for_stop(std::uint64_t) {
   systemd_.note_loop_heartbeat();
-  record_cluster_version();  // also if the engine never asks, so that an older program always leaves all files alone
+  record_cluster_version();
   if (is_rejoin_requested(options_.member.data_dir)) {
     if (node_->host().history().quarantine) {
       next_action_ = NextAction::reopen;

@@ -92,7 +92,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   void on_second(std::uint64_t);
   [[nodiscard]] Status open_node(const cluster::StartSettings& settings);
   [[nodiscard]] Status open_records();
-  Version record_cluster_version();
+  void record_cluster_version();
   [[nodiscard]] Status open_services();
   [[nodiscard]] Result<node::NodeOptions> node_options();
   [[nodiscard]] bool has_damaged_records() const;

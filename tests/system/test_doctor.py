@@ -235,17 +235,17 @@ def test_a_version_that_is_held_by_some_then_released_and_then_limited_too_late(
 
     with Cluster(tmp_path / "c") as cluster:
         first, second, _ = cluster.nodes
-        first.extra_flags = ["--max-cluster-version=0.6"]
+        first.extra_flags = ["--max-cluster-version=0.7"]
         cluster.start()
-        wait_for(lambda: all(node.cluster_version() == 5 for node in cluster.nodes), 30, "the new cluster rises to the limit")
+        wait_for(lambda: all(node.cluster_version() == 6 for node in cluster.nodes), 30, "the new cluster rises to the limit")
         assert "by n1, but not by n2 and n3" in finds(cluster, ["version_held_by_some"])["version_held_by_some"]["headline"]
-        assert "cluster version 5 (release 0.6), held at release 0.6 by n1\n" in status()
-        assert json.loads(status("-w", "json")).items() >= {"max_cluster_version": "0.6", "cluster_version_held_by": ["n1"]}.items()
-        assert [node.metric("quorate_max_cluster_version") for node in cluster.nodes] == [5, 0, 0]
+        assert "cluster version 6 (release 0.7), held at release 0.7 by n1\n" in status()
+        assert json.loads(status("-w", "json")).items() >= {"max_cluster_version": "0.7", "cluster_version_held_by": ["n1"]}.items()
+        assert [node.metric("quorate_max_cluster_version") for node in cluster.nodes] == [6, 0, 0]
 
         restart(first, [])
         wait_for(lambda: second.cluster_version() == second.metric("quorate_version"), 30, "the version rises")
-        restart(second, ["--max-cluster-version=0.6"])
+        restart(second, ["--max-cluster-version=0.7"])
         assert "already risen above this member's limit" in second.log()
         finds(cluster, ["version_above_limit"])
         assert "already above the --max-cluster-version of n2\n" in status()

@@ -36,8 +36,8 @@ Status ScratchEngine::open(std::string path) {
     runner->post(std::move(work));
   };
   const auto failed = [this](const Error& reason) { on_flushed(0, std::unexpected(reason)); };
-  Result<std::unique_ptr<env::RecordStore>> engine =
-      env::open_rocksdb_store(path_, {.block_cache_bytes = 32U << 20, .lose_unflushed_on_close = true}, {post, failed});
+  Result<std::unique_ptr<env::RecordStore>> engine = env::open_rocksdb_store(
+      path_, {.block_cache_bytes = 32U << 20, .is_offline = true, .lose_unflushed_on_close = true}, {post, failed});
   QUORATE_TRY(engine);
   engine_ = std::move(*engine);
   return records_.emplace(*engine_).open();

@@ -36,7 +36,7 @@ struct ForcingOrder {
 /// The order that has this id now; none if the id is void.
 [[nodiscard]] std::optional<ForcingOrder> find_order(std::uint64_t id, std::uint64_t recovery_id, group::Host& host);
 
-/// The question whether a server knows a leader of `group`. Release 0.6 takes it for a name that is not listed.
+/// The question whether a server knows a leader of `group`.
 [[nodiscard]] std::string leader_query(GroupId group);
 /// None unless `question` is a leader_query().
 [[nodiscard]] std::optional<group::JoinResponse> respond_to_leader_query(std::string_view question,

@@ -115,8 +115,7 @@ struct Confirmed {
   Term term;
 };
 
-/// Follows all values that the sender has sent to the receiver. A value that has not arrived by now is lost. Release
-/// 0.6 does not know probes: it sends the values again instead.
+/// Follows all values that the sender has sent to the receiver. A value that has not arrived by now is lost.
 struct ProbeResponse {
   Term ballot;
   std::uint64_t probe = 0;  ///< copied from the Prepare or LearnRequest

@@ -199,9 +199,6 @@ void PaxosCore::on(NodeId from, const Promise& message) {
       at != attempts_.end() && at->second.phase == Phase::preparing && at->second.ballot == message.ballot;
   if (!is_of_this_round || !is_voter(from)) {
     trace(TracePoint::promise_late, from.value(), message.ballot.round);
-    if (at != attempts_.end() && at->second.ballot == message.ballot && at->second.probes.contains(from)) {
-      resend_request(from, at->first, at->second);  // release 0.6 responds to a probe with a Promise
-    }
     return;
   }
   Attempt& attempt = at->second;

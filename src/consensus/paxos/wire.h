@@ -88,7 +88,7 @@ struct RecoveryResponse {
 };
 
 /// Follows the responses to all requests that arrived before the probe. If one is missing by now, it or its request is
-/// lost. Release 0.6 does not know probes: it responds as to an ordinary request.
+/// lost.
 struct ProbeResponse {
   ByteView cell;  ///< empty if the probe was a RecoveryRequest
   std::uint64_t probe = 0;

@@ -79,7 +79,7 @@ rocksdb::Options make_rocksdb_options(const EngineOptions& options) {
   out.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   sample_records(out, options.memtable_bytes / 64 + 1);
 
-  // The store enables blob files once the cluster version allows them, and collects their garbage itself.
+  // The store enables blob files itself, and collects their garbage.
   out.min_blob_size = kMinBlobBytes;
   out.blob_file_size = options.memtable_bytes;
   out.blob_compression_type = out.compression;

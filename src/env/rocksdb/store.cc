@@ -62,10 +62,6 @@ constexpr std::size_t kMaxErasedRanges = 256;
 constexpr std::size_t kMaxKeptBatchBytes = 8U << 20;
 /// The free space that compactions leave for flushes, in memtables: those that wait, the active one, and one to spare.
 constexpr std::uint64_t kMemtablesKeptForFlushes = kBackpressureMemtables + 2;
-/// Earlier versions can read blob files, but would not count, verify or reclaim them.
-constexpr Version kFirstVersionWithBlobFiles = 4;
-/// Earlier versions would take compressed values for damaged records.
-constexpr Version kFirstVersionWithDictionaries = 5;
 /// RocksDB 9.4 to 9.7 can keep deleted blob files open, so that their space is never freed.
 constexpr bool kLeaksBlobFiles = ROCKSDB_MAJOR == 9 && ROCKSDB_MINOR >= 4 && ROCKSDB_MINOR <= 7;
 /// Pause between files during verification.
@@ -260,10 +256,10 @@ class RocksDbStore final : public RecordStore {
     verifier_ = std::make_unique<posix::WorkerThread>("engine-verify");
     reclaimer_ =
         std::make_unique<SpaceReclaimer>(*db_, *codec_, steps_, *throttle_, options_.memtable_bytes / 8, hooks_.post);
-    wants_dictionaries_ = !options_.has_scattered_writes;
-    wants_blob_files_ = !options_.has_scattered_writes && !kLeaksBlobFiles;
+    wants_dictionaries_ = !options_.has_scattered_writes && !options_.is_offline;
+    wants_blob_files_ = wants_dictionaries_ && !kLeaksBlobFiles;
     if (wants_blob_files_ && !live_files(*db_).blob_files.empty()) {
-      enable_blob_files();  // the cluster version never decreases
+      enable_blob_files();  // otherwise with the first write
     }
     return {};
   }
@@ -615,7 +611,7 @@ bool RocksDbStore::is_space_short() const {
 
 Status RocksDbStore::write(RecordBatch batch) {
   using Kind = RecordBatch::Op::Kind;
-  if (wants_blob_files_ && hooks_.cluster_version() >= kFirstVersionWithBlobFiles) {
+  if (wants_blob_files_) {
     enable_blob_files();
   }
   batch = merge_erasures(std::move(batch));
@@ -646,7 +642,7 @@ Status RocksDbStore::write(RecordBatch batch) {
   }
   ration_.on_written(out.GetDataSize());
   reclaimer_->on_written(batch);
-  if (wants_dictionaries_ && hooks_.cluster_version() >= kFirstVersionWithDictionaries) {
+  if (wants_dictionaries_) {
     reclaimer_->learn_from(batch);
   }
   if (out.Data().capacity() > kMaxKeptBatchBytes) {

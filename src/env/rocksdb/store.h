@@ -17,7 +17,6 @@
 #include <string>
 
 #include "base/result.h"
-#include "base/version.h"
 #include "env/record_store.h"
 
 namespace quorate::env {
@@ -30,6 +29,8 @@ struct EngineOptions {
   /// under light load. Large values stay in the table files, which keep them in key order for scans,
   /// and get no dictionary.
   bool has_scattered_writes = false;
+  /// A command opens the store for a single pass, such as a restore. It writes no blob files, and trains no dictionary.
+  bool is_offline = false;
   bool guards_space = false;  ///< on a full disk, see space_guard.h and write_ration.h
   /// For tests: closing the store loses everything that was not flushed, like a crash.
   bool lose_unflushed_on_close = false;
@@ -41,9 +42,6 @@ struct EngineHooks {
   std::function<void(std::function<void()>)> post;
   /// Called on the loop when the engine cannot continue: it found damage, or a background write failed.
   std::function<void(const Error&)> failed;
-  /// Returns the cluster version, or 0 while it is unknown. It decides whether blob files and dictionaries may be
-  /// written. Called on the loop.
-  std::function<Version()> cluster_version = [] { return Version{0}; };
 };
 
 /// Opens or creates the engine in `directory`, whose parent must exist. Blocking. ErrorCode::corrupt: a file is

@@ -31,8 +31,7 @@ class Posted {
                   work_.push_back(std::move(work));
                   arrived_.notify_one();
                 },
-            .failed = [this](const Error& error) { failure = error; },
-            .cluster_version = [this] { return cluster_version; }};
+            .failed = [this](const Error& error) { failure = error; }};
   }
   void run_one() {
     std::unique_lock lock(mutex_);
@@ -49,7 +48,6 @@ class Posted {
     work_.clear();
   }
   std::optional<Error> failure;
-  Version cluster_version = kNewestVersion;
 
  private:
   std::mutex mutex_;
@@ -382,8 +380,9 @@ class RocksDbLargeValues : public ::testing::Test {
     std::ranges::generate(value, [&] { return static_cast<char>(random() >> 8); });
     return value;
   }
-  Result<std::unique_ptr<RecordStore>> open() {
-    return open_rocksdb_store(directory_.path, {.memtable_bytes = 256U << 10, .lose_unflushed_on_close = true},
+  Result<std::unique_ptr<RecordStore>> open(bool is_offline = false) {
+    return open_rocksdb_store(directory_.path,
+                              {.memtable_bytes = 256U << 10, .is_offline = is_offline, .lose_unflushed_on_close = true},
                               posted_.hooks());
   }
   bool run_until(const std::function<bool()>& is_done) {
@@ -465,19 +464,16 @@ TEST_F(RocksDbLargeValues, AreWrittenOnceAndCounted) {
   EXPECT_LE(percent_stored(), 105U);
 }
 
-TEST_F(RocksDbLargeValues, StayInTablesWhileADowngradeIsPossible) {
-  posted_.cluster_version = 3;
+TEST_F(RocksDbLargeValues, StayInTablesWhileTheStoreIsOffline) {
+  store_.reset();
+  store_ = open(/*is_offline=*/true).value();
   append(1, 10);
   EXPECT_EQ(blob_files().size(), 0U);
-  posted_.cluster_version = 4;
-  append(1, 10);
-  EXPECT_EQ(blob_files().size(), 1U);
 
   store_.reset();
-  posted_.cluster_version = 0;  // unknown after a restart
   store_ = open().value();
   append(1, 10);
-  EXPECT_EQ(blob_files().size(), 2U);
+  EXPECT_EQ(blob_files().size(), 1U);
   expect_values_beyond_tenths(0);
 }
 
@@ -604,7 +600,6 @@ class RocksDbSimilarValues : public RocksDbLargeValues {
   }
   void crash_and_reopen() {
     store_.reset();
-    posted_.cluster_version = 0;
     store_ = open().value();
   }
   [[nodiscard]] std::string all_records() const {
@@ -625,13 +620,14 @@ class RocksDbSimilarValues : public RocksDbLargeValues {
   }
 };
 
-TEST_F(RocksDbSimilarValues, GetNoDictionaryWhileADowngradeIsPossible) {
-  posted_.cluster_version = 4;
+TEST_F(RocksDbSimilarValues, GetNoDictionaryWhileTheStoreIsOffline) {
+  store_.reset();
+  store_ = open(/*is_offline=*/true).value();
   fill_and_train();
-  EXPECT_GE(percent_stored(), 50U);
-  posted_.cluster_version = 5;
+  EXPECT_GT(percent_stored(), 15U) << "only the blocks of the tables are compressed";
+  crash_and_reopen();
   fill_and_train();
-  EXPECT_LE(percent_stored(), 15U) << "this includes the values of the old blob files";
+  EXPECT_LE(percent_stored(), 15U) << "this includes the earlier values";
   expect_values_beyond_tenths(0);
 }
 

@@ -105,10 +105,9 @@ void check_addresses(const StandbyCluster::Member& member, Readiness& readiness)
 
 void check_member(const StandbyCluster::Member& member, const EtcdSetup& etcd, Findings& findings) {
   const std::string name = "member " + member.name;
-  if (!member.error.empty() || member.cluster_version < store::kOffsetsVersion) {
-    findings.push_back({"standby-member", name + " is not ready: " +
-                                              (member.error.empty() ? "the cluster version is too old" : member.error) +
-                                              ". All members of the standby must run"});
+  if (!member.error.empty()) {
+    findings.push_back(
+        {"standby-member", name + " is not ready: " + member.error + ". All members of the standby must run"});
     return;
   }
   const bool lacks_tls = etcd.needs_tls && member.accepts_plaintext;

@@ -28,7 +28,6 @@ TEST(Readiness, FindsWhatWouldFailLoseDataOrWeakenSecurity) {
       {"a silent voter", [](World& w) { w.etcd.processes["http://c"] = Process::silent; }, "etcd-member"},
       {"a silent learner", [](World& w) { w.etcd.processes[kLearnerUrl] = Process::silent; }, ""},
       {"a member of the standby is down", [](World& w) { w.standby.member.error = "down"; }, "standby-member"},
-      {"an old cluster version", [](World& w) { --w.standby.member.cluster_version; }, "standby-member"},
       {"both need TLS", [](World& w) { w.etcd.config.needs_tls = true; }, ""},
       {"neither needs TLS", [](World& w) { w.standby.member.accepts_plaintext = true; }, ""},
       {"only etcd needs TLS", [](World& w) { w.etcd.config.needs_tls = w.standby.member.accepts_plaintext = true; },

@@ -187,7 +187,6 @@ class FakeStandby final : public FakeCluster<StandbyCluster> {
     member.advertised_urls = member.listen_urls = {"http://q:2379"};
     member.client_urls = {{"http://q:2379"}};
     member.data_bytes = member.free_bytes = 100;
-    member.cluster_version = store::kOffsetsVersion;
     other_member = member;
   }
 

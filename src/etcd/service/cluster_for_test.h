@@ -36,12 +36,11 @@ class Node final : public fakes::ScriptedReplica<Cluster> {
     return store->apply(entry_id, command, work, ready);
   }
   [[nodiscard]] Version cluster_version() const override { return known_cluster_version; }
-  void set_cluster_version(Version version) override { known_cluster_version = std::max(version, oldest_version); }
+  void set_cluster_version(Version version) override { known_cluster_version = std::max(version, kOldestVersion); }
 
   const KvConfig config;
   std::uint64_t step_work = UINT64_MAX;  ///< the limit of one loop iteration
-  Version known_cluster_version = 0;
-  Version oldest_version = 0;  ///< that a peer may run
+  Version known_cluster_version = kOldestVersion;
   std::unique_ptr<env::MemoryRecordStore> records;
   std::unique_ptr<KvService> service;
   std::unique_ptr<store::Store> store;

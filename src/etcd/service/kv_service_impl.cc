@@ -343,7 +343,7 @@ std::optional<service::Growth> KvServiceImpl::admit(std::uint8_t kind, ByteView 
 std::uint64_t KvServiceImpl::decide(std::uint8_t kind, ByteView request) const {
   unpack(kind, request);
   if (static_cast<CommandKind>(kind) == CommandKind::txn) {
-    return PackedBudget::pack(context_.settings.command_budget, cluster_version());
+    return PackedBudget::pack(context_.settings.command_budget);
   }
   wire::LeaseGrantRequest grant;
   if (static_cast<CommandKind>(kind) != CommandKind::lease_grant || !wire::read_request(request, grant)) {

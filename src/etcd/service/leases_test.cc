@@ -98,6 +98,7 @@ TEST(Leases, DoNotExpireWhileARenewalWaitsForALongCommand) {
 TEST(Leases, KeepAlivesThroughAnyNodeKeepThem) {
   Cluster cluster;
   cluster.elect(1);
+  cluster[1].service->events().on_term_applied(cluster.term);
   cluster.settle();
   settled(cluster, cluster.grant(2, 5, 7));
   for (int i = 0; i < 10; ++i) {
@@ -261,6 +262,7 @@ TEST(Leases, ARevocationOfADeposedLeaderIsVoid) {
 TEST(Leases, ASuspendedLeaderExtendsItsLeases) {
   Cluster cluster;
   cluster.elect(1);
+  cluster[1].service->events().on_term_applied(cluster.term);
   cluster.settle();
   settled(cluster, cluster.grant(1, 5, 7));
   // The process is suspended for a minute. Its timers fire late, before it reads the keep-alive in its socket.
@@ -378,9 +380,6 @@ class LeaseCheckpoints : public ::testing::Test {
   void elect(int node) {
     cluster_.elect(node);
     cluster_.settle();
-    for (const auto& one : cluster_.nodes) {
-      one->known_cluster_version = 4;
-    }
   }
   bool exists() { return !cluster_[1].store->leases().empty(); }
   std::uint64_t idle_ms() { return cluster_[1].store->leases().at(0).idle_ms; }

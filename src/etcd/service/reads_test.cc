@@ -200,7 +200,7 @@ TEST(Reads, BarriersNeedAReadRound) {
   cluster.pass(100ms);
   EXPECT_TRUE(read.ok());
   EXPECT_TRUE(write.ok());
-  EXPECT_EQ(cluster.log.size(), 1U);
+  EXPECT_EQ(cluster.log.size(), 2U) << "the publication, and the cluster version that follows it";
 }
 
 std::string body_of(const service::Response& response) {

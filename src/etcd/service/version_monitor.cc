@@ -47,7 +47,7 @@ void VersionMonitor::raise_if_allowed() {
     }
   }
   // This node uses the oldest version that a peer may run, and needs nobody's consent for it. A follower proposes that
-  // too: releases 0.6 and 0.7 go by the stored version alone, and do not raise it while a founder has never started.
+  // too: release 0.7 goes by the stored version alone, and does not raise it while a founder has never started.
   if (used > stored && lowest_of({context_.self}) >= used) {
     raise(used, {context_.self});
   }

@@ -12,6 +12,9 @@ namespace {
 using test::Cluster;
 using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace): durations read as words
 
+constexpr Version kOld = kOldestVersion;
+constexpr Version kNew = kOldestVersion + 1;
+
 class VersionKeeperTest : public ::testing::Test {
  protected:
   /// Restarts a node as another version. Like every node it then publishes itself.
@@ -36,101 +39,89 @@ class VersionKeeperTest : public ::testing::Test {
 TEST_F(VersionKeeperTest, RisesWhenTheLastMemberHasTheNewProgram) {
   cluster_.elect(1);
   for (const int node : {1, 2, 3}) {
-    start_as(node, 0);
+    start_as(node, kOld);
   }
-  expect_version(0);
-  start_as(1, 1);
-  start_as(2, 1);
-  expect_version(0);
-  start_as(2, 0);  // a rollback
-  start_as(3, 1);
-  expect_version(0);
-  start_as(2, 1);
-  expect_version(1);
+  expect_version(kOld);
+  start_as(1, kNew);
+  start_as(2, kNew);
+  expect_version(kOld);
+  start_as(2, kOld);  // a rollback
+  start_as(3, kNew);
+  expect_version(kOld);
+  start_as(2, kNew);
+  expect_version(kNew);
 }
 
 TEST_F(VersionKeeperTest, EvenAFollowerStoresTheOldestVersionOfPeersWithoutWaitingForAnyMember) {
   cluster_.elect(1);
-  start_as(1, kNewestVersion);
-  expect_version(0);
-  cluster_[2].oldest_version = kOldestVersion;
-  start_as(2, kNewestVersion);
-  expect_version(kOldestVersion);
-  start_as(3, kNewestVersion);
-  expect_version(kNewestVersion);
+  EXPECT_EQ(cluster_[1].store->cluster_version(), 0U);
+  start_as(2, kNew);
+  expect_version(kOld);
+  start_as(1, kNew);
+  start_as(3, kNew);
+  expect_version(kNew);
 }
 
 TEST_F(VersionKeeperTest, ANewLeaderFinishesIt) {
   cluster_.elect(1);
-  start_as(1, 1);
-  start_as(2, 1);
+  start_as(1, kNew);
+  start_as(2, kNew);
   cluster_.commits = false;
-  start_as(3, 1);
+  start_as(3, kNew);
   cluster_.commit();  // the leader appends the raise once it has applied the publish command
   cluster_.settle();
-  expect_version(0);
+  expect_version(kOld);
   cluster_.commits = true;
   cluster_.elect(0);
   cluster_.lose_uncommitted(consensus::Dropped::Outcome::never);
   cluster_.elect(2);
   cluster_.settle();
-  expect_version(1);
+  expect_version(kNew);
 }
 
 TEST_F(VersionKeeperTest, ARaiseWithUnknownOutcomeIsTriedAgain) {
   cluster_.elect(1);
-  start_as(1, 1);
-  start_as(2, 1);
+  start_as(1, kNew);
+  start_as(2, kNew);
   cluster_.commits = false;
-  start_as(3, 1);
+  start_as(3, kNew);
   cluster_.commit();
   cluster_.settle();
   cluster_.lose_uncommitted(consensus::Dropped::Outcome::unknown);
   cluster_.commits = true;
   cluster_.settle();
-  expect_version(0);
+  expect_version(kOld);
   cluster_.pass(10s);  // longer than the request timeout
-  expect_version(1);
+  expect_version(kNew);
 }
 
 TEST_F(VersionKeeperTest, RisesWithoutAnyClientAfterTheLeaderWasBusy) {
   cluster_.elect(1);
-  start_as(1, 1);
-  start_as(2, 1);
+  start_as(1, kNew);
+  start_as(2, kNew);
   cluster_.commits = false;
-  start_as(3, 1);
+  start_as(3, kNew);
   cluster_.pass(10s);  // no timer of an earlier request is left
   cluster_[1].has_backpressure = true;
   cluster_.commits = true;
   cluster_.commit();
   cluster_.settle();
-  expect_version(0);
+  expect_version(kOld);
   cluster_[1].has_backpressure = false;
   cluster_.pass(1s);
-  expect_version(1);
+  expect_version(kNew);
 }
 
 TEST_F(VersionKeeperTest, RisesWhenTheLastOldMemberIsRemoved) {
   cluster_.elect(1);
-  start_as(1, 1);
-  start_as(2, 1);
-  expect_version(0);
+  start_as(1, kNew);
+  start_as(2, kNew);
+  expect_version(kOld);
   cluster_[1].own.membership.voters = {NodeId(1), NodeId(2)};
   cluster_[1].service->events().on_configuration_changed(
       {.membership = cluster_[1].own.membership, .id = {LogIndex(9), Term(2)}, .committed = true, .member_urls = {}});
   cluster_.settle();
-  expect_version(1);
-}
-
-TEST_F(VersionKeeperTest, TheNextVersionsCommandWaitsForTheClustersVersion) {
-  cluster_.elect(1);
-  for (const int node : {1, 2, 3}) {
-    start_as(node, 1);
-  }
-  const std::size_t entries = cluster_.log.size();
-  cluster_.elect(2);
-  cluster_.settle();
-  EXPECT_EQ(cluster_.log.size(), entries) << "version 1 does not know it";
+  expect_version(kNew);
 }
 
 }  // namespace

@@ -21,9 +21,8 @@ void check_leases_under_elections(Cluster& cluster, BlockingCall& call, Random r
   const auto grant = [&](std::int64_t id) {
     return send(&etcd::KvService::lease_grant, lease_grant_request(id, kTtl.count()));
   };
-  const auto is_old = [](const Server* one) { return kv_service_of(*one).cluster_version() < 4; };
   Instant renewed = cluster.now();
-  if (std::ranges::any_of(cluster.members(), is_old) || !grant(kDead) || !grant(kLive)) {
+  if (!grant(kDead) || !grant(kLive)) {
     return;
   }
   cluster.log_event("a lasting fault: repeated elections");

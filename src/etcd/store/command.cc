@@ -13,9 +13,6 @@ std::optional<quorate::Version> first_version_of(std::uint8_t kind, ByteView req
     const bool is_known = !request.empty() && auth::is_command(static_cast<auth::Operation>(request.front()));
     return is_known ? first : std::nullopt;
   }
-  if (kind == std::to_underlying(CommandKind::standby)) {
-    return decode_standby_command(request).value_or(StandbyCommand()).term_offset != 0 ? kOffsetsVersion : first;
-  }
   if (kind != std::to_underlying(CommandKind::as_caller)) {
     return first;
   }

@@ -10,7 +10,7 @@ namespace quorate::etcd::store::test {
 namespace {
 
 constexpr Cost kSmallBudget{.work = 16U << 10, .bytes = 64U << 10};
-constexpr std::uint64_t kLoggedBudget = PackedBudget::pack(kSmallBudget, kNewestVersion);
+constexpr std::uint64_t kLoggedBudget = PackedBudget::pack(kSmallBudget);
 
 /// Many small keys below "k", most of them deleted, and a few large values below "v".
 void fill_for_costs(World& world) {
@@ -101,7 +101,8 @@ TEST(CommandCost, AnEntryFromBeforeBudgetsHasNoLimit) {
     txn.compare(wire::CompareRequest::mod, wire::CompareRequest::greater, "k", 0, "w");
   }
   EXPECT_EQ(world.run(CommandKind::txn, txn.bytes, kLoggedBudget).failure, Failure::too_much_work);
-  EXPECT_EQ(world.run(CommandKind::txn, txn.bytes, PackedBudget::pack(kSmallBudget, 3)).failure, Failure::none);
+  EXPECT_EQ(world.run(CommandKind::txn, txn.bytes, 0).failure, Failure::none)
+      << "an entry of an early release has no budget";
 }
 
 }  // namespace

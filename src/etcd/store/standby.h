@@ -18,9 +18,6 @@
 
 namespace quorate::etcd::store {
 
-/// The first cluster version in which the command `end` may have offsets.
-inline constexpr quorate::Version kOffsetsVersion = 4;
-
 struct StandbyState {
   enum class Phase : std::uint8_t { none = 0, following = 1, ended = 2, abandoned = 3 };
 

@@ -64,12 +64,7 @@ TEST(NodeCondition, KeepsItsResourcesApart) {
       .disk = ample, .inode_pressure = Pressure::exhausted, .memory_pressure = Pressure::full, .data_memory_bytes = 9};
   EXPECT_EQ(condition.shortage(), (Shortage{Resource::inodes, Pressure::exhausted}));
   EXPECT_EQ(decode_condition(encode_condition(condition)), condition);
-  EXPECT_TRUE(encode_condition(condition).starts_with("\x08\x03")) << "version 0.6 reads the highest pressure";
-  const auto of_old_version = [](const char* free_bytes) {
-    return decode_condition(std::string("\x08\x02\x20\x14\x10") + free_bytes).value().shortage();
-  };
-  EXPECT_EQ(of_old_version("\x0a"), (Shortage{Resource::disk, Pressure::full}));
-  EXPECT_EQ(of_old_version("\x1e"), (Shortage{Resource::memory, Pressure::full}));
+  EXPECT_EQ(decode_condition("\x08\x02").value().shortage(), (Shortage{Resource::disk, Pressure::full}));
 }
 
 TEST(InodeReserve, HasTheLevelsOfTheDiskReserve) {

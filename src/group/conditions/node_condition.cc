@@ -20,7 +20,7 @@ Pressure pressure_of(std::uint64_t number, Pressure max) {
   return static_cast<Pressure>(std::min<std::uint64_t>(number, std::to_underlying(max)));
 }
 
-/// `highest` is the highest of the three pressures. It is sent alone if only the disk has any, and by version 0.6.
+/// `highest` is the highest of the three pressures. It is sent alone if only the disk has any.
 bool decode_pressures(ByteView bytes, std::uint64_t highest, NodeCondition& condition) {
   std::uint64_t disk = 0;
   std::uint64_t inodes = 0;
@@ -29,9 +29,7 @@ bool decode_pressures(ByteView bytes, std::uint64_t highest, NodeCondition& cond
     return false;
   }
   if (inodes == 0 && memory == 0) {
-    // With ample space, version 0.6 lacks memory or inodes. The table treats these alike.
-    disk = is_space_ample(condition.disk) ? 0 : highest;
-    memory = highest - disk;
+    disk = highest;
   }
   condition.disk.pressure = pressure_of(disk, Pressure::depleted);
   condition.inode_pressure = pressure_of(inodes, Pressure::exhausted);

@@ -15,7 +15,6 @@ namespace {
 constexpr int kElectionTimeoutsBetweenSaves = 2;
 constexpr int kAttemptsOfUnknownProver = 5;           // it is forgotten when it has missed so many
 constexpr std::size_t kGroupsPerTickInterval = 1000;  // a tick visits all groups, so many groups make it rarer
-constexpr Version kUniqueIncarnationsVersion = 4;
 
 }  // namespace
 
@@ -48,6 +47,7 @@ HistoryGuard::HistoryGuard(const HostConfig& config, HostContext& node, const Ho
                    .election_timeout = config_.silence_limit,
                    .is_quarantined = is_quarantined(),
                    .is_rolled_back = has_provers()};
+  stored_.has_unique_incarnations |= config_.checks_history;  // takes effect at the start after the next save
   store_history_state(state_, stored_);
   if (is_forced_) {
     stored_.member_urls.clear();
@@ -113,17 +113,6 @@ void HistoryGuard::on_log_written() {
   }
 }
 
-void HistoryGuard::on_cluster_version() {
-  const bool needs_unique_incarnations = config_.checks_history && node_.cluster_version >= kUniqueIncarnationsVersion;
-  if (!needs_unique_incarnations || stored_.has_unique_incarnations) {
-    return;
-  }
-  stored_.has_unique_incarnations = true;
-  if (node_.mesh != nullptr) {
-    disk_.save(NodeId());
-  }
-}
-
 /// Ranges store their commit index with the engine's next flush.
 void HistoryGuard::on_save_timer(std::uint64_t) {
   if (groups_.is_stopped()) {
@@ -183,7 +172,6 @@ void HistoryGuard::add_prover(NodeId prover, const peer::SeenStart& seen) {
     events_.on_history_event(HistoryEvent::rolled_back, prover);
   }
   const bool repeats_incarnation = seen.incarnation >= node_.history.incarnation;
-  stored_.has_unique_incarnations |= repeats_incarnation;
   disk_.save(prover);
   if (repeats_incarnation) {
     node_.owner.stop_replicas();
@@ -413,10 +401,7 @@ void HistoryGuard::on_quorum_claim(NodeId peer, peer::QuorumClaim claim) {
   if (found == diverged_.end()) {
     return;
   }
-  // Release 0.6, which sets `voters`, claims a leader of the first group, wherever the fork is.
-  const bool is_about_fork =
-      claim.voters == 0 || found->second.refusal.divergence.group == groups_.all().begin()->first;
-  if (is_about_fork && must_give_way(quorum_claim_for(peer), claim)) {
+  if (must_give_way(quorum_claim_for(peer), claim)) {
     outvoted_at_ = found->second.refusal.divergence;
     tick_timer_.arm_no_later_than(node_.clock.now());  // the mesh is still handling the hello
   }

@@ -43,7 +43,6 @@ class HistoryGuard {
 
   void on_replica_added(CoreDriver& replica);
   void on_log_written();
-  void on_cluster_version();
   /// See peer::MeshEvents.
   void on_rolled_back(NodeId prover, const peer::SeenStart& seen);
   [[nodiscard]] std::optional<peer::Refusal> on_unknown_prover(NodeId prover);

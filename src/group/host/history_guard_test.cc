@@ -153,21 +153,11 @@ TEST_F(HistoryGuardTest, StoresTheCommitIndexOfRunningLogsExceptRanges) {
   EXPECT_EQ(events_.size(), 1U);
 }
 
-TEST_F(HistoryGuardTest, SavesOnceThatTheClusterHasUniqueIncarnations) {
-  for (const Version version : {3U, 4U}) {
-    node_.cluster_version = version;
-    guard_->on_cluster_version();
-    EXPECT_EQ(saved().has_unique_incarnations, version == 4);
-  }
-  guard_->on_cluster_version();
-  EXPECT_FALSE(files_.has_work());
-}
-
-TEST_F(HistoryGuardTest, BeginsNoWriteBeforeTheLinksStart) {
-  node_.mesh = nullptr;
-  node_.cluster_version = 4;
-  guard_->on_cluster_version();
-  EXPECT_FALSE(files_.has_work());
+TEST_F(HistoryGuardTest, IncarnationsAreUniqueOnceTheDiskSaysSo) {
+  EXPECT_EQ(node_.history.incarnation, config_.mesh.instance.incarnation);
+  EXPECT_TRUE(disk_->save_now());
+  restart();
+  EXPECT_EQ(node_.history.incarnation.value() >> 32, config_.mesh.instance.incarnation.value());
 }
 
 TEST_F(HistoryGuardTest, RecordsNothingIfHistoriesAreNotChecked) {
@@ -175,8 +165,6 @@ TEST_F(HistoryGuardTest, RecordsNothingIfHistoriesAreNotChecked) {
   restart();
   log_.frames = 10;
   guard_->on_log_written();
-  node_.cluster_version = 4;
-  guard_->on_cluster_version();
   EXPECT_EQ(disk_->own().ancestry.progress().position, 0U);
   EXPECT_TRUE(saved().ancestry.has_lost({config_.mesh.instance.incarnation, config_.mesh.instance.start}));
   EXPECT_FALSE(saved().has_unique_incarnations);
@@ -393,8 +381,6 @@ TEST_F(HistoryGuardTest, AForkedPeerWithALeaderQuarantinesTheNode) {
   refuse_as_forked(kN2, kSecond);
   refuse_as_forked(kN3, kSecond);
   EXPECT_EQ(after(kHeartbeat), sound) << "they have claimed no leader since the fork was found";
-  guard_->on_quorum_claim(kN2, {.voters = 7});
-  EXPECT_EQ(after(kHeartbeat), sound) << "release 0.6 speaks only of the first group";
 
   guard_->on_quorum_claim(kN2, {});
   EXPECT_EQ(after(kHeartbeat), quarantined);

@@ -74,9 +74,7 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   }
   [[nodiscard]] std::vector<GroupId> groups() const override { return groups_.ids(); }
   [[nodiscard]] bool has_group(GroupId group) const override { return groups_.find(group) != nullptr; }
-  [[nodiscard]] Version known_cluster_version() const override {
-    return std::max(node_.cluster_version, node_.snapshot_version);
-  }
+  [[nodiscard]] Version known_cluster_version() const override { return node_.cluster_version; }
   Status start() override;
   void quarantine(peer::Divergence divergence) override;
   [[nodiscard]] HistoryStatus history() const override { return history_.status(); }
@@ -138,7 +136,6 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   void on_fatal(const Error& reason) override;
   void stop_replicas() override;
   void on_fork(NodeId peer, const peer::Divergence& fork) override { history_.on_fork(peer, fork); }
-  void on_cluster_version() override { history_.on_cluster_version(); }
   [[nodiscard]] bool has_backpressure(std::uint64_t bytes) const override {
     // A compaction may take many seconds. A bulk writer must not stop sessions and locks for that long.
     constexpr std::uint64_t kSmallWriteBytes = 4096;
@@ -239,7 +236,6 @@ HostImpl::HostImpl(HostConfig config, Environment environment, HostEvents& event
             .owner = *this,
             .compressor = environment.compressor,
             .version = config_.mesh.version,
-            .cluster_version = config_.mesh.oldest_peer_version,
             .engine = &engine_,
             .slices = &slices_,
             .sending_slots = &sending_slots_,

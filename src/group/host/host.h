@@ -158,8 +158,7 @@ class Host {
   /// The groups that have a tombstone, in ascending order. absent_groups() does not list them. remove_group() deletes a
   /// tombstone.
   [[nodiscard]] virtual std::vector<GroupId> retired_groups() const = 0;
-  /// A version that the cluster has reached. While a snapshot arrives, it may be above Replica::cluster_version(), so
-  /// use it only for the formats of local files.
+  /// See Replica::cluster_version().
   [[nodiscard]] virtual Version known_cluster_version() const = 0;
   /// The groups that have a replica here, ascending.
   [[nodiscard]] virtual std::vector<GroupId> groups() const = 0;

@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::uint64_t kFormerVotersField = 1;
 
-/// Each flag with its bit. Release 0.6 has another meaning for bit 5.
+/// Each flag with its bit. Bit 5 is unused.
 constexpr std::array<std::pair<bool LogSummary::*, int>, 6> kSummaryFlags{{{&LogSummary::can_lead, 0},
                                                                            {&LogSummary::wants_summary, 1},
                                                                            {&LogSummary::awaits_election, 2},

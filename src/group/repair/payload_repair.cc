@@ -5,7 +5,6 @@
 
 #include "base/assert.h"
 #include "base/match.h"
-#include "group/probes.h"
 
 namespace quorate::group {
 void PayloadRepair::lacks(GroupId group, std::vector<wal::LogEntry> entries, bool ids_identify_prefix,
@@ -62,7 +61,7 @@ void PayloadRepair::on_peer_up(NodeId node) {
 /// The payloads of an earlier request may be on their way, so a probe precedes each further request.
 void PayloadRepair::ask(NodeId node, GroupId group, Gap& gap) {
   const auto requests = gap.requests.find(node);
-  if (requests == gap.requests.end() || !uses_probes_with(node_, node)) {
+  if (requests == gap.requests.end()) {
     send_request(node, group, gap);
   } else if (gap.missing > 0) {
     static_cast<void>(send(node, group, PayloadProbe{requests->second}));

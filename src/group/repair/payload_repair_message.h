@@ -37,7 +37,7 @@ struct PayloadResponse {
 /// The sender lacks a requested entry, and its replica of the group does not need it.
 struct PayloadNotNeeded {};
 
-/// Follows a request, and asks whether it has been served (group/probes.h).
+/// Follows a request, and asks whether it has been served. A timer could not tell a loss from a slow link.
 struct PayloadProbe {
   std::uint64_t request = 0;  ///< the number of requests that preceded it
 };

@@ -82,16 +82,5 @@ TEST_F(PayloadRepairTest, RepeatsALostRequestAndALostResponse) {
   EXPECT_EQ(payloads_sent(), 2U);
 }
 
-TEST_F(PayloadRepairTest, SendsNoProbeToAnOlderNode) {
-  requests_.peer_version = 5;
-  requests_.drops = [](const Buffer& bytes) {
-    EXPECT_TRUE(std::holds_alternative<PayloadRequest>(decode_payload_repair_message(bytes).value()));
-    return true;
-  };
-  requester_.start();
-  run(1s);
-  EXPECT_GT(traces_.counts["group.payloads_asked"], 1);
-}
-
 }  // namespace
 }  // namespace quorate::group

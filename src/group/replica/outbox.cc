@@ -177,8 +177,7 @@ Outbox::Attempt Outbox::collect(const Attach& attach, std::size_t max_bytes, Log
 
 void Outbox::pass_to_links(const Send& message, bool is_new) {
   auto& [entries, parts, head] = node_.message;
-  const bool may_omit = is_new && node_.cluster_version >= kFirstVersionWithOmittedRequests;
-  const std::string omitted = may_omit ? omit_forwarded_requests(message.to, entries) : std::string();
+  const std::string omitted = is_new ? omit_forwarded_requests(message.to, entries) : std::string();
   encode_message(message.message.view(), entries, head, parts,
                  node_.mesh == nullptr ? std::string() : lineage_.attachment_for(message.to), omitted);
   const bool sent = node_.mesh != nullptr &&

@@ -105,7 +105,7 @@ class Replica {
   [[nodiscard]] virtual Version version() const { return kNewestVersion; }
   /// The cluster's version as this node knows it, the same for all its groups. Features of later versions must not be
   /// used yet.
-  [[nodiscard]] virtual Version cluster_version() const { return 0; }
+  [[nodiscard]] virtual Version cluster_version() const { return kOldestVersion; }
   /// Sets cluster_version(). Called by the service of the first group, whose state machine stores that version.
   virtual void set_cluster_version(Version /*version*/) {}
   /// True if the node is quarantined, or this replica recovers from a rollback. Even stale reads must then be refused.

@@ -461,7 +461,7 @@ bool ReplicaImpl::send(NodeId to, peer::Channel channel, Buffer message) {
 
 void ReplicaImpl::set_cluster_version(Version version) {
   node_.cluster_version = std::max(node_.cluster_version, version);
-  node_.owner.on_cluster_version();
+  node_.stored_version = std::max(node_.stored_version, version);
   if (node_.mesh != nullptr) {
     node_.mesh->set_cluster_version(node_.cluster_version);
   }

@@ -18,7 +18,7 @@ using namespace consensus;  // this file uses the contract's types throughout
 
 namespace {
 
-/// Older members forget the runs of a lineage that an absent member needs.
+/// Earlier releases forgot the runs of a lineage that an absent member needs, so their data proves nothing.
 constexpr Version kKeepsNeededRunsVersion = 6;
 
 }  // namespace
@@ -148,7 +148,7 @@ bool ReplicaImpl::adopts(const SnapshotReceived& snapshot) {
   }
   // An old copy of a disk may predate all runs that the group remembers, and must heal by itself nevertheless.
   const bool is_old_copy = node_.history.is_rolled_back && rollback_ != RollbackRecovery::none;
-  const bool needs_proof = node_.history.is_checked && node_.cluster_version >= kKeepsNeededRunsVersion && !is_old_copy;
+  const bool needs_proof = node_.history.is_checked && node_.stored_version >= kKeepsNeededRunsVersion && !is_old_copy;
   if (needs_proof && lineage_.hides_fork(lineage_.summarize(status().last), incoming_.lineage)) {
     trace("group.snapshot_lacks_proof", lineage_.committed().value());
     node_.owner.quarantine({group_, lineage_.committed()});

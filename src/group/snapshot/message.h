@@ -38,7 +38,6 @@
 
 namespace quorate::group {
 
-inline constexpr Version kFirstVersionWithCompressedChunks = 5;
 /// The largest size that a CompressedChunk may announce. A larger chunk travels uncompressed.
 inline constexpr std::size_t kMaxExpandedChunkBytes = 4U << 20;
 
@@ -65,10 +64,11 @@ struct SnapshotChunkRequest {
   std::uint64_t end = 0;
   bool again = false;  ///< chunks from `next` on are lost: send them again
   bool accepts_compressed = false;
-  std::uint64_t round = 0;  ///< of the probe that has shown the loss; 0 without probes, where `again` is a guess
+  std::uint64_t round = 0;  ///< of the probe that has shown the loss
 };
 
-/// To the receiver: the chunks below `sent` were queued before this message (group/probes.h).
+/// To the receiver: the chunks below `sent` were queued before this message. So those that have not
+/// arrived are lost. A timer could not tell that from a slow link.
 struct SnapshotProbe {
   SnapshotSession session = 0;
   std::uint64_t round = 0;  ///< from 1; increases whenever the sender goes back to a lost chunk

@@ -6,7 +6,6 @@
 #include "base/assert.h"
 #include "group/conditions/condition_monitor.h"
 #include "group/engine_writer.h"
-#include "group/probes.h"
 #include "group/range_groups.h"
 #include "group/snapshot/silence.h"
 
@@ -33,11 +32,8 @@ SnapshotReceiver::Incoming::Incoming(SnapshotReceiver& receiver, Generation numb
 
 void SnapshotReceiver::on_offer(NodeId from, const SnapshotOffer& offer) {
   if (is_current(from, offer.session)) {
-    // Without probes, the offer does not show that lost chunks will be repeated. But a pause is this node's own doing.
-    if (uses_probes_with(node_, from) || incoming_->engine_stalled_since || are_files_behind()) {
-      incoming_->heard = node_.clock.now();
-    }
-    report_position();
+    incoming_->heard = node_.clock.now();
+    want();
     return;
   }
   if (incoming_ && !yields_to(from, offer)) {
@@ -116,7 +112,7 @@ void SnapshotReceiver::stop_waiting() {
 /// A sender that has restarted ends the transfer in response. Any other continues it.
 void SnapshotReceiver::on_peer_up(NodeId node) {
   if (is_arriving() && incoming_->from == node) {
-    report_position();
+    want();
   }
 }
 
@@ -146,13 +142,6 @@ void SnapshotReceiver::begin(NodeId from, const SnapshotOffer& offer) {
   notify(SnapshotEvent::What::receiving);
   want();
   incoming_->timer.arm(node_.clock.now() + limits_.repeat_after);
-}
-
-/// A sender without probes cannot ask which chunks are lost, so this guesses. Its repeated offers queue behind its
-/// chunks: an offer that arrives right after a chunk shows a slow link, not a loss.
-void SnapshotReceiver::report_position() {
-  const bool has_paused = node_.clock.now() - incoming_->heard >= limits_.repeat_after / 2;
-  want({.again = has_paused && !uses_probes_with(node_, incoming_->from)});
 }
 
 void SnapshotReceiver::on_probe(NodeId from, const SnapshotProbe& probe) {
@@ -208,7 +197,6 @@ void SnapshotReceiver::on_chunk(NodeId from, SnapshotSession session, ReceiveWin
   }
   if (std::holds_alternative<CompressedChunk>(chunk)) {
     node_.traces.trace({"group.snapshot_chunk_compressed", group_.value(), from.value()});
-    node_.snapshot_version = kFirstVersionWithCompressedChunks;
   }
   incoming_->heard = node_.clock.now();
   if (!is_arriving() || !incoming_->window.add(std::move(chunk))) {

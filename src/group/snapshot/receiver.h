@@ -137,7 +137,6 @@ class SnapshotReceiver {
     return incoming_ && incoming_->from == from && incoming_->offer.session == session;
   }
   [[nodiscard]] std::optional<std::string_view> reason_to_give_up() const;
-  void report_position();
   void want(SnapshotChunkRequest request = {});
   [[nodiscard]] bool is_engine_stalled();
   void poll_engine(std::uint64_t);

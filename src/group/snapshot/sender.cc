@@ -5,7 +5,6 @@
 
 #include "base/assert.h"
 #include "group/conditions/condition_monitor.h"
-#include "group/probes.h"
 #include "group/range_groups.h"
 #include "group/snapshot/silence.h"
 #include "group/state_machine/record_space.h"
@@ -135,7 +134,7 @@ void SnapshotSender::offer(Session& session) {
 /// The receiver responds to the offer with its position, also if it has restarted, and to the probe if chunks are lost.
 void SnapshotSender::ask(Session& session) {
   offer(session);
-  if (session.next > session.window.first() && uses_probes_with(node_, session.to)) {
+  if (session.next > session.window.first()) {
     const SnapshotProbe message{.session = session.number, .round = session.round, .sent = session.next};
     node_.mesh->send(session.to, peer::Channel::snapshot, group_, encode_snapshot_message(message));
   }
@@ -144,7 +143,7 @@ void SnapshotSender::ask(Session& session) {
 void SnapshotSender::on_peer_up(NodeId node) {
   refusals_.erase(node);  // it may have restarted on another disk
   for (const auto& session : sessions_) {
-    if (session->to == node && uses_probes_with(node_, node)) {
+    if (session->to == node) {
       ask(*session);
     }
   }
@@ -172,9 +171,9 @@ void SnapshotSender::on_chunk_request(NodeId from, const SnapshotChunkRequest& w
   session->heard = node_.clock.now();
   session->wanted_end = want.end;
   // Several probes may report one loss. After the first report, the repeated chunks are on their way.
-  const bool is_new_loss = want.again && (want.round == 0 || want.round == session->round);
+  const bool is_new_loss = want.again && want.round == session->round;
   if (is_new_loss && session->next > want.next) {
-    if (want.round != 0 && ++session->fruitless_rounds > kMaxFruitlessRounds) {
+    if (++session->fruitless_rounds > kMaxFruitlessRounds) {
       give_up(*session);
       return;
     }
@@ -207,8 +206,7 @@ void SnapshotSender::on_first_response(Session& session, const SnapshotChunkRequ
   const std::chrono::duration<double> round_trip = session.round_trip;
   session.is_far = round_trip.count() * limits_.pacing.min_bytes_per_second >
                    static_cast<double>(limits_.window_chunks * limits_.pacing.slice_bytes);
-  const bool both_can_compress = want.accepts_compressed && node_.compressor != nullptr;
-  if (both_can_compress && node_.cluster_version >= kFirstVersionWithCompressedChunks) {
+  if (want.accepts_compressed && node_.compressor != nullptr) {
     session.window.compress_with(*node_.compressor);
   }
 }

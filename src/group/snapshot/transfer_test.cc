@@ -234,16 +234,5 @@ TEST_F(SnapshotTransferTest, TheReceiverDropsASnapshotThatEntriesHaveOvertaken) 
   EXPECT_FALSE(receiver_->receives_since());
 }
 
-TEST_F(SnapshotTransferTest, WithoutProbesASlowLinkCausesNoRepeatButALossDoes) {
-  forward_.peer_version = back_.peer_version = 5;
-  forward_.bytes_per_ms = 100;
-  begin(3'000'000);
-  run(20s);
-  EXPECT_EQ(traces_.counts["group.snapshot_chunks_repeated"], 0);
-  interrupt(2s, /*loses_queues=*/true);
-  run(20s);
-  expect_one_transfer(1);
-}
-
 }  // namespace
 }  // namespace quorate::group

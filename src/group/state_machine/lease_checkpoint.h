@@ -13,8 +13,6 @@
 
 namespace quorate::group {
 
-inline constexpr Version kLeaseCheckpointVersion = 4;
-
 inline void add_to_checkpoint(codec::Writer& request, std::int64_t id, std::uint64_t idle_ms) {
   request.u64(static_cast<std::uint64_t>(id));
   request.varint(idle_ms);

@@ -195,8 +195,7 @@ void GroupServiceImpl::submit(std::string_view command, std::optional<v1::Once> 
   if (std::string refusal = check(command, once); !refusal.empty()) {
     done(v1::Error{v1::ErrorCode::refused, std::move(refusal)});
   } else if (once) {
-    const bool is_ordered = after != 0 && context_.replica->cluster_version() >= kOrderedCommandsVersion;
-    write({is_ordered ? Operation::Kind::command_after : Operation::Kind::command_once, once->session, once->number,
+    write({after != 0 ? Operation::Kind::command_after : Operation::Kind::command_once, once->session, once->number,
            command, after},
           std::move(done), timeout);
   } else {

@@ -42,8 +42,6 @@ class NewMembers : public TestMembers {
       config.group.timeout = timeout;
       config.group.bootstraps_with_majority = member == impatient;
       config.node.core.campaigns_at_once = starts == 1;
-      config.node.core.version = config.node.service.version = config.node.host.mesh.version = version;
-      config.node.host.mesh.oldest_peer_version = version;
       config.node.host.mesh.gossips = gossips;
     };
   }
@@ -98,7 +96,6 @@ class NewMembers : public TestMembers {
   }
 
   std::uint64_t impatient = 0;  ///< has Options::bootstrap_with_majority
-  Version version = kNewestVersion;
   bool gossips = true;
   Duration timeout = 300ms;
 };
@@ -149,8 +146,7 @@ class HostedGroups : public NewMembers {
   void replace(std::string_view voters, GroupId origin = {}, LogIndex origin_end = {}) {
     cluster::GroupPlacement step{.wanted = {ids_of(voters), {}, {}}, .origin = origin, .origin_end = origin_end};
     const std::uint64_t source = voters.empty() ? 0U : static_cast<std::uint64_t>(voters.front() - '0');
-    if (source != 0 && !origin.is_none() && table().version() >= node::MemberGroup::kEndVersion &&
-        nodes[source - 1].process != nullptr && has_replica(source, origin)) {
+    if (source != 0 && !origin.is_none() && nodes[source - 1].process != nullptr && has_replica(source, origin)) {
       step.end =
           node::encode_held_history({group::LogReader::of(server(source).host().replica(origin)).history().lineage});
     }

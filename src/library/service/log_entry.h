@@ -17,7 +17,6 @@ namespace quorate::library {
 /// The group::CommandHeader::kind of every command in a user's group. In these commands, CommandHeader::decided is a
 /// seed for the state machine's random numbers.
 inline constexpr std::uint8_t kOperationsKind = 1;
-inline constexpr Version kOrderedCommandsVersion = 4;
 
 struct Operation {
   enum class Kind : std::uint8_t {
@@ -26,7 +25,7 @@ struct Operation {
     open_session = 3,
     close_session = 4,
     raise_version = 5,
-    command_after = 6  ///< a command_once with `after`; needs kOrderedCommandsVersion
+    command_after = 6  ///< a command_once with `after`
   };
   Kind kind = Kind::command;
   std::uint64_t session = 0;  ///< for command_once and close_session

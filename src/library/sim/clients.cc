@@ -304,9 +304,7 @@ void Clients::open_session(Server& server) {
       [](GroupService& service, Done<std::uint64_t> end) { service.open_session(std::move(end)); },
       [this, &server](const v1::Result<std::uint64_t>& id) {
         if (id) {
-          const bool is_ordered = server.node().member_group()->table().version() >= kOrderedCommandsVersion;
-          sessions_.emplace(sessions_.size(),
-                            Session{.id = *id, .home = is_ordered && random_.chance(1, 2) ? &server : nullptr});
+          sessions_.emplace(sessions_.size(), Session{.id = *id, .home = random_.chance(1, 2) ? &server : nullptr});
         }
       });
 }

@@ -45,7 +45,7 @@ struct DiskState {
   std::string member_urls;
   /// The log has lost frames, and the node has not yet added all of its groups again.
   bool may_lack_groups = false;
-  bool has_unique_incarnations = false;  ///< set from cluster version 4 on
+  bool has_unique_incarnations = false;  ///< set from the second start on
   std::string backup_holds{};            ///< an encoded group::BackupHolds
   /// The peers that have committed other entries, until one side is quarantined. Stored without Divergence::detail.
   std::vector<std::pair<NodeId, Divergence>> forks{};

@@ -11,7 +11,6 @@
 namespace quorate::peer {
 namespace {
 
-constexpr Version kFirstVersionWithPositions = 6;
 /// The error of a clock offset is up to half the round trip, so a slower heartbeat gives none.
 constexpr Duration kMaxRoundTripForClockOffset = std::chrono::seconds(1);
 constexpr int kSilenceLimitsOfABusyLoop = 10;
@@ -57,7 +56,7 @@ void EstablishedLink::start(Connection& connection, const Terms& terms) {
   const Instant now = up_since_;
   reassembler_.restart();
   std::vector<Buffer> repeated;
-  const std::uint64_t position = queue_.restart(now, has_positions(), repeated);
+  const std::uint64_t position = queue_.restart(now, repeated);
   if (!repeated.empty()) {
     trace("peer.frames_repeated", total_size(repeated));
   }
@@ -116,10 +115,6 @@ void EstablishedLink::go_down() {
 /// connection would otherwise begin with the same frames, and stall again.
 Instant EstablishedLink::expires_at() const {
   return queue_.last_progress() + kSilenceLimitsUntilClose * context_.config.silence_limit;
-}
-
-bool EstablishedLink::has_positions() const {
-  return std::min(status_.version, context_.config.version) >= kFirstVersionWithPositions;
 }
 
 /// Sets the frame that another thread sends while this node's loop is blocked. The frame is a heartbeat, so that the
@@ -232,7 +227,7 @@ void EstablishedLink::handle_heartbeat(const Frame& frame) {
   if (heartbeat->disk && checks_history_) {
     context_.known_incarnations.note_progress(peer(), *heartbeat->disk);
   }
-  if (heartbeat->positions && has_positions()) {
+  if (heartbeat->positions) {
     reassembler_.on_position(heartbeat->positions->next);
     queue_.on_acknowledged(now, heartbeat->positions->received, heartbeat->is_saturated);
     if (queue_.waiting_bytes() > 0) {
@@ -330,9 +325,7 @@ void EstablishedLink::append_heartbeat(FrameType type, Instant now, std::uint64_
   if (checks_history_) {
     heartbeat.disk = context_.known_incarnations.own().ancestry.progress();
   }
-  if (has_positions()) {
-    heartbeat.positions = {.next = position, .received = reassembler_.received()};
-  }
+  heartbeat.positions = {.next = position, .received = reassembler_.received()};
   const Buffer body = encode_heartbeat(heartbeat);
   FrameBatch batch;
   batch.add(Frame{.type = type, .sender = context_.config.instance.incarnation}, {&body, 1});

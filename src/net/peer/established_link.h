@@ -99,8 +99,6 @@ class EstablishedLink {
   void handle_gossip(ByteView bytes, std::uint64_t sent_at);
   /// False if the peer reads nothing. Heartbeats must then not make the connection's queue grow without limit.
   [[nodiscard]] bool is_connection_writable() const;
-  /// True if both nodes send fragments and acknowledge them.
-  [[nodiscard]] bool has_positions() const;
   /// Appends a heartbeat to `chunks_`. `position`: that of the frame after it.
   void append_heartbeat(FrameType type, Instant now, std::uint64_t position);
   void write_chunks();

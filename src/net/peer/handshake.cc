@@ -63,7 +63,7 @@ std::string encode_hello(const Hello& hello) {
     if (const std::optional<QuorumClaim>& claim = hello.history->quorum_claim) {
       writer.u8(kHasQuorumClaim);
       writer.u8(claim->is_intact ? 1 : 0);
-      writer.u32(claim->voters);
+      writer.u32(0);  // unused, but release 0.7 expects it
     }
   }
   return writer.take();
@@ -101,7 +101,8 @@ Result<Hello> decode_hello(ByteView body) {
                      read_seen_starts(reader),
                      reader.u8() != 0};
     if (reader.ok() && reader.remaining() > 0 && reader.u8() == kHasQuorumClaim) {
-      hello.history->quorum_claim = {reader.u8() != 0, reader.u32()};
+      hello.history->quorum_claim = QuorumClaim{.is_intact = reader.u8() != 0};
+      static_cast<void>(reader.u32());
     }
   }
   // Later versions may append fields: ignore the rest.
@@ -279,8 +280,8 @@ Refusal timeline_refusal(NodeId node, NodeId self) {
 
 Refusal unsupported_release_refusal(NodeId node) {
   return {RefusalCode::old_program, "old program: node " + hex(node.value()) + " runs a release before " +
-                                        kOldestRelease + ", which is not supported; upgrade it to " + kOldestRelease +
-                                        " first"};
+                                        kOldestRelease + "; finish the upgrade to " + kOldestRelease +
+                                        " first, or restart all members with the newest release"};
 }
 
 std::optional<Refusal> validate_version(const Hello& hello, Version cluster_version) {

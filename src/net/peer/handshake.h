@@ -43,8 +43,7 @@ struct ClusterTimeline {
 
 /// Says that the sender's side of a fork has a leader and a quorum in the forked group.
 struct QuorumClaim {
-  bool is_intact = false;    ///< the receiver has not proved that the sender's disk was rolled back
-  std::uint32_t voters = 0;  ///< only release 0.6 sets and reads it
+  bool is_intact = false;  ///< the receiver has not proved that the sender's disk was rolled back
 
   friend bool operator==(const QuorumClaim&, const QuorumClaim&) = default;
 };

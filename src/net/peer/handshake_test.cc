@@ -202,7 +202,7 @@ TEST(HandshakeTest, OnlyAValidHelloIsDecoded) {
       {"an offer", true, [](Hello& h) { h.offers_link = true; }},
       {"a history", true, [](Hello& h) { h.history = HelloHistory{{LogIndex(2), 7}, 1, 0xB2}; }},
       {"a voter", true, [](Hello& h) { h.history = HelloHistory{.is_voter = true}; }},
-      {"a claim", true, [](Hello& h) { h.history = HelloHistory{.quorum_claim = QuorumClaim{true, 7}}; }},
+      {"a claim", true, [](Hello& h) { h.history = HelloHistory{.quorum_claim = QuorumClaim{true}}; }},
       {"the longest protocol name", true, [](Hello& h) { h.consensus.resize(kMaxConsensusName, 'x'); }},
       {"no node", false, [](Hello& h) { h.from = NodeId(); }},
       {"no incarnation", false, [](Hello& h) { h.instance = {}; }},

@@ -19,11 +19,11 @@ struct Heartbeat {
   std::uint64_t sent_at = 0;  ///< the sender's clock in nanoseconds; only the sender interprets it
   std::uint64_t echo = 0;     ///< `sent_at` of the last heartbeat or response that the sender received; 0: none
   std::uint64_t held = 0;     ///< nanoseconds from receiving the echoed frame to sending this frame
-  std::optional<std::uint64_t> wall_ms{};    ///< the sender's wall clock; older versions do not send it
+  std::optional<std::uint64_t> wall_ms{};    ///< the sender's wall clock
   bool is_keepalive = false;                 ///< true if sent for a busy event loop; the other fields are then 0
   ByteView gossip{};                         ///< see gossip.h; empty in most heartbeats
   std::optional<DiskProgress> disk{};        ///< of the sender; set if both nodes check their history
-  std::optional<LinkPositions> positions{};  ///< set if both nodes run version 6 or later
+  std::optional<LinkPositions> positions{};  ///< set except in a keepalive
   bool is_saturated = false;                 ///< messages of the sender wait for its window
   bool is_loaded = false;                    ///< frames in flight may have delayed this one
 };

@@ -233,7 +233,7 @@ void Link::handle_refusal(const Frame& frame) {
 }
 
 std::optional<Refusal> Link::validate_known_peer(const Hello& hello) const {
-  if (hello.runs_as < context_.config.oldest_peer_version) {
+  if (hello.runs_as < kOldestVersion) {
     return unsupported_release_refusal(hello.from);
   }
   if (const std::optional<Divergence>& own = context_.known_incarnations.own().quarantine) {

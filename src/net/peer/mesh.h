@@ -71,10 +71,8 @@ struct MeshConfig {
   ProcessInstance instance;
   std::string consensus;  ///< see Hello::consensus
   quorum::PhaseSizes quorum_sizes{};
-  Version version = kNewestVersion;  ///< this node's running version
-  Version cluster_version = 0;       ///< the cluster's version at the start; see set_cluster_version()
-  /// Older peers are refused. Tests lower it, together with `version`, to keep the cluster version low.
-  Version oldest_peer_version = kOldestVersion;
+  Version version = kNewestVersion;           ///< this node's running version
+  Version cluster_version = 0;                ///< the cluster's version at the start; see set_cluster_version()
   std::vector<std::string> listen_addresses;  ///< "host:port"
   std::vector<Peer> peers;                    ///< all members except this node
   std::vector<NodeId> removed;                ///< former members, which can never be members again

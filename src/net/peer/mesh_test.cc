@@ -303,26 +303,26 @@ TEST_F(MeshTest, AnOldProgramIsRefusedWhenTheClustersVersionIsRaised) {
   for (const std::uint64_t old : {1U, 2U}) {
     const NodeId newer(3 - old);
     MeshConfig older = config(NodeId(old), 11, {newer});
-    older.version = 5;
+    older.version = 6;
     one = start(older);
     two = start(config(newer, 22, {NodeId(old)}));
     network.run(seconds(2));
     ASSERT_TRUE(one->mesh->is_up(newer));
-    two->mesh->set_cluster_version(6);
+    two->mesh->set_cluster_version(7);
     EXPECT_TRUE(two->mesh->is_up(NodeId(old))) << "only handshakes are checked";
     one.reset();
     older.instance.incarnation = Incarnation(12);
     one = start(older);
     network.run(seconds(10));
     const std::string text = "old program: node " + std::to_string(old) +
-                             " runs as version 5, and the cluster has version 6 since all its members had it; start "
+                             " runs as version 6, and the cluster has version 7 since all its members had it; start "
                              "node " +
                              std::to_string(old) + " with the newer program again";
     EXPECT_EQ(one->log, std::vector<std::string>{"rejected " + std::to_string(newer.value()) + ": " + text});
     EXPECT_EQ(two->log.back(), "rejected " + std::to_string(old) + ": " + text);
     one.reset();
     older.instance.incarnation = Incarnation(13);
-    older.version = 6;
+    older.version = 7;
     one = start(older);
     network.run(seconds(10));
     EXPECT_TRUE(one->mesh->is_up(newer));
@@ -833,7 +833,7 @@ TEST_F(MeshTest, NodesThatHaveForkedExchangeTheirQuorumClaims) {
     MeshConfig with = config(self, 1, {other});
     with.checks_history = true;
     std::unique_ptr<Node> node = start(std::move(with));
-    node->own_claim = QuorumClaim{.voters = static_cast<std::uint32_t>(self.value())};
+    node->own_claim = QuorumClaim{.is_intact = self == NodeId(1)};
     return node;
   };
   one = start_with_claim(NodeId(1), NodeId(2));

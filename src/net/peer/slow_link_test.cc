@@ -27,7 +27,7 @@ class SlowLinkTest : public MeshTest {
     std::string bytes;
   };
 
-  void start_path(std::size_t bytes_per_second, Duration one_way, Version version_of_two = kNewestVersion) {
+  void start_path(std::size_t bytes_per_second, Duration one_way) {
     rate = bytes_per_second;
     delay = one_way;
     network.carry = [this](FakeStream* to, std::string bytes) {
@@ -35,9 +35,7 @@ class SlowLinkTest : public MeshTest {
       queue.push_back({to, loop.now() + delay, std::move(bytes)});
     };
     one = start(config(NodeId(1), 11, {NodeId(2)}));
-    MeshConfig with = config(NodeId(2), 22, {NodeId(1)});
-    with.version = version_of_two;
-    two = start(with);
+    two = start(config(NodeId(2), 22, {NodeId(1)}));
     run(seconds(2));
     ASSERT_TRUE(one->mesh->is_up(NodeId(2)) && two->mesh->is_up(NodeId(1)));
     one->log.clear();
@@ -244,16 +242,6 @@ TEST_F(SlowLinkTest, ARestartedPeerReplacesASilentOneAndGetsNoOldMessages) {
   run(milliseconds(700));
   EXPECT_EQ(one->log.back(), "up 2 instance 23");
   EXPECT_TRUE(two->messages.empty());
-}
-
-TEST_F(SlowLinkTest, APeerOfVersion5GetsWholeMessagesAndIsNotSilentMeanwhile) {
-  start_path(375'000, milliseconds(15), 5);
-  ASSERT_TRUE(send(GroupId(1), std::string(kMegabyte, 'x')));
-  network.deliver();
-  EXPECT_GT(carried, kMegabyte);
-  run_until_received(1);
-  EXPECT_EQ(two->messages.size(), 1U);
-  EXPECT_TRUE(one->log.empty() && two->log.empty());
 }
 
 }  // namespace

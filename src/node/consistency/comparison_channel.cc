@@ -7,8 +7,6 @@
 namespace quorate::node {
 namespace {
 
-constexpr Version kFirstComparingVersion = 4;
-
 constexpr auto kComparisonMessageFields = [](auto& field, auto& message) {
   auto& slice = message.slice;
   field.in_order(message.kind, message.coordinator, message.attempt, message.step, message.group, message.index,
@@ -30,9 +28,6 @@ ComparisonChannel::ComparisonChannel(const NodeView& node, GroupId carrier, std:
 
 bool ComparisonChannel::is_open() const {
   const group::Replica& carrier = node_.host().replica(carrier_);
-  if (carrier.cluster_version() < kFirstComparingVersion) {
-    return false;
-  }
   // An operator may hold the cluster version for weeks after all members were upgraded. Only the links show that.
   const Version own = carrier.version();
   return own == carrier.cluster_version() || own == peer::lowest_version(own, node_.host().links());

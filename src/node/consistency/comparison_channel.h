@@ -51,7 +51,7 @@ class ComparisonChannel {
   /// `last_attempt`, which must differ for each start of the node.
   ComparisonChannel(const NodeView& node, GroupId carrier, std::uint64_t last_attempt, Receiver receiver);
 
-  /// True if the cluster version has these messages, and no connected member runs an older version than this node.
+  /// True if no connected member runs an older version than this node.
   [[nodiscard]] bool is_open() const;
   [[nodiscard]] std::uint64_t new_attempt() { return ++last_attempt_; }
   /// The time that a member has for a response.

@@ -36,8 +36,7 @@ namespace quorate::node {
           .kind = "replica_awaits_proof",
           .headline = "node " + node + " cannot erase its former replica of " + groups + ": no leader responds",
           .impact = "the replica keeps its disk space until a leader shows that it has the replica's writes",
-          .advice = "start the group's voters, and check their links to " + node +
-                    ". A leader that runs 0.6 does not respond, so finish the upgrade",
+          .advice = "start the group's voters, and check their links to " + node,
           .resolved_message = "no former replica of " + service + " on " + node + " waits for a leader any more"};
 }
 

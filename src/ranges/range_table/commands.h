@@ -53,9 +53,8 @@ struct FillGap {
   NodeId node{};
   std::vector<Replacement> further{};  ///< more ranges to create, if the keys survive on several nodes; in key order
 };
-/// Adds `history` to RangeTable::ends. Needs the cluster version kVersion.
+/// Adds `history` to RangeTable::ends.
 struct RecordEnd {
-  static constexpr Version kVersion = 6;
   RangeId range{};
   std::string history{};
 };

@@ -350,11 +350,6 @@ bool ClusterView::has_received(NodeId from, Incarnation incarnation, std::uint64
          (peer != peers_.end() && peer->second.incarnation == incarnation && peer->second.received >= heartbeat);
 }
 
-bool ClusterView::is_of_older_version(NodeId node) const {
-  const auto peer = peers_.find(node);
-  return peer != peers_.end() && !peer->second.incarnation.is_none() && peer->second.membership_term.is_none();
-}
-
 std::optional<bool> ClusterView::has_outlived_this_node(NodeId node) const {
   const auto peer = peers_.find(node);
   if (peer == peers_.end() || peer->second.incarnation.is_none()) {
@@ -383,7 +378,6 @@ RangeView ClusterView::view_of(const Descriptor& listed) const {
   static const RangeHeartbeat kNoHeartbeat;
   const RangeHeartbeat& range_heartbeat = reported == reported_.end() ? kNoHeartbeat : reported->second.range_heartbeat;
   const NodeId leader = leader_of(listed.id);
-  const bool lacks_sustained_load = range_heartbeat.load != 0 && is_of_older_version(leader);
   return {.descriptor = is_later ? &local->descriptor() : &listed,
           .leader = leader,
           .size_bytes = range_heartbeat.size_bytes,
@@ -392,7 +386,7 @@ RangeView ClusterView::view_of(const Descriptor& listed) const {
           .is_merging = range_heartbeat.is_merging,
           .pending = range_heartbeat.pending,
           .next_voters = range_heartbeat.next_voters,
-          .sustained_load = lacks_sustained_load ? range_heartbeat.load : range_heartbeat.sustained_load,
+          .sustained_load = range_heartbeat.sustained_load,
           .hot_key = range_heartbeat.hot_key};
 }
 
@@ -415,8 +409,8 @@ std::vector<RangeView> ClusterView::ranges_for_removal() const {
     const auto peer = peers_.find(view.leader);
     const bool lacks_report =
         reported != reported_.end() && reported->second.range_heartbeat.listed_index > view.descriptor->members_index;
-    const bool lacks_heartbeat = peer != peers_.end() && !is_of_older_version(view.leader) &&
-                                 (peer->second.membership_term < term || peer->second.received == 0);
+    const bool lacks_heartbeat =
+        peer != peers_.end() && (peer->second.membership_term < term || peer->second.received == 0);
     view.is_stale = lacks_report || lacks_heartbeat;
   }
   return views;

@@ -63,8 +63,6 @@ class ClusterView {
   [[nodiscard]] bool has_committed(RangeId range) const;
   /// True if this view includes the heartbeat with that sequence number, and all earlier ones.
   [[nodiscard]] bool has_received(NodeId from, Incarnation incarnation, std::uint64_t heartbeat) const;
-  /// True if the node's heartbeats come from version 5, which knows no MembersRequest.
-  [[nodiscard]] bool is_of_older_version(NodeId node) const;
   /// Whether the process of `node` has been running since an earlier incarnation of this node served. Its disk has then
   /// not been rolled back since. Returns nullopt until it has sent a heartbeat.
   [[nodiscard]] std::optional<bool> has_outlived_this_node(NodeId node) const;

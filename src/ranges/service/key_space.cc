@@ -169,7 +169,6 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
               [&](CopiesResponse& one) { unsafe_recovery.on_copies(from, std::move(one)); },
               [&](const ProofRequest& one) { testify(from, one); },
               [&](ProofResponse& one) { on_testimony(from, std::move(one)); },
-              [&](RangeEnded& one) { ranges.proofs().on_ended(one.range, std::move(one.history)); },
               [&](const MembersRequest& one) { approvals.on_request(from, one); },
               [&](const MembersResponse& one) { approvals.on_response(one); },
               [&](const ExtensionMessage& one) { notify_extension(&KeySpaceExtension::on_message, from, one.bytes); }},

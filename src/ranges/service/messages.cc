@@ -9,8 +9,8 @@
 namespace quorate::ranges {
 namespace {
 
-/// A message's first byte is its kind. The kinds are in the order of the alternatives of Message.
-constexpr std::string_view kMessageKinds = "\x80\x81\x82\x83\x84\x85\x86\x87\x88\x89\x8A\x8B\x8C\x8D";
+/// A message's first byte is its kind. The kinds are in the order of the alternatives of Message. 0x8B is unused.
+constexpr std::string_view kMessageKinds = "\x80\x81\x82\x83\x84\x85\x86\x87\x88\x89\x8A\x8C\x8D";
 static_assert(kMessageKinds.size() == std::variant_size_v<Message>);
 constexpr unsigned char kFirstMessageKind = 0x80;
 
@@ -78,13 +78,11 @@ constexpr Match kKeySpaceMessageFields{
       field(4, one.number);
       field(3, one.start);
       field(5, one.end);
-      field.require([&] { return one.number != 0; });
     },
     [](auto& field, codec::Is<CopiesResponse> auto& one) {
       field(1, one.incarnation);
       field(4, one.number);
       field.nested(3, one.copies, encode_copies, decode_copies);
-      field.require([&] { return one.number != 0; });
     },
     [](auto& field, codec::Is<ExtensionMessage> auto& one) { field(3, one.bytes); },
     kProofRequestFields,
@@ -92,7 +90,6 @@ constexpr Match kKeySpaceMessageFields{
       kProofRequestFields(field, one.request);
       field(4, one.history);
     },
-    [](auto& field, codec::Is<RangeEnded> auto& one) { field.in_order(one.range, one.history); },
     kMembersRequestFields,
     [](auto& field, codec::Is<MembersResponse> auto& one) {
       kMembersRequestFields(field, one.request);

@@ -26,7 +26,7 @@ struct RangeHeartbeat {
   std::vector<NodeId> pending{};      ///< the voters that are not caught up; see RangeView::pending
   std::vector<NodeId> next_voters{};  ///< see RangeView::next_voters
   LogIndex listed_index{};            ///< Descriptor::members_index in the sender's range table
-  std::uint32_t sustained_load = 0;   ///< see RangeView; version 5 does not send it
+  std::uint32_t sustained_load = 0;   ///< see RangeView
   std::string hot_key{};              ///< see RangeView
   friend bool operator==(const RangeHeartbeat&, const RangeHeartbeat&) = default;
 };
@@ -40,7 +40,7 @@ struct NodeHeartbeat {
   bool has_uninitialized_replicas = false;
   std::vector<RangeHeartbeat> ranges{};
   std::optional<std::vector<Step>> steps{};  ///< from the range table's leader: all steps in progress
-  Term membership_term{};                    ///< the sender's term in the membership group; none from version 5
+  Term membership_term{};                    ///< the sender's term in the membership group
   bool is_sound = false;                     ///< the sender knows of no unrepaired rollback of its disk
   /// The first incarnation of the receiver that the sender's process has seen serving, while both were sound.
   Incarnation first_seen{};
@@ -94,11 +94,6 @@ struct ProofResponse {
   ProofRequest request{};
   std::string history{};  ///< an encoded node::HeldHistory
 };
-/// Takes the place of RecordEnd while the cluster version does not allow that command.
-struct RangeEnded {
-  RangeId range{};
-  std::string history{};
-};
 /// A range's leader asks the membership group's leader for the members, before it changes the range's voters.
 struct MembersRequest {
   Incarnation incarnation{};    ///< the sender's
@@ -111,9 +106,9 @@ struct MembersResponse {
   Term term{};  ///< in which the sender leads the membership group
   std::vector<NodeId> members{};
 };
-using Message = std::variant<NodeHeartbeat, ResyncRequest, ExecuteStep, AdoptStep, RoutedRequest, RoutedReply,
-                             CopiesRequest, CopiesResponse, ExtensionMessage, ProofRequest, ProofResponse, RangeEnded,
-                             MembersRequest, MembersResponse>;
+using Message =
+    std::variant<NodeHeartbeat, ResyncRequest, ExecuteStep, AdoptStep, RoutedRequest, RoutedReply, CopiesRequest,
+                 CopiesResponse, ExtensionMessage, ProofRequest, ProofResponse, MembersRequest, MembersResponse>;
 
 /// True for a key space message; false for a message of the request engine, which uses the same channel.
 [[nodiscard]] bool is_key_space_message(ByteView bytes);

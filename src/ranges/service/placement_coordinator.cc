@@ -8,8 +8,6 @@
 namespace quorate::ranges {
 namespace {
 
-constexpr Version kFoundingIdVersion = 4;
-
 constexpr int kTicksPerElectionTimeout = 20;
 constexpr int kIdleTicksPerElectionTimeout = 4;
 /// After computing a placement plan, wait this long times the number of ranges before the next one. That limits
@@ -102,11 +100,7 @@ void PlacementCoordinator::bootstrap_first_range() {
   if (is_bootstrapping_ || found.voters.size() < (has_waited ? wanted / 2 + 1 : wanted)) {
     return;
   }
-  if (range_table_.cluster_version() >= kFoundingIdVersion) {
-    found.founding_id = context_.node.environment().entropy.next();
-  } else if (!has_waited) {
-    return;  // the cluster version is about to rise
-  }
+  found.founding_id = context_.node.environment().entropy.next();
   found.voters.resize(std::min(found.voters.size(), wanted));
   is_bootstrapping_ = true;
   range_table_.propose(std::move(found), service::ResponseCallback::to<&PlacementCoordinator::on_bootstrapped>(this));

@@ -39,16 +39,10 @@ std::optional<Ticket> RangeTableService::record_end(RangeId range, const std::st
   const auto is_same = [&held](const std::string& one) { return is_same_end(node::decode_held_history(one), held); };
   const auto recorded = table().ends.find(range);
   const bool is_recorded = recorded != table().ends.end() && std::ranges::any_of(recorded->second, is_same);
-  if (is_recorded || held.lineage.runs.empty()) {  // a node of version 5 reports no history
+  if (is_recorded || held.lineage.runs.empty()) {  // the data of an early release may have no history
     return std::nullopt;
   }
-  if (cluster_version() >= RecordEnd::kVersion) {
-    return propose(RecordEnd{range, history}, to);
-  }
-  for (const auto& [node, entry] : table().nodes) {
-    send(node, RangeEnded{range, history});
-  }
-  return std::nullopt;
+  return propose(RecordEnd{range, history}, to);
 }
 
 RangeId RangeTableService::result_of(const service::Response& response) {

@@ -46,7 +46,6 @@ class RangeTableService final : public service::ReplicatedService,
     return engine_context_.replica->linked_since(node);
   }
   /// The cluster's version as this node knows it.
-  [[nodiscard]] Version cluster_version() const { return engine_context_.replica->cluster_version(); }
   /// Proposes `command` from any node. On success this node has applied the command; result_of() gives its result.
   Ticket propose(const RangeTableCommand& command, service::ResponseCallback to);
   [[nodiscard]] static RangeId result_of(const service::Response& response);

@@ -190,11 +190,10 @@ void RequestHandler::propose(Waiting& waiting, LocalRange& range) {
     return;  // the next sweep tries again, unless the write was refused
   }
   const Cost budget{.work = UINT64_MAX, .bytes = waiting.budget_bytes};
-  const group::CommandHeader header{
-      .kind = kRequestCommand,
-      .request = {context_.self, context_.incarnation, waiting.ticket},
-      .time = *time,
-      .decided = budget.bytes == 0 ? 0 : PackedBudget::pack(budget, range.replica->cluster_version())};
+  const group::CommandHeader header{.kind = kRequestCommand,
+                                    .request = {context_.self, context_.incarnation, waiting.ticket},
+                                    .time = *time,
+                                    .decided = budget.bytes == 0 ? 0 : PackedBudget::pack(budget)};
   const Buffer request = encode_request(waiting.request);
   if (range.replica->propose(RequestId(waiting.ticket), group::encode_command(header, request.view()), NodeId())) {
     waiting.stage = Stage::proposed;

@@ -8,7 +8,7 @@ namespace quorate::ranges {
 std::optional<std::vector<NodeId>> VoterChangeApprovals::confirm(RangeId range, const std::vector<NodeId>& voters) {
   const consensus::CoreStatus cluster = membership_group();
   const bool runs_no_ranges = !cluster.leader.is_none() && !range_table_.table().nodes.contains(cluster.leader);
-  if (runs_no_ranges || cluster_.is_of_older_version(cluster.leader)) {
+  if (runs_no_ranges) {
     return cluster.membership.all_nodes();  // that leader would never respond
   }
   Announcement& announcement = announcements_[range];

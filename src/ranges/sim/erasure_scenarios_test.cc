@@ -18,14 +18,13 @@ namespace {
 /// takes the place of the checker.
 class ErasureScenario : public Scenario {
  protected:
-  static sim::NodeSettings six_servers(Version max_cluster_version) {
+  static sim::NodeSettings six_servers() {
     sim::NodeSettings nodes = five_servers();
     nodes.node_count = 6;
     nodes.options_seed = 1;
-    nodes.service.max_cluster_version = max_cluster_version;
     return nodes;
   }
-  explicit ErasureScenario(KeySpaceKind kind = KeySpaceKind::raw, sim::NodeSettings nodes = six_servers(0),
+  explicit ErasureScenario(KeySpaceKind kind = KeySpaceKind::raw, sim::NodeSettings nodes = six_servers(),
                            std::size_t replicas = 3)
       : Scenario(key_space(kind, replicas), std::move(nodes)) {}
 
@@ -101,11 +100,6 @@ class ErasureScenario : public Scenario {
   }
 };
 
-class ErasureScenarioWithHeldVersion : public ErasureScenario {
- protected:
-  ErasureScenarioWithHeldVersion() : ErasureScenario(KeySpaceKind::raw, six_servers(5)) {}
-};
-
 // ---- proof for an erasure -----------------------------------------------------------------------------------
 
 TEST_F(ErasureScenario, OrdinaryMovesAndMergesFreeTheirSpaceEvenAfterAnAbsence) {
@@ -152,15 +146,6 @@ TEST_F(ErasureScenario, AMergeFreesItsSpaceAfterTheRepairOfALog) {
   start(2);
   merge("a", "z");
   expect_erased(3, right);
-}
-
-TEST_F(ErasureScenarioWithHeldVersion, AMergeFreesItsSpaceWithoutANewFormat) {
-  put("z", "1");
-  split("m");
-  const RangeId right = range("z").id;
-  merge("a", "z");
-  expect_erased(3, right);
-  EXPECT_TRUE(key_space_on(3).range_table().ends.empty());
 }
 
 TEST_F(ErasureScenario, AForkedReplicaIsKeptIfItsRangeHasLeftAllItsVoters) {
@@ -278,7 +263,7 @@ TEST_F(ErasureScenario, TwoChildrenWithOneIdHaveForked) {
 class ManyElections : public ErasureScenario {
  protected:
   static sim::NodeSettings short_logs() {
-    sim::NodeSettings nodes = six_servers(0);
+    sim::NodeSettings nodes = six_servers();
     nodes.log_tail_entries = 2;
     return nodes;
   }

@@ -21,10 +21,6 @@ void SetAsideCheck::on_command_applied(const Server& server, const AppliedComman
       split_off_[server.id()].insert(part.id);
     }
   }
-  if (const auto* const seal = std::get_if<Seal>(&applied.request.operation);
-      seal != nullptr && server.host().known_cluster_version() < RecordEnd::kVersion) {
-    sealed_without_record_.insert(seal->merge.source);
-  }
 }
 
 void SetAsideCheck::on_core_effect(const sim::ReplicaId& replica, const consensus::Effect& effect,
@@ -49,9 +45,6 @@ void SetAsideCheck::on_core_effect(const sim::ReplicaId& replica, const consensu
 std::string_view SetAsideCheck::reason_for(const Server& server, RangeId range) {
   if (!key_space_of(server, kind_of(range)).range_table().replaced.empty()) {
     return "sim.set_aside_after_recovery";
-  }
-  if (sealed_without_record_.contains(range)) {
-    return "sim.set_aside_after_merge_of_older_version";
   }
   if (status_of(server, range)->loss.kind != consensus::Loss::Kind::none) {
     return "sim.set_aside_with_damage";

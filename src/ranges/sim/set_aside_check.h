@@ -33,7 +33,6 @@ class SetAsideCheck final : public sim::CoreObserver {
   std::map<GroupId, std::map<LogIndex, Term>> committed_;
   std::map<NodeId, std::set<RangeId>> split_off_;  ///< the ranges whose split the node's current process has applied
   std::set<sim::ReplicaId> from_snapshot_;         ///< have ever installed a snapshot
-  std::set<RangeId> sealed_without_record_;        ///< at a cluster version whose range table stores no end of a range
 };
 
 }  // namespace quorate::ranges::simulated

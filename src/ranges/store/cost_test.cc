@@ -70,7 +70,7 @@ TEST(RangeCost, CostlyWritesStayWithinTheBudget) {
     const Request write = world.request(kCostlyRange, costly_write(world, keys));
     ASSERT_TRUE(validate(write).has_value());
     const std::uint64_t changes = world.state_machine(kCostlyRange).records().changes();
-    world.logged_budget = PackedBudget::pack(kSmallBudget, kNewestVersion);
+    world.logged_budget = PackedBudget::pack(kSmallBudget);
     world.spent_work = 0;
     ReplyCode code{};
     const std::uint64_t allocated = fakes::heap_peak_of([&] { code = world.apply(write).code; });

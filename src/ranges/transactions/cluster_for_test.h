@@ -292,7 +292,6 @@ class ClusterTest : public ::testing::Test, public fakes::TestCluster<Machine> {
                            .placement = {.balances = false},
                            .split_load = 0};
   std::function<void(node::NodeOptions&)> configure_node = [](node::NodeOptions&) {};
-  Version version = kNewestVersion;
   bool has_transactions = true;  ///< false: the test constructs single components over Member::shared
 
  private:
@@ -308,8 +307,6 @@ class ClusterTest : public ::testing::Test, public fakes::TestCluster<Machine> {
     peer::MeshConfig& mesh = own.host.mesh;
     mesh.listen_addresses = {own.published.name + ":1"};
     mesh.instance = {.incarnation = Incarnation(nodes[n - 1].starts), .start = nodes[n - 1].starts};
-    own.core.version = own.service.version = mesh.version = mesh.cluster_version = version;
-    mesh.oldest_peer_version = 0;
     own.core.election_timeout = own.service.election_timeout = mesh.silence_limit = kElectionTimeout;
     own.core.heartbeat_interval = mesh.heartbeat_interval = mesh.reconnect_max = kElectionTimeout / 4;
     own.core.campaigns_at_once = n == 1;

@@ -20,16 +20,21 @@ bool needs_commit_ts(const Request& request) {
   return (prewrite->commit_ts != 0 || prewrite->async_commit_ts != 0) && !prewrite->mutations.empty();
 }
 
+/// A client may offer both one-phase and async commit. One phase takes no locks, and so needs no secondaries.
+void prefer_one_phase_commit(mvcc::Operation& operation) {
+  auto* prewrite = std::get_if<mvcc::Prewrite>(&operation);
+  if (prewrite != nullptr && prewrite->commit_ts != 0 && prewrite->async_commit_ts != 0) {
+    prewrite->async_commit_ts = 0;
+    prewrite->secondaries.clear();
+  }
+}
+
 }  // namespace
 
 // ---- all requests -------------------------------------------------------------------------------------------
 
 Ticket ConcurrencyManager::submit(Request request, Instant deadline, ReplyCallback to) {
-  if (!adapt_to_cluster_version(operation_of(request))) {
-    return calls_.refuse(to, {.code = ReplyCode::unavailable,
-                              .reason = "async commit needs cluster version " + std::to_string(kAsyncCommitVersion) +
-                                        ": upgrade all members, or disable it in the client"});
-  }
+  prefer_one_phase_commit(operation_of(request));
   if (!note(request) && !needs_commit_ts(request)) {
     return shared_.key_space.submit(std::move(request), deadline, to);
   }
@@ -42,24 +47,6 @@ bool ConcurrencyManager::admit_replica_read(Request request, ReplyCallback to) {
   }
   hold({.request = std::move(request), .last = latches_.last(), .is_replica_read = true}, Instant::max(), to);
   return false;
-}
-
-bool ConcurrencyManager::adapt_to_cluster_version(mvcc::Operation& operation) const {
-  auto* prewrite = std::get_if<mvcc::Prewrite>(&operation);
-  if (prewrite == nullptr || prewrite->async_commit_ts == 0) {
-    return !std::holds_alternative<mvcc::CheckSecondaryLocks>(operation) || shared_.has_async_commit_version();
-  }
-  // A request without locks has the same effect on old members. It must not report a fallback: other nodes may know of
-  // the upgrade, and then all locks of the transaction are async commit locks.
-  const bool takes_locks = std::ranges::any_of(
-      prewrite->mutations, [](const mvcc::Mutation& one) { return one.kind != mvcc::Mutation::Kind::check_absent; });
-  if (prewrite->commit_ts == 0 && (shared_.has_async_commit_version() || !takes_locks)) {
-    return true;
-  }
-  prewrite->async_commit_ts = 0;
-  prewrite->secondaries.clear();
-  // Only a client that sets max_commit_ts expects a fallback. The Rust client would report success, and commit nothing.
-  return prewrite->commit_ts != 0 || prewrite->max_commit_ts != 0;
 }
 
 /// A recorded read makes later commits get a higher timestamp. A scan of a range that is not in `led_` need not be

@@ -65,8 +65,6 @@ class ConcurrencyManager {
     bool is_async = false;
   };
 
-  /// Turns an async commit into an ordinary prewrite if it cannot be used. False if the request must be refused.
-  [[nodiscard]] bool adapt_to_cluster_version(mvcc::Operation& operation) const;
   /// Records what the request reads. Returns true if a commit in progress blocks that read.
   [[nodiscard]] bool note(const Request& request);
   Ticket hold(Held held, Instant deadline, ReplyCallback to);

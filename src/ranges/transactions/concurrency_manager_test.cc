@@ -140,29 +140,10 @@ TEST_F(OnePhaseCommits, EndWithTheirClientOrTheirNode) {
   EXPECT_EQ(await(send(write({.commit = 11}))).code, ReplyCode::unavailable);
 }
 
-class BeforeAsyncCommit : public LockingTest {
- protected:
-  BeforeAsyncCommit() { version = kAsyncCommitVersion - 1; }
-};
-
-TEST_F(BeforeAsyncCommit, NoMemberGetsACommandThatItCannotApply) {
-  const struct {
-    const char* description;
-    mvcc::Operation request;
-    const char* reply;
-  } rows[] = {
-      {"two phases", write({}), "ok"},
-      {"the client expects no fallback", write({.keys = "b", .async = 11}), "refused"},
-      {"the client expects one", write({.keys = "c", .async = 11, .max = 999}), "ok"},
-      {"one phase", write({.keys = "d", .commit = 11, .async = 11}), "commit=101"},
-      {"no locks", write({.keys = "", .async = 11, .absent = "e"}), "min=11"},
-      {"a lock resolver", mvcc::CheckSecondaryLocks{keys(), 10}, "refused"},
-  };
-  for (const auto& row : rows) {
-    const Call<Reply>& call = send(row.request);
-    issue(100);
-    EXPECT_EQ(reply_to(call), row.reply) << row.description;
-  }
+TEST_F(LockingTest, OnePhaseIsPreferredToAsyncCommit) {
+  const Call<Reply>& call = send(write({.keys = "d", .commit = 11, .async = 11}));
+  issue(100);
+  EXPECT_EQ(reply_to(call), "commit=101");
 }
 
 TEST(ReadSets, NameTheTimestampsAndReleasedLocksOfAnOperation) {

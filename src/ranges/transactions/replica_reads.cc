@@ -53,8 +53,7 @@ void ReplicaReads::on_stale_reply(std::uint64_t ticket, const Reply& reply) {
 
 void ReplicaReads::ask_leader(Calls::Call& call) {
   const LocalRange* range = shared_.ranges.find(call.request.range);
-  const bool cannot_ask = range == nullptr || range->is_leader || !shared_.range_table.is_linked(range->leader);
-  if (cannot_ask || !shared_.has_async_commit_version()) {
+  if (range == nullptr || range->is_leader || !shared_.range_table.is_linked(range->leader)) {
     leave_to_leader(call);
   } else if (snapshot_of(call.request) == mvcc::kLatest) {
     serve(call, Term());

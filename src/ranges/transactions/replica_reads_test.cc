@@ -75,15 +75,6 @@ TEST_F(ReplicaReadsTest, OnlyAStaleReadStartsTheSafeTimestamps) {
   }
 }
 
-TEST_F(ReplicaReadsTest, NeedsTheClusterVersion) {
-  for (const Version one : {Version{kAsyncCommitVersion - 1}, kAsyncCommitVersion}) {
-    version = one;
-    start(2);
-    EXPECT_EQ(await(begin(read_at(timestamp()), 2)).code,
-              one < kAsyncCommitVersion ? ReplyCode::not_leader : ReplyCode::done);
-  }
-}
-
 TEST_F(ReplicaReadsTest, IsServedOnlyIfTheLeaderHasRecordedItInTheCurrentTerm) {
   start(2);
   const Request read = read_at(timestamp());

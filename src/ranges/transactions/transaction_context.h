@@ -10,11 +10,7 @@
 
 namespace quorate::ranges {
 
-/// The version that added async commit and replica reads.
-inline constexpr Version kAsyncCommitVersion = 3;
-
 struct TransactionContext : ExtensionContext {
-  [[nodiscard]] bool has_async_commit_version() const { return range_table.cluster_version() >= kAsyncCommitVersion; }
   [[nodiscard]] const TransactionState& state() const { return range_table.table().transactions; }
   /// Null unless this node leads the range.
   [[nodiscard]] const LocalRange* led(RangeId id) const {

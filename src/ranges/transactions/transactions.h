@@ -91,8 +91,7 @@ class Transactions {
   /// Submits a request. Use this instead of KeySpace::submit() (KeySpace::route() needs no such wrapper). It adds these
   /// rules:
   ///   - A request with a timestamp that the cluster has not reached yet is ReplyCode::invalid.
-  ///   - For a Prewrite with a nonzero `commit_ts` or `async_commit_ts`, this call chooses that timestamp. Async commit
-  ///     needs cluster version 3. Before that it falls back to two phases if `max_commit_ts` is set, and fails if not.
+  ///   - For a Prewrite with a nonzero `commit_ts` or `async_commit_ts`, this call chooses that timestamp.
   ///   - A follower may serve a Get or a Scan, if Request::read allows it. The result is the same as on the leader.
   ///   - A Cleanup, or a CheckTxnStatus with `resolves_async_commit`, resolves an expired async commit.
   ///   - A ResolveLock or PessimisticRollback without keys covers the whole range. It is not atomic.

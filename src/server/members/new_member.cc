@@ -99,7 +99,7 @@ class NewDirectory final : wal::LogEvents {
     };
     hooks.failed = [this](const Error& reason) { end(std::unexpected(reason)); };
     const Result<std::unique_ptr<env::RecordStore>> records =
-        env::open_rocksdb_store(path_ + "/engine", {}, std::move(hooks));
+        env::open_rocksdb_store(path_ + "/engine", {.is_offline = true}, std::move(hooks));
     QUORATE_TRY(records);
     EngineSink sink(**records);
     for (const NewGroup& group : groups) {

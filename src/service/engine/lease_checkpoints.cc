@@ -7,10 +7,6 @@
 
 namespace quorate::service {
 
-bool LeaseCheckpoints::is_enabled() const {
-  return context_.replica->cluster_version() >= group::kLeaseCheckpointVersion;
-}
-
 void LeaseCheckpoints::start(std::span<const Expiring> leases) {
   stop();
   led_.term = context_.leadership.term();
@@ -48,7 +44,7 @@ bool LeaseCheckpoints::admit_renewal(std::int64_t id) {
   led_.silent.erase(id);
   if (led_.marked.contains(id)) {
     led_.to_clear.insert(id);
-  } else if (fenced_term_ == led_.term || !is_enabled()) {
+  } else if (fenced_term_ == led_.term) {
     return true;
   }
   write();
@@ -58,13 +54,13 @@ bool LeaseCheckpoints::admit_renewal(std::int64_t id) {
 Duration LeaseCheckpoints::interval() const {
   const Duration usual = context_.config.expiry_check_interval;
   const Duration early = std::max(led_.time / 2, context_.config.election_timeout / 10);
-  return led_.silent.empty() || !is_enabled() ? usual : std::min(usual, early);
+  return led_.silent.empty() ? usual : std::min(usual, early);
 }
 
 /// A pass begins whenever the term has become a quarter longer, so a long term has few of them.
 void LeaseCheckpoints::tick(Duration passed) {
   led_.time += passed;
-  if (led_.silent.empty() || !is_enabled()) {
+  if (led_.silent.empty()) {
     return;
   }
   const bool is_in_pass = led_.is_confirming || led_.next_id;

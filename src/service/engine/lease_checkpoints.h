@@ -62,7 +62,6 @@ class LeaseCheckpoints {
     std::vector<std::int64_t> clearing{};  ///< the part of `to_clear` that is in flight
   };
 
-  [[nodiscard]] bool is_enabled() const;
   void on_confirmed(std::uint64_t number, const Response& response);
   void write();
   void on_written(std::uint64_t number, const Response& response);

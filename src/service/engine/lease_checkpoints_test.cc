@@ -9,24 +9,19 @@
 namespace quorate::service::lease_test {
 namespace {
 
-constexpr Version kNew = group::kLeaseCheckpointVersion;
-
 TEST(IdleTimes, AreLoggedOnlyIfElectionsMayKeepALeaseAlive) {
   const struct {
     const char* description;
-    Version version;
     Duration last_term;
     std::uint64_t idle_ms;
     std::size_t checkpoints;
   } rows[] = {
-      {"after a term of twice the TTL, ever less often", kNew, 20s, 0, 12},
-      {"after a longer term", kNew, 21s, 0, 0},
-      {"the lease has an idle time", kNew, 21s, 1, 12},
-      {"some member is too old", kNew - 1, 1s, 0, 0},
+      {"after a term of twice the TTL, ever less often", 20s, 0, 12},
+      {"after a longer term", 21s, 0, 0},
+      {"the lease has an idle time", 21s, 1, 12},
   };
   for (const auto& row : rows) {
     Cluster cluster;
-    cluster[1].set_cluster_version(row.version);
     cluster.elect(2);
     cluster.pass(row.last_term);
     cluster.inherit(row.idle_ms);
@@ -38,21 +33,17 @@ TEST(IdleTimes, AreLoggedOnlyIfElectionsMayKeepALeaseAlive) {
 TEST(IdleTimes, ARenewalWaitsUntilNoneCanApplyToItsLease) {
   const struct {
     const char* description;
-    Version version;
     bool is_term_applied;
     std::uint64_t idle_ms;
     bool waits;
   } rows[] = {
-      {"no idle time", kNew, true, 0, false},
-      {"an idle time", kNew, true, 4000, true},
-      {"an earlier leader's checkpoint may follow", kNew, false, 0, true},
-      {"no leader writes checkpoints", kNew - 1, false, 0, false},
-      {"an earlier leader knew of the upgrade", kNew - 1, true, 4000, true},
+      {"no idle time", true, 0, false},
+      {"an idle time", true, 4000, true},
+      {"an earlier leader's checkpoint may follow", false, 0, true},
   };
   for (const auto& row : rows) {
     SCOPED_TRACE(row.description);
     Cluster cluster;
-    cluster[1].set_cluster_version(row.version);
     cluster.inherit(row.idle_ms);
     if (row.is_term_applied) {
       cluster[1].engine.on_term_applied(cluster.term);

@@ -30,8 +30,6 @@ class Node final : public fakes::ScriptedReplica<fakes::ScriptedCluster<Node>>, 
   }
 
   group::GroupEvents& events() override { return engine; }
-  [[nodiscard]] Version cluster_version() const override { return known_version_; }
-  void set_cluster_version(Version known) override { known_version_ = known; }
   group::WorkStatus apply(const EntryId& /*entry*/, const Buffer& bytes, Callback<> /*ready*/) override {
     const group::Command command = group::decode_command(bytes.view()).value();
     if (command.header.kind == checkpoint_kind()) {
@@ -74,8 +72,6 @@ class Node final : public fakes::ScriptedReplica<fakes::ScriptedCluster<Node>>, 
   InternalCommand revoke_command(std::int64_t lease) const override {
     return {2, Buffer::adopt(std::to_string(lease))};
   }
-
-  Version known_version_ = group::kLeaseCheckpointVersion;
 };
 
 struct Query {

@@ -69,12 +69,14 @@ TEST(Lessor, OnlyARenewalKeepsItsLeaseWhileItWaitsForARound) {
 
 TEST(Lessor, ALeaseThatIsBeingRevokedIsNeitherRenewedNorRevokedAgain) {
   Cluster cluster;
-  cluster[1].set_cluster_version(0);  // no checkpoints
+  cluster.pass(20s);  // after a long term, the next leader writes no checkpoints
   cluster.grant();
   cluster.commits = false;
   cluster.pass(11s);
-  EXPECT_EQ(cluster.renew().text, "waits");
+  const Query& renewal = cluster.renew();
+  EXPECT_EQ(renewal.text, "waits");
   EXPECT_EQ(cluster.time_left().text, "0 s");
+  cluster[1].engine.abandon(renewal.ticket);
   cluster.elect(1);
   cluster.pass(12s);
   EXPECT_EQ(cluster.log.size(), 1U);

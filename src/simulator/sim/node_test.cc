@@ -121,7 +121,6 @@ struct TestDaemon final : Daemon {
     options.published.client_urls = {"http://clients"};
     options.service.strict_reconfiguration = is_strict;
     options.core.version = options.service.version = options.host.mesh.version = version;
-    options.host.mesh.oldest_peer_version = kNewestVersion - 1;
     options.service.max_cluster_version = max_cluster_version;
     is_removed = false;
     return options;

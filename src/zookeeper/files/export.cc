@@ -67,7 +67,7 @@ class StoppedTree {
     };
     hooks.failed = [](const Error&) {};  // no write can fail, because the export writes nothing
     Result<std::unique_ptr<env::RecordStore>> records =
-        env::open_rocksdb_store(log_.member.path() + "/engine", {}, std::move(hooks));
+        env::open_rocksdb_store(log_.member.path() + "/engine", {.is_offline = true}, std::move(hooks));
     QUORATE_TRY(records);
     records_ = std::move(*records);
     store_ = std::make_unique<tree::Store>(log_.log.group, *records_, clients_);

@@ -194,7 +194,7 @@ void ClientConnection::send(ClientRequest& write) {
   count_in_log(1);
   write.ticket = kCollected;
   collected_.push_back(&write);
-  if (!node_.writes.allows_batches() || collected_.size() == ClientWrites::kMaxBatchWrites) {
+  if (collected_.size() == ClientWrites::kMaxBatchWrites) {
     send_collected();
   } else if (collected_.size() == 1) {
     node_.tree.context().loop.defer(node_.table.callback<&ClientConnection::send_collected>(number_));

@@ -53,14 +53,6 @@ TEST(znode_batches, count_as_several_proposals_and_commits_as_in_zookeeper) {
   EXPECT_EQ(cluster[2].service->stats().leadership.commits, 0U);
 }
 
-TEST(znode_batches, wait_until_all_members_know_them) {
-  test::Cluster cluster;
-  cluster.version = 1;
-  test::TestClient client(cluster, 2);
-  set_root(client, 3);
-  EXPECT_EQ(writes_and_entries(client), Counts(3, 3));
-}
-
 TEST(znode_batches, stay_below_the_limit_of_a_request) {
   ZnodeConfig config;
   config.max_request_bytes = 1000;

@@ -25,11 +25,6 @@ bool may_share_entry(std::int32_t operation) {
 
 }  // namespace
 
-bool ClientWrites::allows_batches() const {
-  const service::EngineContext& context = tree_.context();
-  return context.knows_command(std::to_underlying(CommandKind::write_batch), {}, context.replica->cluster_version());
-}
-
 bool ClientWrites::is_busy() const {
   const service::EngineContext& context = tree_.context();
   const ZnodeConfig& config = tree_.config();

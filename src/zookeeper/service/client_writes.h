@@ -38,8 +38,6 @@ class ClientWrites {
   /// returns true.
   [[nodiscard]] bool take_reply(const group::RequestOrigin& origin, tree::Reply& reply);
 
-  /// True if all members can apply tree::CommandKind::write_batch.
-  [[nodiscard]] bool allows_batches() const;
   /// Adds `more`, which may be negative, to the number of writes in flight.
   void count(std::int64_t more) { in_log_ += more; }
   /// True if the load exceeds half of any of the request engine's limits. Backpressure starts this early because, at

@@ -155,7 +155,7 @@ std::uint64_t ReplicatedTree::decide(std::uint8_t kind, ByteView request) const 
       command != CommandKind::write && command != CommandKind::write_batch && command != CommandKind::tool) {
     return 0;
   }
-  return PackedBudget::pack(config_.command_budget, context_.replica->cluster_version()) |
+  return PackedBudget::pack(config_.command_budget) |
          (config_.allows_ttl ? std::to_underlying(LeaderFlags::allows_ttl) : 0U) |
          (config_.enforces_quota ? std::to_underlying(LeaderFlags::enforces_quota) : 0U) |
          (config_.skips_acl ? std::to_underlying(LeaderFlags::skips_acl) : 0U);

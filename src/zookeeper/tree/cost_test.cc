@@ -14,7 +14,7 @@ namespace quorate::zookeeper::tree::test {
 namespace {
 
 constexpr Cost kSmallBudget{.work = 8U << 10, .bytes = 64U << 10};
-constexpr std::uint64_t kLoggedBudget = PackedBudget::pack(kSmallBudget, kNewestVersion);
+constexpr std::uint64_t kLoggedBudget = PackedBudget::pack(kSmallBudget);
 
 Acl long_acl(std::uint64_t variant) {
   return {kOpen.front(), {1, {"digest", std::string(5000, 'u') + ":" + std::to_string(variant)}}};

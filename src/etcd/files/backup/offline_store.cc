@@ -13,11 +13,9 @@
 namespace quorate::etcd::backup {
 namespace {
 
-/// The oldest version that understands the records of all services of a cluster with this version. Versions 6 and 7
-/// have only changed the messages between peers and the files of the library.
-Version version_of_records(Version cluster_version) {
-  return cluster_version == 6 || cluster_version == 7 ? 5 : cluster_version;
-}
+/// The oldest version that understands the records of all services of a cluster with this version. Version 7 has
+/// only changed the files of the library.
+Version version_of_records(Version cluster_version) { return cluster_version == 7 ? 6 : cluster_version; }
 
 class OfflineStore final : public group::OfflineState, private store::StoreObserver {
  public:

@@ -36,10 +36,6 @@ TEST_F(NewMembers, CallsWaitWithinALimitUntilTheMemberStops) {
   EXPECT_EQ(open(1, 2).error().code, v1::ErrorCode::stopped);
 }
 
-struct GroupsOfVersion3 : HostedGroups {
-  GroupsOfVersion3() { version = 3; }
-};
-
 struct GroupsWithoutGossip : HostedGroups {
   GroupsWithoutGossip() { gossips = false; }
 };
@@ -435,11 +431,6 @@ TEST_F(HostedGroups, AVoterIsDemotedOnlyIfThatLowersTheQuorum) {
   EXPECT_FALSE(groups(1).mover().demote(id_of(2))) << "its removal will be refused";
 }
 
-TEST_F(GroupsOfVersion3, NoVoterIsDemoted) {
-  move("1234");
-  EXPECT_FALSE(groups(1).mover().demote(id_of(3)));
-}
-
 TEST_F(HostedGroups, AGroupOfAllMembersFollowsARemoval) {
   kill(3);
   process(1).member->changes().remove("3", [](const v1::Result<void>&) {});
@@ -478,12 +469,6 @@ TEST_F(HostedGroups, AMemberBecomesTheOnlyVoterOnlyWhileItsStateMachineRuns) {
   EXPECT_EQ(groups(4).core_status(2).membership.voters, ids_of("34"));
   EXPECT_TRUE(open(4, 2));
   until([this] { return !view(1, 2).is_moving(); });
-}
-
-TEST_F(GroupsOfVersion3, AMoveWaitsForNoStateMachine) {
-  begin_move("4", "", 2);
-  begin_move("34", "", 2);
-  until([this] { return groups(4).core_status(2).membership.voters == ids_of("34"); });
 }
 
 TEST_F(GroupsWithoutGossip, AMemberWhoseConditionIsUnknownGetsAVote) {

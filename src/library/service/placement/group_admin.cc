@@ -11,7 +11,6 @@ namespace quorate::library {
 namespace {
 
 using cluster::MemberTable;
-using node::MemberGroup;
 
 v1::Error waiting_for(std::string reason) { return {v1::ErrorCode::not_done, std::move(reason)}; }
 
@@ -110,10 +109,6 @@ v1::Result<void> GroupAdmin::advance(Call& call) {
     return waiting_for("no leader has responded");
   }
   const GroupView group(node_.member_group()->table(), call.number);
-  const bool is_plain = call.kind == Kind::place && (!group.is_deleted() || call.placement.voters.empty());
-  if (group.table.version() < (is_plain ? MemberGroup::kPlacementVersion : MemberGroup::kReplacementVersion)) {
-    return waiting_for("it needs every member to have started once; see docs/library/operating.md");
-  }
   switch (call.kind) {
     case Kind::place: return advance_placement(call, group);
     case Kind::cancel: return advance_cancellation(call, group);
@@ -187,14 +182,12 @@ v1::Result<void> GroupAdmin::advance_placement(Call& call, const GroupView& grou
     }
   }
   consensus::Membership before;
-  if (group.table.version() >= MemberGroup::kReplacementVersion) {
-    if (placed == nullptr) {
-      before = node_.member_sync().members().status().membership;
-    } else if (placed->is_settled) {
-      before = placed->wanted;
-    } else {
-      before = placed->before;
-    }
+  if (placed == nullptr) {
+    before = node_.member_sync().members().status().membership;
+  } else if (placed->is_settled) {
+    before = placed->wanted;
+  } else {
+    before = placed->before;
   }
   return propose(call, group, MemberTable::placing(group.id, group.epoch(), *target, before));
 }
@@ -219,10 +212,7 @@ v1::Result<void> GroupAdmin::advance_recovery(Call& call, const GroupView& group
   }
   const ReplicaReport& copy = reports->at(source->voters.front());
   return replace(call, group,
-                 {.wanted = *source,
-                  .origin = copy.group,
-                  .origin_end = copy.last.index,
-                  .end = group.table.version() >= MemberGroup::kEndVersion ? copy.log : ""});
+                 {.wanted = *source, .origin = copy.group, .origin_end = copy.last.index, .end = copy.log});
 }
 
 /// Repeats the survey until all connected members have responded, because any of them may have the most recent copy.

@@ -47,10 +47,6 @@ class GroupAdminTest : public HostedGroups {
   }
 };
 
-struct GroupAdminOfVersion3 : GroupAdminTest {
-  GroupAdminOfVersion3() { version = 3; }
-};
-
 // ---- placing and deleting
 
 TEST_F(GroupAdminTest, AnInvalidCallIsRefusedAtOnce) {
@@ -137,15 +133,6 @@ TEST_F(GroupAdminTest, ADeletionSparesALaterTimeline) {
   allow_commits();
   EXPECT_EQ(outcome(made), unknown);
   EXPECT_TRUE(is_on("4"));
-}
-
-TEST_F(GroupAdminOfVersion3, OnlyMovesAndDeletes) {
-  lose_member_3("4");
-  EXPECT_EQ(outcome(place("34")), unknown);
-  EXPECT_TRUE(view().placed->before.voters.empty());
-  EXPECT_EQ(outcome(progress()), not_done);
-  EXPECT_EQ(outcome(remove()), kDone);
-  EXPECT_EQ(outcome(place("4")), not_done);
 }
 
 // ---- cancelling

@@ -48,8 +48,7 @@ std::optional<std::string> GroupMover::needs(NodeId member) const {
 /// A group cannot count on a removed member. The members that share no group with it tell it to stop, and after a
 /// restart it cannot confirm the group's timeline.
 bool GroupMover::demote(NodeId member) {
-  if (members().table().version() < node::MemberGroup::kReplacementVersion ||
-      !node_.member_sync().members().is_linked(member) || needs(member)) {
+  if (!node_.member_sync().members().is_linked(member) || needs(member)) {
     return false;
   }
   bool has_proposed = false;
@@ -108,7 +107,7 @@ void GroupMover::begin_step(GroupId group, Move& move) {
     node_.member_sync().members().confirm(step_deadline(context_),
                                           ResponseCallback::to<&GroupMover::on_table_confirmed>(this, group.value()));
   };
-  if (is_part_of_removal(group) || members().table().version() < node::MemberGroup::kReplacementVersion) {
+  if (is_part_of_removal(group)) {
     confirm_table(std::nullopt);
   } else {
     survey_.ask(group, placed.wanted.voters, confirm_table);

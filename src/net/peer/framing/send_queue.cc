@@ -36,9 +36,7 @@ void append_slices(std::span<const Buffer> parts, std::size_t offset, std::size_
 SendQueue::SendQueue(const Config& config)
     : config_(config), window_({config.max_bytes / kBulkPart / 2, config.heartbeat_interval, config.silence_limit}) {}
 
-std::uint64_t SendQueue::restart(Instant now, bool peer_acknowledges, std::vector<Buffer>& chunks) {
-  peer_acknowledges_ = peer_acknowledges;
-  QUORATE_ASSERT(peer_acknowledges || (lanes_.empty() && retained_.empty()), "another process begins with no messages");
+std::uint64_t SendQueue::restart(Instant now, std::vector<Buffer>& chunks) {
   window_.restart(now);
   if (retained_.empty()) {
     last_progress_ = now;
@@ -70,15 +68,14 @@ bool SendQueue::has_room(LaneId lane, std::size_t bytes, bool is_bulk, std::size
   if (!is_bulk || total <= config_.max_bytes / kBulkPart) {
     return total <= config_.max_bytes;
   }
-  const bool is_first = peer_acknowledges_ ? !lanes_.contains(lane) : held == 0;
-  return is_first && held <= config_.max_bytes / 2 && total <= config_.max_bytes;
+  return !lanes_.contains(lane) && held <= config_.max_bytes / 2 && total <= config_.max_bytes;
 }
 
 void SendQueue::add(Instant now, LaneId lane, std::span<const Buffer> parts) {
   const std::size_t bytes = total_size(parts);
   const std::size_t window = window_.at(now);
   const bool leaves_at_once = lanes_.empty() && in_flight() < window && batch_.bytes() + bytes <= step_of(window);
-  if (leaves_at_once || !peer_acknowledges_) {
+  if (leaves_at_once) {
     append(FrameType::message, lane, parts);
     return;
   }
@@ -106,15 +103,9 @@ bool SendQueue::take(Instant now, std::vector<Buffer>& chunks) {
   sent_ += batch_.bytes();
   for (const Buffer& chunk : batch_.chunks()) {
     chunks.push_back(chunk);
-    if (peer_acknowledges_) {
-      retained_.push_back({chunk, sent_});
-    }
+    retained_.push_back({chunk, sent_});
   }
   batch_.clear();
-  if (!peer_acknowledges_) {
-    requested_ = sent_;
-    on_acknowledged(now, sent_, /*is_peer_saturated=*/false);
-  }
   return unrequested() >= step;
 }
 

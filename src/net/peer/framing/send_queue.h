@@ -46,8 +46,7 @@ class SendQueue {
   explicit SendQueue(const Config& config);
 
   /// Begins a connection. Appends the frames that it must carry first to `chunks`, and returns their position.
-  /// A peer that does not acknowledge gets whole messages at once and in order, and nothing is retained for it.
-  [[nodiscard]] std::uint64_t restart(Instant now, bool peer_acknowledges, std::vector<Buffer>& chunks);
+  [[nodiscard]] std::uint64_t restart(Instant now, std::vector<Buffer>& chunks);
   /// Drops all messages.
   void discard();
 
@@ -103,7 +102,6 @@ class SendQueue {
 
   const Config config_;
   SendWindow window_;
-  bool peer_acknowledges_ = false;
 
   std::map<LaneId, Lane> lanes_;  ///< none is empty
   Fifo<LaneId> schedule_;         ///< each lane once, the next first

@@ -40,13 +40,9 @@ node::Proof RangeProofs::take_proof_for(const LocalRange& range) {
 
 /// Empty unless the range is gone.
 std::vector<std::string> RangeProofs::ends_of(RangeId range) const {
-  std::vector<std::string> all;
-  for (const auto* const ends : {&range_table_.ends, &told_ends_}) {
-    if (const auto found = ends->find(range); found != ends->end() && range_table_.gone.contains(range)) {
-      all.insert(all.end(), found->second.begin(), found->second.end());
-    }
-  }
-  return all;
+  const auto found = range_table_.ends.find(range);
+  const bool has_ends = found != range_table_.ends.end() && range_table_.gone.contains(range);
+  return has_ends ? found->second : std::vector<std::string>();
 }
 
 /// True if each key of the replica has gone through exactly `times` recoveries since it was here. The version of its
@@ -81,15 +77,6 @@ void RangeProofs::on_testimony(NodeId from, RangeId range, RangeId asker, std::s
   }
 }
 
-void RangeProofs::on_ended(RangeId range, std::string history) {
-  if (replicas_.running(group_of(range)) != nullptr && std::ranges::count(told_ends_[range], history) == 0) {
-    told_ends_[range].push_back(std::move(history));
-  }
-}
-
-void RangeProofs::forget(RangeId range) {
-  testimonies_.erase(range);
-  told_ends_.erase(range);
-}
+void RangeProofs::forget(RangeId range) { testimonies_.erase(range); }
 
 }  // namespace quorate::ranges

@@ -31,8 +31,6 @@ class RangeProofs {
   void ask(const LocalRange& range);
   /// Called with the response of `from` to RangeEvents::ask_for_proof().
   void on_testimony(NodeId from, RangeId range, RangeId asker, std::string history);
-  /// Called for a history that RangeTable::ends cannot store yet. It is kept in memory.
-  void on_ended(RangeId range, std::string history);
   /// Call it when the replica is erased.
   void forget(RangeId range);
 
@@ -43,8 +41,7 @@ class RangeProofs {
   const RangeTable& range_table_;
   const RangeReplicas& replicas_;
   RangeEvents& events_;
-  std::map<RangeId, std::string> testimonies_;             ///< by the replica that has asked
-  std::map<RangeId, std::vector<std::string>> told_ends_;  ///< only of local replicas
+  std::map<RangeId, std::string> testimonies_;  ///< by the replica that has asked
 };
 
 }  // namespace quorate::ranges

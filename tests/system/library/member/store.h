@@ -23,7 +23,7 @@
 #include <thread>
 #include <vector>
 
-#include <quorate/machine.h>
+#include <quorate/state_machine.h>
 
 inline std::mutex gate;
 inline std::string slow_marker;
