@@ -8,8 +8,7 @@
 #
 # Options for work on Quorate:
 #   QUORATE_TESTS      unit tests beside the code (on by default; the shipping build turns them off)
-#   QUORATE_INJECTED_BUGS     compiles a copy of src with the bugs of tests/model/injected_bugs; never shipped
-#   QUORATE_NEXT_VERSION      with one more field and command, to test upgrades (src/base/version.h); never shipped
+#   QUORATE_INJECTED_BUGS     compiles a copy of src with the bugs and the next version of tests/model/injected_bugs; never shipped
 #   QUORATE_LINE_TABLES       line numbers in stack traces and profiles of the release build; an eighth more compile time
 #   QUORATE_SANITIZE   e.g. "address,undefined" or "thread"
 #   QUORATE_FUZZ       libFuzzer targets under tests/fuzz (clang)
@@ -29,7 +28,6 @@ if(PROJECT_IS_TOP_LEVEL)
   option(QUORATE_LIBRARY_ONLY "Build only the library" OFF)
   cmake_dependent_option(QUORATE_TESTS "Build the unit tests" ON "NOT QUORATE_LIBRARY_ONLY" OFF)
   option(QUORATE_INJECTED_BUGS "Compile the injected bugs in" OFF)
-  option(QUORATE_NEXT_VERSION "Add a version that stands for the next one" OFF)
   option(QUORATE_LINE_TABLES "Line numbers in the release build" OFF)
   option(QUORATE_FUZZ "Build the fuzz targets" OFF)
   option(QUORATE_COVERAGE "Count the lines and branches of the pure folders that run" OFF)

@@ -68,10 +68,6 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_L
   list(APPEND QUORATE_WARNINGS -Werror)
 endif()
 
-if(QUORATE_NEXT_VERSION)
-  add_compile_definitions(QUORATE_NEXT_VERSION=1)
-endif()
-
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "wasm32")
   set(CMAKE_POSITION_INDEPENDENT_CODE ON)
   add_compile_options(-fno-semantic-interposition) # -fPIC, but calls within a file may be inlined

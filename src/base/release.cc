@@ -15,7 +15,7 @@ struct NamedRelease {
 };
 
 constexpr std::array kReleases{NamedRelease{kOldestRelease, kOldestVersion}, NamedRelease{"0.8", 7}};
-static_assert(kReleases.back().version == kNextVersion - 1, "name the release that will have the new version");
+static_assert(kReleases.back().version == kNewestVersion, "name the release that will have the new version");
 
 /// Patch releases never change a format.
 std::string_view without_patch(std::string_view release) {

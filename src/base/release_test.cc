@@ -6,7 +6,7 @@ namespace quorate {
 namespace {
 
 TEST(Release, EverySupportedVersionHasOne) {
-  for (Version version = kOldestVersion; version < kNextVersion; ++version) {
+  for (Version version = kOldestVersion; version <= kNewestVersion; ++version) {
     EXPECT_EQ(version_of_release(release_of(version)).value_or(0), version);
     EXPECT_EQ(version_of_release(release_of(version) + ".12").value_or(0), version);
   }

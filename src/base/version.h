@@ -11,20 +11,12 @@ namespace quorate {
 
 using Version = std::uint32_t;
 
-/// A made-up future version for upgrade tests: it has one more field and one more command. It exists only in programs
-/// built with QUORATE_NEXT_VERSION. Such a program can run as the current version or as this one.
-inline constexpr Version kNextVersion = 8;
-
 /// The oldest version that a peer may run as, and the release that has it. Every cluster uses at least this version,
 /// from its first entry on. Stored data may be of any earlier version (src/migration).
 inline constexpr Version kOldestVersion = 6;
 inline constexpr const char* kOldestRelease = "0.7";
 
 /// The newest version that this program supports.
-#ifdef QUORATE_NEXT_VERSION
-inline constexpr Version kNewestVersion = kNextVersion;
-#else
 inline constexpr Version kNewestVersion = 7;
-#endif
 
 }  // namespace quorate

@@ -42,12 +42,6 @@ inline constexpr std::uint64_t kProbeField = 5;
 inline constexpr Version kProbeVersion = 6;
 /// The number of the optional field `has_room` in a follower's heartbeat response.
 inline constexpr std::uint64_t kHasRoomField = 6;
-/// The number of a dummy field of the next version, for upgrade tests. No released version uses this number.
-inline constexpr std::uint64_t kNextVersionField = 63;
-/// The value that a core of `version` sends in kNextVersionField. 0 means that the field is omitted.
-[[nodiscard]] constexpr std::uint64_t next_version_field(Version version) {
-  return version >= kNextVersion ? version : 0;
-}
 
 /// Encodes the fields of a message into a fixed-size array on the stack.
 class FieldWriter {

@@ -260,8 +260,7 @@ Heartbeat MultiPaxosCore::heartbeat_for(const Follower& follower, bool regular) 
           .decided = decided_for(follower),
           .own_from = leader_state_->own_from,
           .min_match = min_match_,
-          .regular = regular,
-          .next_version = next_version_field(config_.version)};
+          .regular = regular};
 }
 
 void MultiPaxosCore::send_heartbeats(bool regular) {

@@ -22,9 +22,6 @@ void MultiPaxosCore::on(NodeId from, const Heartbeat& message) {
   if (!follow(from)) {
     return;
   }
-  if (message.next_version != 0) {
-    emit(Trace{{.name = "multipaxos.next_version_field", .a = from.value(), .b = message.next_version}});
-  }
   learn_watermark(message.decided);
   settle_tail(message.own_from);
   min_match_ = std::max(min_match_, std::min(message.min_match, commit_));

@@ -58,7 +58,6 @@ constexpr auto kFields = [](auto& io, auto& m) {
     io.number(m.min_match);
     io.flag(m.regular);
     io.added(consensus::kProbeField, consensus::kProbeVersion, m.is_probe);
-    io.added(consensus::kNextVersionField, kNextVersion, m.next_version);
   } else if constexpr (std::is_same_v<M, HeartbeatResponse>) {
     io.number(m.round);
     io.number(m.decided);

@@ -130,9 +130,8 @@ struct Heartbeat {
   /// The first slot for this leader's own proposals. Earlier slots were decided or proposed before its election.
   LogIndex own_from;
   LogIndex min_match;
-  bool regular = false;            ///< true if sent by the heartbeat timer, false if sent for a read
-  std::uint64_t is_probe = 0;      ///< 1: it follows the Accepts in flight, and its response must follow their Accepted
-  std::uint64_t next_version = 0;  ///< a dummy field for upgrade tests (kNextVersion); 0: not sent
+  bool regular = false;        ///< true if sent by the heartbeat timer, false if sent for a read
+  std::uint64_t is_probe = 0;  ///< 1: it follows the Accepts in flight, and its response must follow their Accepted
 };
 struct HeartbeatResponse {
   Term ballot;

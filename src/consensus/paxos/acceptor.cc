@@ -42,9 +42,6 @@ void PaxosCore::on(NodeId from, const Prepare& message) {
   if (!may_vote(from, message.cell, message.ballot)) {
     return;
   }
-  if (message.next_version != 0) {
-    emit(Trace{{.name = "paxos.next_version_field", .a = from.value(), .b = message.next_version}});
-  }
   const auto known = cells_.find(message.cell);
   if (message.ballot > (known == cells_.end() ? floor_ : promised(known->second))) {
     Cell& cell = cell_of(message.cell);

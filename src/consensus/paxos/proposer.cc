@@ -65,7 +65,7 @@ void PaxosCore::begin_round(const Buffer& name, Attempt& attempt) {
   attempt.reads.insert(attempt.reads.end(), attempt.late_reads.begin(), attempt.late_reads.end());
   attempt.late_reads.clear();
   trace(TracePoint::prepare_started, round);
-  send_to_voters(Prepare{name.view(), attempt.ballot, 0, next_version_field(config_.version)});
+  send_to_voters(Prepare{name.view(), attempt.ballot});
   promise_own(name, attempt);
 }
 
@@ -95,7 +95,7 @@ void PaxosCore::resend_request(NodeId voter, const Buffer& name, Attempt& attemp
   }
   trace(TracePoint::round_repeated, attempt.ballot.round);
   if (attempt.phase == Phase::preparing) {
-    send(voter, Prepare{name.view(), attempt.ballot, 0, next_version_field(config_.version)});
+    send(voter, Prepare{name.view(), attempt.ballot});
   } else {
     send(voter, Accept{name.view(), attempt.ballot, attempt.value.view()});
   }

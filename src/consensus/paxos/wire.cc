@@ -133,7 +133,6 @@ constexpr auto kFields = [](auto& io, auto& m) {
       io.value(m.value);
     } else if constexpr (std::is_same_v<M, Prepare>) {
       io.added(consensus::kProbeField, consensus::kProbeVersion, m.probe);
-      io.added(consensus::kNextVersionField, kNextVersion, m.next_version);
     }
   }
 };

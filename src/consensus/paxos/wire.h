@@ -30,8 +30,7 @@ inline constexpr std::size_t kMaxValueBytes = 1536 * 1024;  ///< largest value; 
 struct Prepare {
   ByteView cell;
   Ballot ballot;
-  std::uint64_t probe = 0;         ///< if not 0, the message is a probe, and asks only for a ProbeResponse
-  std::uint64_t next_version = 0;  ///< a dummy field for upgrade tests (kNextVersion); 0: not sent
+  std::uint64_t probe = 0;  ///< if not 0, the message is a probe, and asks only for a ProbeResponse
 };
 /// Phase 1b: the sender will accept nothing below `ballot`.
 struct Promise {

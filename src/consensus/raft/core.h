@@ -31,7 +31,6 @@ struct Types {
   static constexpr bool kIsVoteResponse = consensus::is_one_of<One, PreVoteResponse, VoteResponse>;
   template <class One>
   static constexpr bool kHasEntries = consensus::is_one_of<One, AppendEntries>;
-  static constexpr std::string_view kNextVersionFieldSeen = "raft.next_version_field";
 };
 
 class RaftCore final : public consensus::ReplicatedLogCore<Types> {

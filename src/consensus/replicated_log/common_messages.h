@@ -36,10 +36,9 @@ struct AppendRejected {
 struct Heartbeat {
   Term term;
   std::uint64_t round = 0;
-  LogIndex commit;                 ///< the leader's commit index; the receiver adopts it only as far as the logs match
-  LogIndex min_match;              ///< the minimum match index: every member has all entries up to it
-  bool regular = false;            ///< true if sent by the heartbeat timer, false if sent for a read
-  std::uint64_t next_version = 0;  ///< a dummy field for upgrade tests (kNextVersion); 0: not sent
+  LogIndex commit;       ///< the leader's commit index; the receiver adopts it only as far as the logs match
+  LogIndex min_match;    ///< the minimum match index: every member has all entries up to it
+  bool regular = false;  ///< true if sent by the heartbeat timer, false if sent for a read
 };
 struct HeartbeatResponse {
   Term term;
@@ -109,7 +108,6 @@ void common_fields(Fields& io, M& m) {
     io.number(m.commit);
     io.number(m.min_match);
     io.flag(m.regular);
-    io.added(kNextVersionField, kNextVersion, m.next_version);
   } else if constexpr (std::is_same_v<One, HeartbeatResponse>) {
     io.number(m.round);
     io.number(m.verified);

@@ -28,9 +28,6 @@ void ReplicatedLogCore<Types>::on(NodeId from, const Heartbeat& message) {
   if (!stays_quiesced && !follow(from)) {
     return;
   }
-  if (message.next_version != 0) {
-    emit(Trace{{.name = Types::kNextVersionFieldSeen, .a = from.value(), .b = message.next_version}});
-  }
   learn_commit(message.commit);
   min_match_ = std::max(min_match_, std::min(message.min_match, commit_));
   if (message.regular) {

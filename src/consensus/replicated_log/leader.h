@@ -152,8 +152,7 @@ Heartbeat ReplicatedLogCore<Types>::heartbeat(bool regular) const {
           .round = leader_state_->round,
           .commit = commit_,
           .min_match = min_match_,
-          .regular = regular,
-          .next_version = next_version_field(config_.version)};
+          .regular = regular};
 }
 
 template <class Types>

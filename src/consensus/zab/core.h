@@ -35,7 +35,6 @@ struct Types {
   static constexpr bool kIsVoteResponse = consensus::is_one_of<One, AckEpoch>;
   template <class One>
   static constexpr bool kHasEntries = consensus::is_one_of<One, Sync, Broadcast>;
-  static constexpr std::string_view kNextVersionFieldSeen = "zab.next_version_field";
 };
 
 class ZabCore final : public consensus::ReplicatedLogCore<Types> {

@@ -20,9 +20,6 @@ void VersionMonitor::check() {
     report_stored_version();
     raise_if_allowed();
   }
-  if (context_.leadership.is_leader()) {
-    mark_.maybe_propose();
-  }
 }
 
 void VersionMonitor::report_stored_version() {

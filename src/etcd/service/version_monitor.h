@@ -10,7 +10,6 @@
 #include "env/timer.h"
 #include "etcd/service/kv_context.h"
 #include "etcd/store/command.h"
-#include "service/engine/next_version_mark.h"
 #include "service/engine/request_engine.h"
 
 namespace quorate::etcd {
@@ -36,7 +35,6 @@ class VersionMonitor {
   service::RequestEngine& engine_;
   bool is_raising_ = false;  ///< a raise_version command is proposed but not applied yet
   env::Timer retry_timer_{context_.loop, Callback<>::to<&VersionMonitor::check_again>(this)};
-  service::NextVersionMark mark_{context_, engine_, std::to_underlying(store::CommandKind::next_version_mark)};
 };
 
 }  // namespace quorate::etcd

@@ -98,22 +98,9 @@ TEST(ClusterVersionDeathTest, an_older_program_stops_at_a_newer_command) {
   World world({.version = 0});
   EXPECT_DEATH(raise(world, 1), "unknown kind 9, which a newer version has added; this node runs as version 0");
   World present({.version = 1});
-  EXPECT_DEATH((void)present.run(CommandKind::next_version_mark, {}), "unknown kind 10");
+  EXPECT_DEATH((void)present.run(CommandKind::standby, {}), "unknown kind 13");
   publish(present, 5, 2);
   EXPECT_DEATH(raise(present, 2, {NodeId(5)}), "start this node with the newer program again");
-}
-
-TEST(ClusterVersion, the_next_versions_command_needs_the_next_version) {
-  World world({.version = kNextVersion});
-  const std::uint64_t before = world.state_hash();
-  (void)world.run(CommandKind::next_version_mark, {});
-  EXPECT_NE(world.state_hash(), before);
-  const std::uint64_t after = world.state_hash();
-  world.collect_all();
-  world.start();
-  EXPECT_EQ(world.state_hash(), after);
-  const auto older = make_store(GroupId(3), world.records, {.version = 1}, world.observer);
-  EXPECT_EQ(older->recover(group::kFirstGeneration).error().code, ErrorCode::newer_format);
 }
 
 TEST(ClusterVersion, malformed_bytes_change_nothing) {

@@ -25,9 +25,7 @@ enum class CommandKind : std::uint8_t {
   publish_member = 8,  ///< etcdserverpb.Member: the origin's name, client URLs and running version
   // since version 1
   raise_version = 9,  ///< VersionRaise (records/version_record.h): raises the cluster version
-  // since kNextVersion
-  next_version_mark = 10,  ///< empty; a stand-in for the next version's commands in upgrade tests
-  // since version 1
+  // 10 is reserved for tests
   auth = 11,       ///< one byte auth::Operation, then an auth::Request (etcd/auth/messages.h)
   as_caller = 12,  ///< wraps a command of another kind with its caller (etcd/auth/caller.h)
   // since version 3
@@ -52,7 +50,6 @@ enum class CommandKind : std::uint8_t {
     case CommandKind::as_caller: return 1;
     case CommandKind::standby: return 3;
     case CommandKind::lease_checkpoint: return 4;
-    case CommandKind::next_version_mark: return kNextVersion;
   }
   return std::nullopt;
 }

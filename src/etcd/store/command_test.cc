@@ -82,7 +82,7 @@ TEST(Command, a_command_of_a_caller_is_as_new_as_the_one_inside) {
     return first_version_of(std::to_underlying(CommandKind::as_caller), request.view());
   };
   EXPECT_EQ(first(CommandKind::put), 1U);
-  EXPECT_EQ(first(CommandKind::next_version_mark), kNextVersion);
+  EXPECT_EQ(first(CommandKind::lease_checkpoint), 4U);
   EXPECT_EQ(first(CommandKind::as_caller), std::nullopt);
 }
 

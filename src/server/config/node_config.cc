@@ -59,7 +59,6 @@ node::NodeOptions node_options_of(const ServerOptions& server) {
       "the command that continues from it";
 
   consensus::CoreConfig& core = node.core;
-  core.version = options.run_as_version;
   core.heartbeat_interval = std::chrono::milliseconds(options.heartbeat_ms);
   core.election_timeout = std::chrono::milliseconds(options.election_ms);
   core.pre_vote = options.pre_vote;

@@ -143,8 +143,7 @@ struct ReplicationOptions {
   std::string engine = "rocksdb";  ///< or "memory", where only the log is durable; for tests
   /// Tunes the engine for many writes in random key order. Set by a server::Product, not by a flag.
   bool has_scattered_writes = false;
-  Version run_as_version = kNewestVersion;  ///< older only in upgrade tests
-  Version max_cluster_version = 0;          ///< see service::ServiceConfig
+  Version max_cluster_version = 0;  ///< see service::ServiceConfig
 };
 
 struct LogOptions {

@@ -426,16 +426,6 @@ Flags server_flags(ServerOptions& options) {
                     .label());
   all.push_back(flag("range-host", "", "same as --host-label; Quorate only", options.host_label).label());
   all.push_back(max_cluster_version_flag(options.replication.max_cluster_version));
-  if constexpr (kNewestVersion == kNextVersion) {
-    const auto set_version = [&options](std::string_view /*flag*/, std::string_view value) {
-      options.replication.run_as_version = value == "next" ? kNextVersion : kNextVersion - 1;
-      return Status();
-    };
-    all.push_back(Flag{"run-as-version", "next",
-                       "version that this node runs as: previous or next; only in builds for upgrade tests",
-                       set_version}
-                      .one_of({"previous", "next"}, "must be previous or next"));
-  }
   return all;
 }
 

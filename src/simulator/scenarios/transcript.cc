@@ -99,8 +99,6 @@ void Transcript::make_nodes(const Tokens& tokens) {
   end();
   cluster_ = std::make_unique<Cluster>(cluster_->protocol());
   Cluster::Options options;
-  // Pin the version, so that transcripts are the same in a QUORATE_NEXT_VERSION build.
-  options.core.version = kNextVersion - 1;
   std::set<NodeId> absent;
   const std::uint64_t count = to_number(tokens.at(1));
   for (std::size_t i = 2; i < tokens.size(); ++i) {
@@ -173,8 +171,6 @@ void Transcript::make_odd_node(const Tokens& tokens) {
   Cluster::Options odd = options_;
   odd.core.pre_vote = tokens.at(2) != "no-pre-vote";
   odd.core.campaigns_at_once = tokens.at(2) == "at-once";
-  odd.core.version = tokens.at(2) == "next-version" ? kNextVersion : odd.core.version;
-  odd.core.version = tokens.at(2) == "oldest-version" ? kOldestVersion : odd.core.version;
   cluster_->add_node(to_node(tokens.at(1)), odd);
 }
 

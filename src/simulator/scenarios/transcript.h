@@ -6,8 +6,7 @@
 // - nodes 3 [absent n3] [learner n3] [no-pre-vote] [no-check-quorum] [window M E] [per-message E] [manual]
 //   [notice-delay MS] [quorums N M] [weight n1 G W]..: creates a group of n1, n2, n3. "weight" gives n1 the weight W in
 //   voter group G. With [quiesce] the group may quiesce. With [defer] spare followers get their entries in batches.
-// - node n3 no-pre-vote|next-version|oldest-version|at-once: n3 alone has no pre-vote, runs as kNextVersion or
-//   kOldestVersion, or campaigns at once. Use it before "start".
+// - node n3 no-pre-vote|at-once: n3 alone has no pre-vote, or campaigns at once. Use it before "start".
 // - preload n1 term 2 [vote n2] log 1:x 2:y: fills n1's disk before "start". The protocol's hard state comes first,
 //   then term:payload for each entry from index 1. The payload members=n1,n2 makes a configuration entry.
 // - start [n1..], restart n1 [uncertain], crash n1 [keep K]

@@ -39,7 +39,6 @@ class Node final : public fakes::ScriptedReplica<Cluster> {
 
   group::GroupEvents& events() override { return service->events(); }
   group::WorkStatus apply(const EntryId& entry_id, const Buffer& command, Callback<> ready) override;
-  [[nodiscard]] Version cluster_version() const override;
   [[nodiscard]] std::optional<Instant> linked_since(NodeId peer) const override {
     return unlinked.contains(peer) ? std::nullopt : ScriptedReplica::linked_since(peer);
   }
@@ -78,7 +77,6 @@ class Cluster : public fakes::ScriptedCluster<Node> {
   }
 
   DayClock clock{loop};
-  Version version = kNextVersion - 1;     ///< the cluster version
   std::uint64_t work_units = UINT64_MAX;  ///< the budget for one call of StateMachine::apply()
 };
 
@@ -108,8 +106,6 @@ inline group::WorkStatus Node::apply(const EntryId& entry_id, const Buffer& comm
   group::Work work{cluster.work_units};
   return service->state_machine().apply(entry_id, command, work, ready);
 }
-
-inline Version Node::cluster_version() const { return cluster.version; }
 
 /// A client that records what it receives as short strings: "ok 3", "-101 4", "deleted /a", "closed 2".
 class TestClient final : public ZnodeClient {

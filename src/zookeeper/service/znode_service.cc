@@ -8,7 +8,6 @@
 #include <span>
 #include <utility>
 
-#include "service/engine/next_version_mark.h"
 #include "zookeeper/service/connection_context.h"
 #include "zookeeper/service/container_manager.h"
 #include "zookeeper/service/session_timeout.h"
@@ -113,8 +112,6 @@ class ZnodeServiceImpl final : public ZnodeService, private tree::StoreObserver 
   ConfigNode config_node_{tree_.context(), tree_.engine(), store_, config_,
                           Callback<>::to<&ConnectionTable::complete_deferred_connects>(&table_)};
   Reconfiguration reconfiguration_;
-  service::NextVersionMark mark_{tree_.context(), tree_.engine(),
-                                 std::to_underlying(tree::CommandKind::next_version_mark)};
   WatchRemoval watch_removal_{watches_, tree_.context().clock, tree_.context().loop};
   RefusedRestores refused_restores_;
   const ConnectionContext shared_{tree_,         table_,         writes_,      reads_,           renewals_,
@@ -145,7 +142,6 @@ void ZnodeServiceImpl::attach(group::Replica& replica) {
 void ZnodeServiceImpl::on_group_changed(std::uint64_t) {
   container_manager_.check();
   config_node_.check();
-  mark_.maybe_propose();
   if (tree_.context().leadership.has_leader()) {
     table_.end_read_only();
   }

@@ -81,24 +81,6 @@ TEST(znode_service, slows_a_client_and_keeps_it_while_applying_is_far_behind) {
   EXPECT_EQ(client.closed, std::nullopt);
 }
 
-TEST(znode_service, uses_a_new_command_only_when_all_members_know_it) {
-  ZnodeConfig config;
-  config.version = kNextVersion;
-  Cluster cluster(config);
-  const auto marks = [&cluster] {
-    cluster.settle();
-    return std::ranges::count_if(cluster.log, [](const Cluster::Entry& entry) {
-      const auto command = group::decode_command(entry.command.view());
-      return command && command->header.kind == std::to_underlying(tree::CommandKind::next_version_mark);
-    });
-  };
-  cluster.elect(2);
-  EXPECT_EQ(marks(), 0) << "another member runs an older program";
-  cluster.version = kNextVersion;
-  cluster.elect(3);
-  EXPECT_EQ(marks(), 1);
-}
-
 TEST(znode_service, reports_to_everybody_only_what_everybody_may_read) {
   Cluster cluster;
   TestClient client(cluster, 1);

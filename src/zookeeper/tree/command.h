@@ -22,9 +22,7 @@ enum class CommandKind : std::uint8_t {
   write = 2,    ///< a client's request
   expire = 3,   ///< expires a session; valid only in the term of the leader that proposed it
   tool = 4,     ///< an internal or tool request: it has no session and all permissions
-  // since kNextVersion
-  /// A placeholder for the next version's commands in upgrade tests. It is empty, and only consumes a zxid.
-  next_version_mark = 5,
+  // 5 is reserved for tests
   // since version 2
   write_batch = 6,  ///< several writes from one client
   // since version 4
@@ -40,7 +38,6 @@ enum class CommandKind : std::uint8_t {
     case CommandKind::tool: return 0;
     case CommandKind::write_batch: return 2;
     case CommandKind::checkpoint: return 4;
-    case CommandKind::next_version_mark: return kNextVersion;
   }
   return std::nullopt;
 }

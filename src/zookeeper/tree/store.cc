@@ -89,7 +89,6 @@ void Store::begin(const Buffer& bytes, const EntryId& id) {
     case CommandKind::expire: expire(*command, id); break;
     case CommandKind::checkpoint: checkpoint(*command, id); break;
     case CommandKind::tool: apply_tool_command(*command, id); break;
-    case CommandKind::next_version_mark: count_mark(*command, id); break;
   }
 }
 
@@ -231,11 +230,6 @@ void Store::apply_tool_command(const group::Command& command, const EntryId& id)
   }
   report_changes(live_->zxid);
   report_reply(command.header.request, std::move(reply));
-}
-
-void Store::count_mark(const group::Command& command, const EntryId& id) {
-  const std::int64_t zxid = take_zxid(id.term);
-  report_reply(command.header.request, {.zxid = zxid});
 }
 
 Reply Store::change(Operation operation, ByteView body, const Caller& caller, std::int64_t session,

@@ -157,7 +157,6 @@ class Store final : public group::StateMachine {
   void expire(const group::Command& command, const EntryId& id);
   void checkpoint(const group::Command& command, const EntryId& id);
   void apply_tool_command(const group::Command& command, const EntryId& id);
-  void count_mark(const group::Command& command, const EntryId& id);
   /// Changes the tree, and returns the reply.
   [[nodiscard]] Reply change(Operation operation, ByteView body, const Caller& caller, std::int64_t session,
                              const group::CommandHeader& header, const EntryId& id);

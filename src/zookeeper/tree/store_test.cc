@@ -494,21 +494,10 @@ TEST(znode_store, refuses_damaged_records) {
   world.store->abandon_restore();
 }
 
-TEST(znode_store, a_command_of_the_next_version_needs_that_version) {
-  World world(kNextVersion);
-  const std::int64_t before = world.store->zxid();
-  const std::int64_t after = world.apply(CommandKind::next_version_mark, {}).zxid;
-  EXPECT_GT(after, before);
-  world.save(world.store->applied());
-  world.restart();
-  EXPECT_EQ(world.store->zxid(), after);
-}
-
 TEST(znode_store_death, an_older_program_stops_at_a_newer_command) {
-  World world(kNextVersion - 1);
-  EXPECT_DEATH(
-      (void)world.apply(CommandKind::next_version_mark, {}),
-      "unknown kind 5, which a newer version has added; this node runs as version " + std::to_string(kNextVersion - 1));
+  World world(3);
+  EXPECT_DEATH((void)world.apply(CommandKind::checkpoint, {}),
+               "unknown kind 7, which a newer version has added; this node runs as version 3");
   EXPECT_DEATH((void)world.apply(static_cast<CommandKind>(200), {}), "unknown kind 200");
 }
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Applies the injected bugs of this folder to a copy of src. README.md describes their format.
+"""Applies the made-up next version, and then the injected bugs of this folder, to a copy of src. README.md describes their format.
 
     inject.py           only checks that each bug applies, and that some check must find it
     inject.py FOLDER    also updates the copy in FOLDER, and prints the names of the bugs
@@ -13,6 +13,7 @@ import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
+NEXT_VERSION = HERE / "next_version.txt"
 CHECKS = ("tests/model/sim/injected.txt", "tests/model/explore/injected.txt")
 #: The keywords that give new code, and those that they may follow.
 FOLLOWS = {"with": ("replace",), "insert": ("before", "after", "declare"), "declare": ("before", "after")}
@@ -106,13 +107,13 @@ def inject(source, replacements):
     return source
 
 
-def inject_all(replacements):
-    """The new text of each file that has a bug."""
-    texts, errors = {}, []
+def inject_all(replacements, earlier=None):
+    """The new text of each changed file. `earlier` has the texts that other replacements have changed already."""
+    texts, errors = dict(earlier or {}), []
     for file in sorted({one.file for one in replacements}):
         own = [one for one in replacements if one.file == file]
         try:
-            texts[ROOT / file] = inject((ROOT / file).read_text(), own)
+            texts[ROOT / file] = inject(texts.get(ROOT / file) or (ROOT / file).read_text(), own)
         except FileNotFoundError:
             errors += [f"{one.where}: {one.bug}: there is no file {file}" for one in own]
         except ListError as error:
@@ -149,9 +150,11 @@ def main(arguments):
     if len(arguments) > 1 or (arguments and pathlib.Path(arguments[0]).name != "injected"):
         sys.exit(f"{__doc__}\nFOLDER is overwritten, so its name must be `injected`.")
     try:
-        replacements = [one for path in sorted(HERE.glob("*.txt")) for one in parse(path.relative_to(ROOT), path.read_text())]
+        lists = {path: parse(path.relative_to(ROOT), path.read_text()) for path in sorted(HERE.glob("*.txt"))}
+        with_next_version = inject_all(lists.pop(NEXT_VERSION))
+        replacements = [one for listed in lists.values() for one in listed]
         bugs = {one.bug for one in replacements}
-        texts = inject_all(replacements)
+        texts = inject_all(replacements, with_next_version)
         check_listed(bugs)
     except ListError as error:
         sys.exit(f"{error}\nERROR: the injected bugs do not apply. {HERE.relative_to(ROOT)}/README.md explains how to update them.")

@@ -61,7 +61,6 @@ namespace quorate {
 namespace {
 
 /// The current version. No released version is higher.
-constexpr Version kVersionOfToday = kNextVersion - 1;
 
 struct Format {
   std::string name;
@@ -97,7 +96,7 @@ void add_messages(std::vector<Format>& formats, const std::string& protocol, con
   ASSERT_EQ(messages.size(), names.size()) << protocol;
   for (std::size_t i = 0; i < messages.size(); ++i) {
     formats.push_back({protocol + "." + names[i], text(encode(messages[i])),
-                       again([=](const Buffer& bytes) { return decode(bytes.view(), kVersionOfToday, nullptr); },
+                       again([=](const Buffer& bytes) { return decode(bytes.view(), kNewestVersion, nullptr); },
                              [](const Message& message) { return text(encode(message)); })});
   }
 }
@@ -724,7 +723,7 @@ std::vector<std::pair<std::string, std::string>> lines_of(Version version) {
 
 TEST(Formats, WhatEveryVersionWroteIsReadAndWrittenAgain) {
   const std::vector<Format> formats = all_formats();
-  for (Version version = 1; version <= kVersionOfToday; ++version) {
+  for (Version version = 1; version <= kNewestVersion; ++version) {
     for (const auto& [name, hex] : lines_of(version)) {
       const auto format = std::ranges::find(formats, name, &Format::name);
       ASSERT_NE(format, formats.end()) << file_of(version) << ": " << name << " is no format any more";
@@ -739,7 +738,7 @@ TEST(Formats, WhatIsWrittenTodayIsInAFile) {
   for (const Format& format : all_formats()) {
     EXPECT_EQ(bytes_to_hex(format.again(Buffer::copy_of(format.written))), bytes_to_hex(format.written)) << format.name;
     bool is_known = false;
-    for (Version version = 1; version <= kVersionOfToday; ++version) {
+    for (Version version = 1; version <= kNewestVersion; ++version) {
       const auto lines = lines_of(version);
       is_known |= std::ranges::count(lines, std::pair(format.name, bytes_to_hex(format.written))) > 0;
     }
@@ -749,12 +748,12 @@ TEST(Formats, WhatIsWrittenTodayIsInAFile) {
   }
   const char* const rewrite = std::getenv("QUORATE_REWRITE");
   if (rewrite != nullptr && *rewrite != '\0') {
-    std::ofstream(file_of(kVersionOfToday), std::ios::app) << missing;
+    std::ofstream(file_of(kNewestVersion), std::ios::app) << missing;
   } else {
-    EXPECT_EQ(missing, "") << "Version " << kVersionOfToday
+    EXPECT_EQ(missing, "") << "Version " << kNewestVersion
                            << " does not write these bytes. If it is released, the change "
                            << "needs a new version (src/base/version.h); else QUORATE_REWRITE=1 adds the lines to "
-                           << file_of(kVersionOfToday);
+                           << file_of(kNewestVersion);
   }
 }
 
@@ -767,7 +766,7 @@ TEST(Formats, AnUnknownCriticalFieldOfARecordIsNamed) {
   value.u64(300);
   value.sized_bytes(field);
   const auto key = [](etcd::store::RecordKind kind) { return std::string(1, static_cast<char>(kind)); };
-  etcd::store::LoadedState image(kVersionOfToday);
+  etcd::store::LoadedState image(kNewestVersion);
   ASSERT_TRUE(image.add(key(etcd::store::RecordKind::meta), etcd::store::encode_meta({}).view()));
   const std::string status = text(etcd::auth::encode_status({.is_enabled = true, .revision = 3})) + field;
   const Status results[] = {TableOfMembers().restore(value.view()),

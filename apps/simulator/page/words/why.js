@@ -9,9 +9,6 @@ import { PROTOCOLS, nameOfMessage } from "./protocols.js";
 import { RAFT } from "./raft.js";
 import { ZAB } from "./zab.js";
 
-/// Used only by the upgrade scenarios, which exist for every protocol.
-const NEXT_VERSION = "{n} understands the new field in the message from {na}: both already run the next version.";
-
 export const SENTENCES = { raft: RAFT, multipaxos: MULTIPAXOS, paxos: PAXOS, zab: ZAB };
 
 /// The user's actions.
@@ -100,7 +97,7 @@ const fill = (text, values) => text.replace(/\{(\w+)\}/g, (_, name) => values[na
 function ofTrace(nodeEvent) {
   const [name, a, b] = nodeEvent.text.split(" ");
   const [protocol, point] = name.split(".");
-  const text = SENTENCES[protocol]?.[point] ?? (point === "next_version_field" ? NEXT_VERSION : `{n}: ${point.replaceAll("_", " ")}.`);
+  const text = SENTENCES[protocol]?.[point] ?? `{n}: ${point.replaceAll("_", " ")}.`;
   return text && fill(text, { n: `n${nodeEvent.node}`, a, b, na: `n${a}` });
 }
 

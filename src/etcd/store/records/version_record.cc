@@ -17,8 +17,6 @@ namespace {
 /// The field of etcdserverpb.Member that carries the running version. Its number is far above any that etcd is likely
 /// to add.
 constexpr std::uint32_t kVersionOfMember = 1000;
-// The field number under which VersionRecord::next_version_marks is encoded (codec/added_fields.h).
-constexpr std::uint64_t kNextVersionMarks = 63;
 
 constexpr auto kVersionRaiseFields = [](auto& field, auto& raise) {
   field.in_order(raise.version, raise.members);
@@ -51,11 +49,6 @@ std::optional<VersionRaise> read_version_raise(ByteView request) {
 Buffer encode_version_record(const VersionRecord& record) {
   codec::Writer out;
   out.varint(record.version);
-  if (record.next_version_marks != 0) {
-    codec::Writer marks;
-    marks.varint(record.next_version_marks);
-    codec::write_critical_field(out, kNextVersionMarks, kNextVersion, marks.view());
-  }
   return out.take_buffer();
 }
 
@@ -70,9 +63,6 @@ std::optional<VersionRecord> read_version_record(ByteView value, quorate::Versio
     return record;  // skip the added fields: the caller rejects a record of a newer version anyway
   }
   codec::AddedFields fields;
-  if (const std::optional<ByteView> marks = fields.find(in, kNextVersionMarks)) {
-    record.next_version_marks = codec::Reader(*marks).varint();
-  }
   return fields.finish(in) ? std::optional(record) : std::nullopt;
 }
 

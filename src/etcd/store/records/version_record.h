@@ -32,8 +32,7 @@ struct VersionRaise {
 
 /// The value of the version record.
 struct VersionRecord {
-  quorate::Version version = 0;          ///< the cluster version; older programs cannot read the records
-  std::uint64_t next_version_marks = 0;  ///< number of applied CommandKind::next_version_mark commands
+  quorate::Version version = 0;  ///< the cluster version; older programs cannot read the records
 };
 [[nodiscard]] Buffer encode_version_record(const VersionRecord& record);
 /// Decodes the record; nullopt if it is malformed. If the cluster version in it is newer than `runs_as`, the other

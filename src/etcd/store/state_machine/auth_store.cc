@@ -104,7 +104,6 @@ Failure AuthStore::check_permission(const Caller& caller, CommandKind kind, Byte
     case CommandKind::standby:
     case CommandKind::lease_checkpoint:
     case CommandKind::raise_version:
-    case CommandKind::next_version_mark:
     case CommandKind::as_caller: break;
   }
   return Failure::none;

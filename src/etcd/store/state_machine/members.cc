@@ -40,12 +40,8 @@ void Members::raise_version(ApplyTask& task) {
                  "all members had a newer version, so the cluster has it now; start this node with the newer program "
                  "again",
                  raise->version, runs_as_);
-  set_version(task.id.index, {raise->version, version_.next_version_marks});
+  set_version(task.id.index, {raise->version});
   observer_.on_versions_changed();
-}
-
-void Members::mark_next_version(const ApplyTask& task) {
-  set_version(task.id.index, {std::max(version_.version, kNextVersion), version_.next_version_marks + 1});
 }
 
 void Members::set_version(LogIndex index, VersionRecord record) {
@@ -86,7 +82,6 @@ void Members::hash_into(Hasher& hasher) const {
     }
   }
   hasher.add(std::uint64_t{version_.version});
-  hasher.add(version_.next_version_marks);
 }
 
 }  // namespace quorate::etcd::store

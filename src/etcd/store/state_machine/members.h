@@ -21,7 +21,6 @@ class Members {
 
   void publish(const ApplyTask& task);
   void raise_version(ApplyTask& task);
-  void mark_next_version(const ApplyTask& task);
   /// See StateMachine::configure().
   void configure(LogIndex index, std::span<const NodeId> members, std::span<const group::MemberWithUrls> member_urls);
 

@@ -279,7 +279,6 @@ group::WorkStatus StoreImpl::run(ApplyTask& task, group::Work& work) {
     case CommandKind::alarm: alarms_.apply(task); break;
     case CommandKind::publish_member: members_.publish(task); break;
     case CommandKind::raise_version: members_.raise_version(task); break;
-    case CommandKind::next_version_mark: members_.mark_next_version(task); break;
     case CommandKind::auth: auth_store_.apply(task); break;
     case CommandKind::standby: break;  // Standby::finish() applies it
     case CommandKind::as_caller: QUORATE_UNREACHABLE("the command was taken out of it", task.id.index);
