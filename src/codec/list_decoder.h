@@ -202,7 +202,7 @@ class ListDecoder {
     } else if constexpr (OptionalValue<Value>) {
       read(value.emplace());
     } else if constexpr (RepeatedValue<Value>) {
-      append(value, [this](auto& element) { read(element); });
+      append(value, [&](auto& element) { read(element); });
     } else {
       check(read_message(value, fields_));
     }
