@@ -16,7 +16,7 @@ set(slow_modules
   compat/follow_etcd compat/import_etcd compat/import_zookeeper compat/tikv_oldest_client compat/zookeeper_config
   compat/zookeeper_replacement compat/going_back_to_zookeeper
   packages/compose
-  web/accessibility web/learn web/operate web/play web/without_server)
+  web/accessibility web/learn web/operate web/play web/tasks web/without_server)
 
 # ---- Checks of the sources, downloads and builds. No test that depends on time runs beside a compiler.
 

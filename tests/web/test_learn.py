@@ -54,6 +54,11 @@ def finish_tasks(page, name):
         go_to_next_task(page)
 
 
+def answer(page, name, is_right=True):
+    question = page.tab.evaluate("async (name) => (await import('./lessons/course.js')).LESSONS.find((one) => one.name === name).question", name)
+    page.tab.get_by_role("button", name=question["right"] if is_right else question["wrong"][0], exact=True).click()
+
+
 @pytest.mark.parametrize("name", SOLUTIONS)
 def test_a_lesson_is_solved_by_what_happens(page, name):
     page.open(f"learn/{name}")
@@ -66,7 +71,11 @@ def test_a_lesson_is_solved_by_what_happens(page, name):
             assert page.tab.locator(".client .answer").all_text_contents() == ANSWERS[name, number]
         go_to_next_task(page)
     assert page.text("lesson-count") == "final question"
-    page.tab.locator(".option").first.click()
+    answer(page, name, is_right=False)
+    assert page.text("lesson-count") == "final question"
+    check_one_screen(page)
+    page.tab.get_by_role("button", name="Answer again").click()
+    answer(page, name)
     assert page.text("lesson-count") == "completed"
     check_one_screen(page)
 
@@ -93,7 +102,8 @@ def test_the_explanation_comes_after_the_answer(page, option, is_right):
     page.tab.get_by_role("button", name=option).press("Enter")
     assert "does not need to have seen" in page.text("lesson")
     assert ("Not quite" not in page.text("lesson")) == is_right
-    assert page.tab.locator(":focus").inner_text().startswith("Next: ")
+    assert page.tab.locator(":focus").inner_text().startswith("Next: " if is_right else "Answer again")
+    assert ("✓" in page.tab.locator("#lesson-list").text_content()) == is_right
 
 
 def test_neither_position_nor_length_reveals_the_right_option(page):
@@ -152,7 +162,7 @@ def test_the_page_opens_at_the_first_lesson_that_is_not_solved(page):
     assert page.tab.locator("#definition").is_visible()
     assert page.text("lesson-number") == f"Lesson 1 of {len(SOLUTIONS)}"
     finish_tasks(page, "majority")
-    page.tab.locator(".option").first.click()
+    answer(page, "majority")
     assert page.open().text("lesson-number").startswith("Lesson 2 ")
 
 
@@ -180,6 +190,61 @@ def test_running_too_early_is_no_dead_end(page, name, solved):
     assert page.text("lesson-count").startswith(f"task {solved + 2} ")
     page.tab.locator("#restart").click()
     wait_for(lambda: page.seen() == beginning, 60, "the lesson begins again")
+
+
+def test_a_failed_attempt_says_why_until_the_next_action(page):
+    page.open("learn/majority.3")
+    attempt(page, ["Write to the leader"])
+    attempt(page, ["Write to the leader"])
+    assert "All three nodes were running" in page.text("lesson-text")
+    check_one_screen(page)
+    attempt(page, SOLUTIONS["majority"][3])
+    assert page.text("lesson-count") == "task 5 of 6"
+
+
+@pytest.mark.parametrize(("lesson", "label", "action"), [("duel.2", "Start the adversary", "adversary"), ("members", "Add n4", "add")])
+@pytest.mark.parametrize("is_mouse", [True, False])
+def test_a_button_of_a_task_acts_once_when_it_is_pressed_twice(page, lesson, label, action, is_mouse):
+    before = page.open(f"learn/{lesson}").step()
+    button = page.tab.locator("#lesson-offers").get_by_role("button", name=label)
+    if is_mouse:
+        button.dblclick()
+    else:
+        button.evaluate("(button) => { button.click(); button.click(); }")
+    page.tab.locator("#lesson-offers button:disabled").wait_for()
+    page.key("ArrowRight")  # waits in line behind a second action
+    wait_for(lambda: page.step() >= before + 2, 60, "the step after the action is shown")
+    assert page.tab.url.count(f":{action}") == 1
+
+
+@pytest.mark.parametrize(("name", "solved"), [("election", 1), ("size", 2), ("paxos", 2)])
+def test_a_lesson_goes_on_after_a_visit_to_the_playground(page, name, solved):
+    page.open(f"learn/{name}")
+    for presses in SOLUTIONS[name][:solved]:
+        attempt(page, presses)
+    before = [page.text("lesson"), page.seen()]
+    page.tab.locator("#to-play").click()
+    page.tab.wait_for_url(re.compile("#raft/1@"))
+    page.tab.locator("#to-learn").click()
+    wait_for(lambda: [page.text("lesson"), page.seen()] == before, 60, "the lesson is where it was left")
+
+
+def test_the_keyboard_keeps_its_place_when_a_control_goes_away(page):
+    def press(control, focused):
+        control.press("Enter")
+        wait_for(lambda: page.tab.evaluate("document.activeElement.textContent") == focused, 60, f"{focused} has the focus")
+
+    page.open("learn/members")
+    press(page.tab.get_by_role("button", name="Add n4"), "Run")
+    page.choose(1)
+    press(page.tab.get_by_role("button", name="Clear selection"), "Write to the leader")
+    press(page.tab.locator("#first"), "Run")
+    page.open("learn/power.3")
+    page.press("Write x=1")
+    press(page.tab.get_by_role("button", name="Crash process"), "Restart")
+    page.open("learn/latency")
+    attempt(page, SOLUTIONS["latency"][0])
+    press(page.tab.get_by_role("link", name="Next task"), "Send 4 sequential writes")
 
 
 def test_a_hint_comes_when_it_is_asked_for(page):

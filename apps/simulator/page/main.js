@@ -10,7 +10,7 @@ import { SERVICES } from "./subjects/subject.js";
 import { Actions } from "./views/actions.js";
 import { Choice } from "./views/choice.js";
 import { ClusterView } from "./views/cluster.js";
-import { $ } from "./views/controls.js";
+import { $, keepFocus } from "./views/controls.js";
 import { drawFailure, drawBranches, drawHistory, drawWords } from "./views/narration.js";
 import { Pull } from "./views/pull.js";
 import { drawStates } from "./views/states.js";
@@ -48,7 +48,10 @@ function drawStages() {
 }
 
 function draw() {
-  if (!player.step) return;
+  if (player.step) keepFocus(drawAll);
+}
+
+function drawAll() {
   $("beside").hidden = !player.beside;
   $("clusters").classList.toggle("two", Boolean(player.beside));
   drawStages();
@@ -77,8 +80,10 @@ function animate(before, count) {
     animate(now, count + 1);
     if (!player.isRunning || !player.step) return;
     player.advance(Math.min(now - before, MAX_FRAME_MS), Number($("speed").value));
-    drawStages();
-    PANELS[count % PANELS.length]();
+    keepFocus(() => {
+      drawStages();
+      PANELS[count % PANELS.length]();
+    });
   });
 }
 
@@ -97,7 +102,7 @@ async function open(wanted) {
   const link = (opened = learn.enter(wanted ?? { lesson: "" }));
   chosen = null;
   forgetColors();
-  showPart(learn.isOpen);
+  keepFocus(() => showPart(learn.isOpen));
   document.body.dataset.view = link.view ?? "";
   choice.show(link);
   $("transcript").hidden = !isRecorded(link);

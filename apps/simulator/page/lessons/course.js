@@ -14,10 +14,19 @@
 //   offers          buttons that only this task has: [label, action...]
 //   done(moment)    true if the task is solved at this step
 //   missed(moment)  a sentence, if the task can no longer be solved
+//   failed(moment)  a sentence, if an attempt has failed but another may follow in the same run; shown until the next action
 //   learned         shown when the task is solved
 //
 // A moment has `step`, the step `before` it, the task's `first` step, all `steps`, the `writes` since the task started, and
-// `acted(action)`. With a second run, `other` is its step at the same time, and `otherWrites` are its writes.
+// `acted(action)`. With a second run, `other` is its step at the same time, `otherSteps` are all its steps, and
+// `otherWrites` are its writes. It also has:
+//
+//   isAcknowledged      true if one of `writes` got its OK in this step
+//   idleMs              the simulated time since the last action, or since the task started
+//   always(test)        true if every step since the task started passes the test
+//   hasHeld(ms, test)   true if the task's steps have passed the test for longer than that time
+//
+// tests/web/lesson_tasks.mjs has each task's solution and near misses.
 
 import { BASICS } from "./basics.js";
 import { GUARANTEES } from "./guarantees.js";

@@ -1,8 +1,10 @@
 // Lessons on safety and liveness. See course.js.
 
-import { commits, leader, leaders, traced, up } from "../runs/facts.js";
+import { commits, downCount, has, leader, leaders, stateOfLink, traced, up } from "../runs/facts.js";
+import { faultIn, isHealthy, needsAllNodes, needsAnOk } from "./checks.js";
 
 const acrossPartition = (verb) => [1, 2].flatMap((one) => [3, 4, 5].map((other) => `${verb} n${one} n${other}`));
+const isPartitioned = (step) => [1, 2].every((one) => [3, 4, 5].every((other) => stateOfLink(step, one, other) === "cut"));
 const hasCommitted = (step) => up(step).some((node) => node.commit > 0);
 
 const partition = {
@@ -14,29 +16,39 @@ const partition = {
       text: "A network partition can separate n1 (the leader) and n2 from the other three nodes. Get the minority side to take a write. What does its client see?",
       offers: [["Partition the network", ...acrossPartition("cut")]],
       hint: "Press *Partition the network*, then *Write to the leader*, then *Run*.",
-      done: ({ step, writes }) => step.cut.length > 0 && leader(step)?.id === 1 && writes.some((one) => !one.answer && step.at - one.at > 50),
+      done: ({ step, writes }) =>
+        isPartitioned(step) && leader(step)?.id === 1 && writes.some((one) => !one.answer && has(step.nodes[1].memory, one.command) && step.at - one.at > 50),
       missed: ({ step }) => leader(step)?.id !== 1 && "n1 has stepped down, because it could not reach a majority.",
+      failed: ({ step, writes, isAcknowledged }) => {
+        if (isAcknowledged) return "The write reached a majority, because the network was not partitioned.";
+        const isWaiting = writes.length > 0 && step.at - writes.at(-1).at > 50 && !writes.at(-1).answer;
+        return isWaiting && (isPartitioned(step) ? "The write went to the majority side." : "n1 and n2 are not separated from the other three nodes.");
+      },
       learned: "The minority appends the write but cannot commit it. Consensus gives up availability here, never consistency. In CAP terms, it is CP.",
     },
     {
       text: "Can there be two leaders at once? Make it happen. You have little time: n1 steps down after about a second without a majority.",
       offers: [["Time out n3, n4 and n5", "expire n3", "expire n4", "expire n5", "expire n3"]],
       hint: "Press *Time out n3, n4 and n5* before you press *Run*.",
-      done: ({ step }) => leaders(step).length > 1,
+      done: ({ step }) => isPartitioned(step) && leaders(step).length > 1,
       missed: ({ step }) => step.nodes[1].role !== "leader" && "n1 has already stepped down.",
+      failed: ({ step }) => !isPartitioned(step) && "The network must stay partitioned, or n1 hears of the new term and steps down.",
       learned: "There are two leaders, but in different terms. This is harmless, because only the new one can reach a majority.",
     },
     {
       text: "Get a write acknowledged while the network is still partitioned.",
       hint: "Select the leader with the higher term, then press *Write* and *Run*.",
-      done: ({ writes }) => writes.some((one) => one.isDone),
+      done: ({ isAcknowledged, always }) => isAcknowledged && always(isPartitioned),
+      missed: ({ step }) => !isPartitioned(step) && "The network is no longer partitioned.",
+      failed: needsAnOk,
       learned: "The majority side commits as usual. The two sides now have different logs.",
     },
     {
       text: "Bring all five logs back into agreement. Which of the two writes survives?",
       offers: [["Heal the partition", ...acrossPartition("heal")]],
       hint: "Press *Heal the partition*, then *Run*. Watch the logs of n1 and n2.",
-      done: ({ step, first }) => up(step).every((node) => commits(node, first.requests.findLast((one) => one.answer === "OK").command)),
+      done: ({ step, first }) => downCount(step) === 0 && up(step).every((node) => commits(node, first.requests.findLast((one) => one.answer === "OK").command)),
+      failed: needsAllNodes,
       learned: "Only the acknowledged write survives. This is safety: no committed entry is lost, and all nodes apply the same commands in the same order, whatever the network does.",
     },
   ],
@@ -66,8 +78,11 @@ const liveness = {
       text: "Fischer, Lynch and Paterson (FLP) proved that no deterministic protocol always reaches a decision if messages can be delayed and one node may crash. The adversary delays each leader's messages until that leader is replaced. Reach term 3 with nothing committed.",
       offers: [["Start the adversary", "adversary"]],
       hint: "Press *Start the adversary* before you run. *Next change* is faster than *Run*.",
-      done: ({ step }) => leader(step)?.term >= 3 && !hasCommitted(step),
-      missed: ({ step }) => hasCommitted(step) && "An entry was committed before the adversary could stop it.",
+      done: ({ step, always }) => leader(step)?.term >= 3 && !hasCommitted(step) && always(isHealthy),
+      missed: ({ step }) => {
+        if (!isHealthy(step)) return `${faultIn(step)}, but this task allows only delays.`;
+        return hasCommitted(step) && "An entry was committed before the adversary could stop it.";
+      },
       learned: "No node has failed, yet nothing is committed. A slow leader is indistinguishable from a dead one.",
     },
     {
@@ -75,6 +90,7 @@ const liveness = {
       offers: [["Stop the adversary", "adversary"]],
       hint: "Press *Stop the adversary*, *Write to the leader* and *Run*. If there is no leader, run first.",
       done: ({ writes }) => writes.some((one) => one.isDone),
+      failed: needsAnOk,
       learned: "Safety always holds. Liveness holds when a majority can communicate faster than its timeouts. All of these protocols make the same trade-off.",
     },
   ],

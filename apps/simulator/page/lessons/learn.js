@@ -3,7 +3,7 @@
 // A lesson's part of the link is NAME.TASK, where TASK is the task that started the run. Completed lessons are saved in localStorage.
 
 import { change, make } from "../elements.js";
-import { parseLink, until } from "../runs/link.js";
+import { addressOf, parseLink, until } from "../runs/link.js";
 import { stepBeside } from "../runs/player.js";
 import { $, button, show } from "../views/controls.js";
 import { CHAPTERS, LESSONS } from "./course.js";
@@ -15,6 +15,9 @@ const STORAGE_KEY = "quorate.lessons";
 const paragraph = (kind, text) =>
   make("p", { class: kind }, ...text.replace(/ (?=ms\b)/g, "\u00a0").split("*").map((part, i) => (i % 2 ? make("b", {}, part) : part)));
 const onward = (text, link) => make("a", { class: "next", href: `#${link}` }, text);
+
+/// Ignores the second click of a double click, which may hit a button that has just taken the place of the first.
+const singleClick = (onClick) => (event) => event.detail > 1 || onClick();
 
 /// The options are sorted, so that their order does not reveal the answer.
 export const optionsOf = ({ right, wrong }) => [right, ...wrong].sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
@@ -54,7 +57,10 @@ export class Learn {
 
   /// Selects the link's lesson. Returns the link, with the task's initial run added if it names none.
   enter(link) {
-    this.lesson = this.progress = this.answer = null;
+    this.markPlace();
+    this.lesson = this.progress = null;
+    this.answers = []; // all so far
+    this.answer = null; // the one whose result is shown
     if (link.lesson === undefined) return link;
     const [name, task] = link.lesson.split(".");
     const solved = solvedLessons();
@@ -64,14 +70,25 @@ export class Learn {
     return { ...(link.protocol ? link : parseLink(this.lesson.tasks[this.first].start)), lesson: this.part, view: this.lesson.view };
   }
 
-  /// Checks the steps up to `number`. Returns true if a task is newly solved or missed.
+  get isCompleted() {
+    return this.answers.includes(this.lesson.question.right);
+  }
+
+  /// Points the header's link at the current place in the lesson, so that it leads back here from the playground.
+  markPlace() {
+    if (!this.progress) return;
+    const { run, beside, since } = this.progress;
+    change($("to-learn"), { href: this.isCompleted ? "#learn" : addressOf(run.link, Math.max(this.player.at, since), beside?.link) });
+  }
+
+  /// Checks the steps up to `number`. Returns true if a task is newly solved, or an attempt has newly failed.
   hasNewsUntil(number) {
     const { run, beside } = this.player;
     if (!this.lesson || run.link.lesson !== this.part) return false; // the previous lesson's run may still be loaded
-    const { index, miss } = this.progress ?? {};
+    const { index, feedback } = this.progress ?? {};
     if (this.progress?.run !== run) this.progress = new Progress(this.lesson.tasks, this.first, run, beside);
     this.progress.lookUntil(number);
-    const hasNews = this.progress.index !== index || this.progress.miss !== miss;
+    const hasNews = this.progress.index !== index || ![feedback, ""].includes(this.progress.feedback);
     if (hasNews) $("lesson").scrollIntoView({ block: "nearest" }); // on a phone it may be scrolled out of view
     return hasNews;
   }
@@ -91,20 +108,24 @@ export class Learn {
     const miss = task && (this.progress.miss || (this.player.isAtEnd && this.player.run.ended === "limit" && "The run has reached its step limit."));
     const isHinted = Boolean(task) && this.hinted === task;
     const isAtQuestion = index === tasks.length;
+    const failure = task && !miss && this.progress.failure;
     const answer = isAtQuestion && this.answer;
+    const isCompleted = isAtQuestion && this.isCompleted;
+    this.markPlace();
     this.drawList();
     change($("lesson-title"), {}, title);
-    change($("lesson-count"), {}, answer ? "completed" : isAtQuestion ? "final question" : task ? `task ${index + 1} of ${tasks.length}` : `task ${index} solved`);
+    change($("lesson-count"), {}, isCompleted ? "completed" : isAtQuestion ? "final question" : task ? `task ${index + 1} of ${tasks.length}` : `task ${index} solved`);
     show($("lesson-text"), [
-      index > this.first && !miss && !isHinted && !answer && paragraph("learned", tasks[index - 1].learned),
+      index > this.first && !miss && !failure && !isHinted && !answer && paragraph("learned", tasks[index - 1].learned),
       task && paragraph("task", task.text),
       miss && paragraph("missed", `${miss} Press *Try again*.`),
+      failure && paragraph("missed", failure),
       isHinted && paragraph("hint", task.hint),
       isAtQuestion && paragraph("question", question.text),
-      answer && answer !== question.right && paragraph("missed", `Not quite. You answered: ${answer}.`),
-      answer && paragraph("learned", `*${question.right}.* ${question.explanation}`),
+      answer && !isCompleted && paragraph("missed", `*Not quite.* ${question.explanation}`),
+      isCompleted && paragraph("learned", `*${question.right}.* ${question.explanation}`),
     ].filter(Boolean));
-    show($("lesson-offers"), task ? (task.offers ?? []).map((offer) => this.buttonOf(offer)) : isAtQuestion && !answer ? this.answerButtons() : this.nextLinks());
+    show($("lesson-offers"), task ? (task.offers ?? []).map((offer) => this.buttonOf(offer)) : isAtQuestion && !isCompleted ? this.answerButtons() : this.nextLinks());
     $("hint").hidden = $("retry").hidden = !task;
     $("hint").ariaPressed = isHinted;
     $("retry").classList.toggle("next", Boolean(miss));
@@ -121,16 +142,28 @@ export class Learn {
   /// Each of a task's own buttons can be used once.
   buttonOf([label, ...actions]) {
     const isTaken = this.progress.hasActed(actions[0], this.player.at);
-    return button(label, () => this.player.act(...actions), { value: actions, ...(isTaken && { disabled: "" }) });
+    const press = async () => {
+      if (this.isActing) return; // the button is disabled only when its steps have loaded
+      this.isActing = true;
+      await this.player.act(...actions);
+      this.isActing = false;
+    };
+    return button(label, singleClick(press), { value: actions, ...(isTaken && { disabled: "" }) });
   }
 
   answerButtons() {
-    return optionsOf(this.lesson.question).map((option) => button(option, () => {
-      this.answer = option;
-      saveSolved(this.lesson.name);
-      this.draw();
-      $("lesson-offers").firstChild.focus();
-    }, { class: "option" }));
+    if (this.answer) return [button("Answer again", singleClick(() => this.choose(null)))];
+    const buttonOf = (option) => button(option, singleClick(() => this.choose(option)), { class: "option", ...(this.answers.includes(option) && { disabled: "" }) });
+    return optionsOf(this.lesson.question).map(buttonOf);
+  }
+
+  /// Only the right answer completes the lesson. Null returns to the options.
+  choose(option) {
+    this.answer = option;
+    if (option) this.answers.push(option);
+    if (this.isCompleted) saveSolved(this.lesson.name);
+    this.draw();
+    $("lesson-offers").querySelector("a, button:enabled").focus();
   }
 
   nextLinks() {

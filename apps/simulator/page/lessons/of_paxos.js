@@ -1,10 +1,12 @@
 // Lessons on Basic Paxos and Multi-Paxos. See course.js.
 
-import { cellOf, leader, traced, up } from "../runs/facts.js";
+import { cellOf, downCount, leader, stateOfLink, traced, up } from "../runs/facts.js";
+import { faultIn, hasWaited, isHealthy, needsAnOk } from "./checks.js";
 
 const TWO_CUT_OFF = "paxos/1/1:cut.n1.n4,2:cut.n1.n5";
 
 const chosenIn = (step) => up(step).map((node) => cellOf(node.memory).chosen).find(Boolean);
+const areTwoCutOff = (step) => [4, 5].every((id) => stateOfLink(step, 1, id) === "cut");
 const isLedWithCommit = (step) => leader(step)?.commit >= leader(step)?.memory.log.length;
 
 const phases = {
@@ -15,7 +17,8 @@ const phases = {
       start: `${TWO_CUT_OFF}@3`,
       text: "Five acceptors must choose one value for the key k. Any node can propose, using a ballot such as 1.n1 (round 1, node n1). n1 cannot reach n4 or n5. Get a proposal through phase 1 anyway.",
       hint: "Press *Write k=a to n1* (shown when no node is selected), then *Run*. Three acceptors must be up.",
-      done: ({ step }) => traced(step, "paxos.own_value_proposed"),
+      done: ({ step }) => areTwoCutOff(step) && traced(step, "paxos.own_value_proposed"),
+      missed: ({ step }) => !areTwoCutOff(step) && "n1 must stay cut off from n4 and n5 for this task.",
       learned: "The proposer sent Prepare, and a majority responded with Promise. These acceptors will reject lower ballots, and they have not accepted any value yet.",
     },
     {
@@ -42,20 +45,25 @@ const takeOver = {
       text: "Three acceptors have accepted “a”, so it is chosen. But no node knows that, because the proposer n1 has crashed. Try to get “b” chosen instead. Which value does the new proposer send in its Accept?",
       hint: "Press *Write k=b to n5*, then *Run*. Look at the Promise from n2 or n3: it carries more than a ballot.",
       done: ({ step }) => traced(step, "paxos.value_adopted"),
+      missed: ({ step }) => chosenIn(step) && "A node has learned “a” already, so no proposer needs to adopt it.",
       learned: "It sends “a”, because a Promise reported that value. A proposer must adopt the reported value with the highest ballot.",
     },
     {
       text: "Let the proposal finish. What response does the client get?",
       hint: "Press *Run*. Phase 2 works as before, with the new ballot and the old value.",
-      done: ({ step }) => chosenIn(step) === "a",
+      done: ({ step }) => chosenIn(step) === "a" && step.requests.some((one) => one.isDone),
+      failed: ({ step }) => step.requests.every((one) => one.answer) && "The proposer is down, so its client gets no response. Another node must propose.",
       learned: "k is “a”. This rule is the heart of Paxos: once a value is chosen, every later proposer adopts it, so it never changes.",
     },
     {
       start: `${TWO_CUT_OFF},3:write.n1.k=a,12:cut.n1.n3,15:crash.n1@16`,
       text: "This time only n1 and n2 have accepted “a”, so it is not chosen. Get “b” chosen.",
       hint: "The proposer must not hear from n2. Select n2 and press *Isolate*. Then select n5, and press *Write k=b* and *Run*.",
-      done: ({ step }) => chosenIn(step) && chosenIn(step) !== "a",
-      missed: ({ step }) => chosenIn(step) === "a" && "A Promise reported “a”, so the proposer had to adopt it.",
+      done: ({ step }) => chosenIn(step) === "b",
+      missed: ({ step }) => {
+        if (chosenIn(step) === "a") return "A Promise reported “a”, so the proposer had to adopt it.";
+        return chosenIn(step) && `“${chosenIn(step)}” was chosen instead of “b”, and a chosen value never changes.`;
+      },
       learned: "n3, n4 and n5 reported nothing, so the proposer was free to use its own value. This is safe: “a” was never chosen, so no client was told that it was.",
     },
   ],
@@ -84,15 +92,19 @@ const duel = {
       text: "A duel can go on forever. The adversary drops no messages, but delays each Accept until the other proposer has a higher ballot. Reach round 5 without any value being chosen.",
       offers: [["Start the adversary", "adversary"]],
       hint: "Press *Start the adversary* before *Run*. The speed menu is at the end of the playback controls.",
-      done: ({ step }) => !chosenIn(step) && up(step).some((node) => parseInt(node.term) >= 5),
-      missed: ({ step }) => chosenIn(step) && "A value was chosen before the adversary could stop it.",
+      done: ({ step, always }) => !chosenIn(step) && up(step).some((node) => parseInt(node.term) >= 5) && always(isHealthy),
+      missed: ({ step }) => {
+        if (!isHealthy(step)) return `${faultIn(step)}, but this duel must lose no messages.`;
+        return chosenIn(step) && "A value was chosen before the adversary could stop it.";
+      },
       learned: "Nothing is chosen: this is a livelock. Two acceptors may show the same value, but look at their ballots. A majority must accept it in the same ballot.",
     },
     {
       text: "A proposer that loses backs off for a random time before it retries. End the duel, so that all three nodes learn a value.",
       offers: [["Stop the adversary", "adversary"]],
       hint: "Press *Stop the adversary*, then *Run*. All three nodes must be up and connected.",
-      done: ({ step }) => chosenIn(step) && up(step).every((node) => cellOf(node.memory).chosen),
+      done: ({ step }) => downCount(step) === 0 && up(step).every((node) => cellOf(node.memory).chosen),
+      missed: ({ step }) => chosenIn(step) && !isHealthy(step) && `${faultIn(step)}, so not every node hears which value was chosen.`,
       learned: "One proposer had enough time to finish, and all nodes learned the same value. It is better to avoid duels altogether, by letting only one node propose.",
     },
   ],
@@ -120,12 +132,14 @@ const multiPaxos = {
       text: "Here is Multi-Paxos, led by n1, next to Basic Paxos. Both have the same network and disks, and your actions apply to both. Find out which one completes a write sooner, and why.",
       hint: "Press *Write to the leader*, then *Run*. Compare the message names, and the latency in each client's box.",
       done: ({ writes, otherWrites }) => writes.some((one, i) => one.isDone && otherWrites[i]?.isDone),
+      failed: needsAnOk,
       learned: "The leader sent Accept immediately: one round trip, 2 ms. Basic Paxos needs two round trips for every value.",
     },
     {
       text: "Make the Multi-Paxos cluster run phase 1 again.",
       hint: "Press *Crash the leader*, then *Run*. The other two nodes must be up.",
       done: ({ step, first }) => isLedWithCommit(step) && leader(step).term !== leader(first)?.term,
+      failed: (moment) => hasWaited(moment) && leader(moment.step) && "The leader still has its majority, so no node needs a new ballot.",
       learned: "A new leader must run phase 1, and adopts the values already accepted in undecided slots. The Paxos papers leave much else open, such as snapshots, log compaction and the details of membership changes. Raft specifies these.",
     },
   ],

@@ -1,6 +1,7 @@
 // Lessons on Raft. See course.js.
 
-import { commits, has, isCommitted, isUp, leader, traced, up } from "../runs/facts.js";
+import { commits, has, isCommitted, isUp, leader, stateOfLink, traced, up } from "../runs/facts.js";
+import { hasWaited } from "./checks.js";
 
 const FIGURE_8 = "raft/figure_8/12:cut.n1.n3@13";
 
@@ -21,13 +22,19 @@ const election = {
     {
       text: "The leader's heartbeats keep the followers from starting an election. Force a failover, so that all running nodes follow a new leader. Can you predict which one?",
       hint: "Select n5, press *Crash process*, then *Run*. The node with the shortest arc after the crash usually wins.",
-      done: ({ step, first }) => isFollowed(step) && leader(step).term !== leader(first).term,
+      done: ({ step, first }) => isFollowed(step) && leader(step).id !== leader(first).id,
+      failed: (moment) => {
+        const id = hasWaited(moment) && leader(moment.step)?.id;
+        if (id === leader(moment.first).id) return `n${id} is the leader, and its heartbeats keep the others from starting an election.`;
+        return id && `n${id} is the new leader, but a running node cannot hear it.`;
+      },
       learned: "There is a new leader, in a higher term. The followers learned of it from its first AppendEntries.",
     },
     {
       text: "Can a single impatient follower depose a healthy leader? Make one follower ask for votes while the leader is still running.",
       hint: "Select a follower and press *Expire timer* twice: first it gives up on its leader, then it sends PreVote. Then press *Run*.",
       done: ({ step, acted }) => (acted("expire") || acted("heal")) && traced(step, "raft.pre_vote_refused_leader_alive"),
+      failed: (moment) => hasWaited(moment) && "No follower has asked for votes while the others could hear the leader. Its timer must expire twice in a row.",
       learned: "The leader stays. The follower first asked with PreVote whether it could win. The others still hear from the leader, so they refused.",
     },
   ],
@@ -48,6 +55,7 @@ const repair = {
       text: "n3 is partitioned. At index 3 it has z←9 from term 1, which was never committed. The leader has x←3 from term 2 there. Bring n3 back. Does it accept the leader's new entries?",
       hint: "Select n3, press *Reconnect*, then *Run*. After its next heartbeat, the leader sends AppendEntries to n3.",
       done: ({ step }) => step.nodeEvents.some((one) => one.node === 3 && one.text.startsWith("raft.append_rejected")),
+      failed: (moment) => hasWaited(moment) && stateOfLink(moment.step, 1, 3) === "cut" && "n3 is still cut off from n1, so no AppendEntries reaches it.",
       learned: "Not yet. Each AppendEntries includes the index and term of the entry that precedes the new ones. n3 does not have that entry, so it rejects the message.",
     },
     {
@@ -88,7 +96,9 @@ const figure8 = {
     {
       text: "Try the same attack again: leave the cluster to n3, n4 and n5. Which node wins the election now?",
       hint: "Use *Crash process* on n1 and n2, and *Restart* on n4 and n5. Then press *Run*.",
-      done: ({ step }) => !isUp(step, 1) && !isUp(step, 2) && commits(step.nodes[5], "b"),
+      done: ({ step }) => !isUp(step, 1) && !isUp(step, 2) && leader(step)?.id === 3 && commits(step.nodes[5], "b"),
+      missed: ({ step }) => leader(step)?.id > 3 && `n${leader(step).id} got b from the old leader before the election, so this was not the same attack.`,
+      failed: (moment) => hasWaited(moment) && [1, 2].some((id) => isUp(moment.step, id)) && "n1 and n2 must both be down for this attack.",
       learned: "n3 wins, because its log is now more up to date than n5's. No node without b can get a majority of votes, so a committed entry is never lost.",
     },
   ],
@@ -104,6 +114,12 @@ const figure8 = {
 const endsBeforeSync = (action) => ({ step, before, writes }) =>
   step.cause === `${action} n1` && writes.some(({ command }) => has(before.nodes[1].memory, command) && !has(before.nodes[1].disk, command));
 
+/// Explains why this step, if it stops n1, does not satisfy endsBeforeSync(action).
+const whyNotBeforeSync = (action, otherwise) => ({ step }) => {
+  if (step.cause === `${action} n1`) return "n1 had no write that was only in its memory.";
+  return ["crash n1", "power n1"].includes(step.cause) && otherwise;
+};
+
 const power = {
   name: "power",
   title: "Durability and power loss",
@@ -113,12 +129,14 @@ const power = {
       text: "This cluster has a single node. A new entry starts out in memory; a bar appears under it once it is on disk. Make n1 lose a write that it has already received.",
       hint: "Press *Write* and then *Cut power*, without running in between. If the disk was faster, write again.",
       done: endsBeforeSync("power"),
+      failed: whyNotBeforeSync("power", "Only the process crashed, and the operating system still flushes its writes."),
       learned: "The entry is gone. But the client never got an OK, so nobody relies on it.",
     },
     {
       text: "Now get a write acknowledged, and show that it survives a power loss.",
       hint: "Press *Restart*, and *Run* until n1 is the leader. Press *Write*, wait for the OK, then press *Cut power*.",
       done: ({ step, writes }) => step.cause === "power n1" && writes.some((one) => one.isDone && has(step.nodes[1].disk, one.command)),
+      failed: ({ step }) => step.cause === "power n1" && "The power failed before a write was acknowledged.",
       learned: "The entry is still there. A node responds only after it has synced its disk, so everything that it acknowledges survives a power loss.",
     },
     {
@@ -126,6 +144,7 @@ const power = {
       text: "Is a process crash as destructive as a power loss? Find out with a write that is not on disk yet.",
       hint: "Press *Write* and then *Crash process*, without running in between.",
       done: endsBeforeSync("crash"),
+      failed: whyNotBeforeSync("crash", "That was a power loss, not a process crash."),
       learned: "The entry reached the disk, because the operating system still flushes a crashed process's writes. Yet the client got no response. A write without a response may or may not take effect.",
     },
   ],

@@ -1,14 +1,36 @@
 // Lessons on operating a cluster: membership, performance, cluster size and snapshots. See course.js.
 
 import { commits, downCount, isUp, leader, traced, up, voterCount } from "../runs/facts.js";
+import { needsAllNodes, needsAnOk } from "./checks.js";
 
 const THREE = "raft/1-3/1:expire.n1";
 const STEADY = "raft/1-3/1:steady,2:expire.n1";
 const FOUR_WRITES = ["x=1", "y=2", "x=3", "y=4"];
 
 const isSettled = (step) => leader(step) && up(step).every((node) => node.commit === leader(step).memory.log.at(-1)[0]);
-const areDone = (count) => ({ writes }) => writes.filter((one) => one.isDone).length >= count;
-const isDoneInBoth = ({ writes, otherWrites }) => writes.at(-1)?.isDone && otherWrites.at(-1)?.isDone;
+const areOnlyNewAndN1Up = (step) => step.cut.length === 0 && downCount(step) === 2 && [1, 4, 5].every((id) => isUp(step, id));
+const hasFiveVoters = (step) => leader(step) && commits(leader(step), "{n1 n2 n3 n4 n5}");
+const withoutSnapshot = (step) => [1, 2].find((id) => !(step.nodes[id].memory?.base > 0));
+
+/// The simulator reports times in tenths of a millisecond.
+const rounded = (ms) => Math.round(10 * ms) / 10;
+const sinceFirstWrite = ({ step, writes }) => (writes.length ? rounded(step.at - writes[0].at) : 0);
+const areFourDone = ({ writes }) => writes.length >= 4 && writes.every((one) => one.isDone);
+
+/// The checks of a task that must finish four writes in under `limit` milliseconds.
+const fourWritesUnder = (limit) => ({
+  done: (moment) => areFourDone(moment) && sinceFirstWrite(moment) < limit,
+  missed: (moment) => sinceFirstWrite(moment) >= limit && `The four writes did not finish in under ${limit} ms, counted from the first one.`,
+});
+
+/// True if `write` was acknowledged while `count` nodes were down.
+const isDoneWithDown = (count, write, steps) => write?.isDone && downCount(steps[write.endStep]) === count;
+const isDoneInBothWithDown = (count) => ({ steps, writes, otherSteps, otherWrites }) =>
+  writes.some((one, i) => isDoneWithDown(count, one, steps) && isDoneWithDown(count, otherWrites[i], otherSteps));
+
+/// Explains why the last write does not count in a task that needs `count` nodes down in each cluster.
+const needsDownInBoth = (count, sentence) => (moment) =>
+  moment.isAcknowledged && [moment.step, moment.other].some((step) => downCount(step) !== count) ? sentence : needsAnOk(moment);
 
 const members = {
   name: "members",
@@ -20,6 +42,7 @@ const members = {
       offers: [["Add n4", "add"]],
       hint: "Press *Add n4*, then *Run*. {123}+4 means that n4 is a learner: it receives the log but does not vote.",
       done: ({ step }) => voterCount(step) === 4 && isSettled(step),
+      failed: needsAllNodes,
       learned: "n4 first caught up as a learner, and was then promoted to voter. Any two of {123} and any three of {1234} have a node in common.",
     },
     {
@@ -27,6 +50,7 @@ const members = {
       offers: [["Add n5", "add"]],
       hint: "Press *Add n5*, then *Run*. All nodes must be up and connected.",
       done: ({ step }) => voterCount(step) === 5 && isSettled(step),
+      failed: needsAllNodes,
       learned: "Nodes learn of a change at different times. With one node at a time this is safe: old and new majorities always overlap, so they cannot elect two leaders.",
     },
     {
@@ -40,14 +64,16 @@ const members = {
     {
       text: "Test that rule. Before this change commits, leave only n1, n4 and n5 running. They are three of five: can they commit?",
       hint: "Use *Crash process* on n2 and on n3 before you press *Run*.",
-      done: ({ step, first }) => !isUp(step, 2) && !isUp(step, 3) && step.at - first.at > 150 && step.nodes[1].commit === first.nodes[1].commit,
+      done: ({ step, first, hasHeld }) => hasHeld(150, areOnlyNewAndN1Up) && step.nodes[1].commit === first.nodes[1].commit,
       missed: ({ step }) => traced(step, "raft.joint_state_left") && "Both majorities have already agreed.",
+      failed: ({ step, idleMs }) => idleMs > 150 && !areOnlyNewAndN1Up(step) && "Exactly n1, n4 and n5 must be running, with no link cut.",
       learned: "Nothing is committed, because only one of the three old members agrees. For all the others know, n2 and n3 could be deciding something else.",
     },
     {
       text: "Get the change to complete, with as few nodes running as possible.",
-      hint: "Select n2, press *Restart*, then *Run*.",
-      done: ({ step }) => leader(step) && commits(leader(step), "{n1 n2 n3 n4 n5}"),
+      hint: "Three nodes can be a majority of both configurations, if two of them are old members. Use *Crash process* on n5 and *Restart* on n2, then press *Run*.",
+      done: ({ step, always }) => hasFiveVoters(step) && always((one) => one.isAction || up(one).length <= 3),
+      missed: ({ step }) => !step.isAction && up(step).length > 3 && `${up(step).length} nodes are running, but fewer are enough.`,
       learned: "Both majorities agreed, and a final entry, {12345}, ended joint consensus. At no point could two sides decide independently.",
     },
   ],
@@ -68,7 +94,8 @@ const latency = {
       start: `${STEADY},23:serial@24`,
       text: "Here a disk write takes 1 ms and a message takes 0.5 ms. This leader writes each entry to its own disk before sending it. Predict the latency of one write, then measure it.",
       hint: "Press *Write to the leader*, then *Run*. In the timeline below the logs, a bar is a disk write and a line is a message.",
-      done: areDone(1),
+      done: ({ writes }) => writes.some((one) => one.isDone && one.node === 1 && rounded(one.took) === 3),
+      failed: (moment) => (moment.isAcknowledged ? "That write took a detour or had to wait. Measure a single write that goes straight to n1." : needsAnOk(moment)),
       learned: "The leader's disk takes 1 ms, the request 0.5 ms, the followers' disks 1 ms and the response 0.5 ms: 3 ms in total.",
     },
     {
@@ -76,7 +103,9 @@ const latency = {
       text: "Like Quorate's server, this leader sends each entry in parallel with its own disk write. Measure four sequential writes, each sent after the previous response.",
       offers: [["Send 4 sequential writes", `queue n1 ${FOUR_WRITES.join(" ")}`]],
       hint: "Press *Send 4 sequential writes*, then *Run*. Count the bars for each disk.",
-      done: (moment) => moment.acted("queue") && areDone(4)(moment),
+      done: (moment) => moment.acted("queue") && moment.writes.length === 4 && areFourDone(moment),
+      missed: ({ steps, writes }) => writes.some((one) => !steps[one.step].cause.startsWith("queue")) && "A write outside the sequence of four spoils the measurement.",
+      failed: needsAnOk,
       learned: "The disk writes overlap, so one write takes 2 ms. But four take 8 ms. That is a throughput of only 500 writes per second, and each disk is idle half the time.",
     },
     {
@@ -84,7 +113,7 @@ const latency = {
       text: "With pipelining, the leader sends the next AppendEntries before the previous one is committed. Finish the same four writes in under 8 ms.",
       offers: [["Send 4 pipelined writes", ...FOUR_WRITES.map((one) => `write n1 ${one}`)]],
       hint: "Press *Send 4 pipelined writes*, then *Run*. A busy disk collects the next entries and syncs them together.",
-      done: areDone(4),
+      ...fourWritesUnder(8),
       learned: "The writes overlap, so they take 3 ms instead of 8. But each still needs its own messages, and three had to wait for a second sync.",
     },
     {
@@ -92,7 +121,7 @@ const latency = {
       text: "With batching, one AppendEntries carries many entries, and one sync persists them all. Finish the four writes in under 3 ms.",
       offers: [["Send 4 batched writes", `write n1 ${FOUR_WRITES.join(" ")}`]],
       hint: "Press *Send 4 batched writes*, then *Run*. The message count is shown above the nodes.",
-      done: areDone(4),
+      ...fourWritesUnder(3),
       learned: "Four writes for the price of one: 2 ms. Batches of 100 would give 50,000 writes per second. Real systems use both batching and pipelining.",
     },
   ],
@@ -112,19 +141,23 @@ const size = {
       start: `raft/1/1:expire.n1&${THREE}@40`,
       text: "Here are five nodes next to three, and your actions apply to both clusters. Find out how many messages one write costs in each.",
       hint: "Press *Write to the leader*, then *Run*. The count is above each cluster, and excludes heartbeats.",
-      done: isDoneInBoth,
+      done: isDoneInBothWithDown(0),
+      failed: needsDownInBoth(0, "A node was down, so the write cost fewer messages than usual."),
       learned: "Five nodes need twice as many messages, and the leader handles all of them. One write is barely slower, but under load, more nodes mean lower throughput.",
     },
     {
       text: "So why use five? First, get a write acknowledged in both clusters while each has one node down.",
       hint: "Select n2 and press *Crash process*. Then select n1, and press *Write* and *Run*.",
-      done: (moment) => downCount(moment.other) === 1 && isDoneInBoth(moment),
+      done: isDoneInBothWithDown(1),
+      failed: needsDownInBoth(1, "Each cluster must have exactly one node down when the write is acknowledged."),
       learned: "Both clusters tolerate one failure.",
     },
     {
       text: "Find a failure that only the larger cluster tolerates, and prove it with a write.",
       hint: "With n2 still down, select n3 and press *Crash process*. Then select n1, and press *Write* and *Run*.",
-      done: ({ step, other, writes }) => downCount(other) === 2 && writes.some((one) => one.isDone && step.at - one.at > 50),
+      done: ({ step, steps, other, writes, otherWrites }) =>
+        downCount(other) === 2 && writes.some((one, i) => isDoneWithDown(2, one, steps) && !otherWrites[i]?.isDone && step.at - one.at > 50),
+      failed: needsDownInBoth(2, "The cluster of three still has a majority, so it tolerates this failure too."),
       learned: "Three nodes tolerate one failure, and five tolerate two. Four nodes need three for a majority, so they tolerate only one. This is why clusters usually have three or five nodes.",
     },
   ],
@@ -145,20 +178,26 @@ const snapshots = {
       text: "The log grows with every write, yet these five entries produce only two values. A snapshot saves the values, so that the entries can be deleted. Shorten the logs of n1 and n2 while n3 is still down.",
       offers: [["Snapshot n1 and n2", "compact n1", "compact n2"]],
       hint: "Press *Snapshot n1 and n2*.",
-      done: ({ step }) => step.nodes[2].memory?.base > 0 && step.nodes[3].disk.log.length === 1,
-      missed: ({ step }) => step.nodes[3].disk.log.length > 1 && "n3 has caught up from the log, but it must stay down for this task.",
+      done: ({ step }) => !withoutSnapshot(step) && !isUp(step, 3) && step.nodes[3].disk.log.length === 1,
+      missed: ({ step, acted }) => {
+        if (step.nodes[3].disk.log.length > 1) return "n3 has caught up from the log, but it must stay down for this task.";
+        return acted("compact n2") && withoutSnapshot(step) && `n${withoutSnapshot(step)} has no snapshot. It must be running, and know that its entries are committed.`;
+      },
+      failed: ({ step }) => isUp(step, 3) && "n3 is running, but it must stay down for this task.",
       learned: "The entries are gone, and the values are unchanged. This is log compaction. Each node does it independently.",
     },
     {
       text: "n3 needs entries that are no longer in any log. Bring it up to date anyway.",
       hint: "Select n3, press *Restart*, then *Run*. The leader first finds out that n3 is too far behind for AppendEntries.",
       done: ({ step }) => step.nodes[3].memory?.base > 0,
+      failed: needsAllNodes,
       learned: "The leader sent its snapshot. n3 has the right values, although it never saw those commands.",
     },
     {
       text: "Is n3 an ordinary follower again? Get it to apply a new write.",
       hint: "Select any node, then press *Write* and *Run*. A follower forwards writes to the leader.",
       done: ({ step, writes }) => writes.some(({ command }) => commits(step.nodes[3], command)),
+      failed: (moment) => needsAllNodes(moment) || needsAnOk(moment),
       learned: "n3 replicates from the log again. A node's state is its snapshot plus the log entries after it.",
     },
   ],

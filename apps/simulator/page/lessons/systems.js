@@ -4,6 +4,8 @@ import { downCount, leader, up } from "../runs/facts.js";
 import { ledBy, rangesOf } from "../subjects/ranges.js";
 
 const clientThat = (state, step) => step.scene.clients.find((one) => one.state === state);
+const keepsLock = (first) => (step) => clientThat("holds", step)?.name === clientThat("holds", first).name;
+const hasUnlocked = ({ first, acted }) => acted(`unlock ${clientThat("holds", first).name}`);
 const isLed = (range) => range.replicas.some((one) => one.role === "leader");
 const isWhole = (range) => isLed(range) && range.replicas.length === 3 && range.replicas.every((one) => ["leader", "follower"].includes(one.role));
 
@@ -22,14 +24,17 @@ const lock = {
     {
       text: "Does the lock depend on any one server? Force a failover and see who holds the lock afterward.",
       hint: "Select the leader, which has a thick border. Press *Crash process*, then *Run*.",
-      done: ({ step, first }) => leader(step) && leader(step).id !== leader(first)?.id && clientThat("holds", step) && step.scene.clients.every((one) => one.server || one.state === "dead"),
+      done: ({ step, first, always }) =>
+        leader(step) && leader(step).id !== leader(first)?.id && step.scene.clients.every((one) => one.server || one.state === "dead") && always(keepsLock(first)),
+      missed: ({ step, first }) => !keepsLock(first)(step) && "The holder no longer has the lock, so a failover cannot show whether it would keep it.",
+      failed: ({ step, first }) => step.cause.startsWith("crash") && leader(step) && leader(step).id === leader(first)?.id && "That server was a follower, so there is no failover.",
       learned: "The holder keeps the lock. The lock and the sessions are replicated, so clients simply reconnect to another server.",
     },
     {
       text: "Get the lock to the waiting client, without the holder ever releasing it. How long does that take?",
       hint: "The znode is ephemeral: it exists only as long as its creator's session. *Kill* the holder, then press *Run*.",
-      done: ({ step, first }) => clientThat("holds", step) && step.scene.clients.some((one) => one.state === "dead" && one.name === clientThat("holds", first).name),
-      missed: ({ step }) => clientThat("releases", step) && "The holder has released the lock.",
+      done: (moment) => clientThat("holds", moment.step) && !keepsLock(moment.first)(moment.step) && !hasUnlocked(moment),
+      missed: (moment) => hasUnlocked(moment) && "The holder has released the lock.",
       learned: "The holder's pings stopped, so its session expired after a few seconds. That deleted its ephemeral znodes, including the lock, and the watch notified the next client. Leader election works the same way.",
     },
   ],
@@ -56,12 +61,14 @@ const ranges = {
       text: "Do the same three nodes keep doing all the work? Grow the data until every node leads at least one range.",
       hint: "Press *Put all keys*, then *Run*. All five nodes must be up. The speed menu makes the run faster.",
       done: ({ step }) => !step.scene.client.waiting && rangesOf(step).every((one) => isWhole(one) && one.keys.length < 7) && up(step).filter(ledBy).length === 5,
+      failed: ({ step }) => downCount(step) > 0 && "A node that is down cannot lead a range.",
       learned: "Replicas and leaders spread over the nodes, and every node now leads a range. This is Multi-Raft: adding nodes increases write throughput.",
     },
     {
       text: "Take one node out of service, and get every range back to three replicas. Which ranges are affected?",
       hint: "Select a node, press *Crash process*, then *Run*.",
-      done: ({ step }) => downCount(step) > 0 && rangesOf(step).every(isWhole),
+      done: ({ step }) => downCount(step) === 1 && rangesOf(step).every(isWhole),
+      failed: ({ step }) => downCount(step) > 1 && "More than one node is down. A range with replicas on two of them has no majority.",
       learned: "Only the ranges that it led needed an election. When the node stayed down, its replicas were rebuilt on other nodes.",
     },
   ],

@@ -1,7 +1,7 @@
 // Tracks client requests and their responses. As in the server, the node that received a write responds once it has applied it.
 //
-// A request is { node, command, step, at }; a read has the command "read". A finished request also has `answer`, `isDone`
-// and `took` (in milliseconds).
+// A request is { node, command, step, at }; a read has the command "read". A finished request also has `answer`, `isDone`,
+// `took` (in milliseconds) and `endStep`.
 
 import { cellOf, commits, valuesOf } from "./facts.js";
 
@@ -35,7 +35,7 @@ function outcomeOf({ node: id, command }, node, events) {
 export function requestsAfter(before, step, nodes, isAction) {
   const requests = [...before, ...newRequests(step, isAction)].map((request) => {
     const outcome = !request.answer && outcomeOf(request, nodes[request.node], step.nodeEvents);
-    return outcome ? { ...request, ...outcome, took: step.at - request.at } : request;
+    return outcome ? { ...request, ...outcome, took: step.at - request.at, endStep: step.step } : request;
   });
   return requests.every((request, i) => request === before[i]) ? before : requests;
 }

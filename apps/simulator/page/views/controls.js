@@ -26,3 +26,18 @@ export function show(place, items) {
   place.replaceChildren(...items);
   items[focused]?.focus();
 }
+
+const isUsable = (element) => element.isConnected && !element.matches("body, :disabled, [hidden], [hidden] *");
+const firstControlIn = (place) => [...(place?.querySelectorAll("a, button") ?? [])].find(isUsable);
+
+/// Calls `redraw`. If that removes, hides or disables the focused control, the focus moves to a control of the same group,
+/// or else to the lesson's next button, or else to Run.
+export function keepFocus(redraw) {
+  const focused = document.activeElement;
+  const group = focused.parentElement;
+  redraw();
+  if (focused === document.body || isUsable(document.activeElement)) return;
+  const neighbor = group.id !== "lesson-help" && firstControlIn(group); // an extra key press must not restart the lesson
+  const next = isUsable(focused) ? focused : neighbor || firstControlIn($("lesson-offers")) || $("play");
+  next.focus({ preventScroll: true });
+}
