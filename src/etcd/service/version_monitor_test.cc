@@ -13,7 +13,7 @@ using test::Cluster;
 using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace): durations read as words
 
 constexpr Version kOld = kOldestVersion;
-constexpr Version kNew = kOldestVersion + 1;
+constexpr Version kNewer = kOldestVersion + 1;
 
 class VersionKeeperTest : public ::testing::Test {
  protected:
@@ -42,32 +42,32 @@ TEST_F(VersionKeeperTest, RisesWhenTheLastMemberHasTheNewProgram) {
     start_as(node, kOld);
   }
   expect_version(kOld);
-  start_as(1, kNew);
-  start_as(2, kNew);
+  start_as(1, kNewer);
+  start_as(2, kNewer);
   expect_version(kOld);
   start_as(2, kOld);  // a rollback
-  start_as(3, kNew);
+  start_as(3, kNewer);
   expect_version(kOld);
-  start_as(2, kNew);
-  expect_version(kNew);
+  start_as(2, kNewer);
+  expect_version(kNewer);
 }
 
 TEST_F(VersionKeeperTest, EvenAFollowerStoresTheOldestVersionOfPeersWithoutWaitingForAnyMember) {
   cluster_.elect(1);
   EXPECT_EQ(cluster_[1].store->cluster_version(), 0U);
-  start_as(2, kNew);
+  start_as(2, kNewer);
   expect_version(kOld);
-  start_as(1, kNew);
-  start_as(3, kNew);
-  expect_version(kNew);
+  start_as(1, kNewer);
+  start_as(3, kNewer);
+  expect_version(kNewer);
 }
 
 TEST_F(VersionKeeperTest, ANewLeaderFinishesIt) {
   cluster_.elect(1);
-  start_as(1, kNew);
-  start_as(2, kNew);
+  start_as(1, kNewer);
+  start_as(2, kNewer);
   cluster_.commits = false;
-  start_as(3, kNew);
+  start_as(3, kNewer);
   cluster_.commit();  // the leader appends the raise once it has applied the publish command
   cluster_.settle();
   expect_version(kOld);
@@ -76,15 +76,15 @@ TEST_F(VersionKeeperTest, ANewLeaderFinishesIt) {
   cluster_.lose_uncommitted(consensus::Dropped::Outcome::never);
   cluster_.elect(2);
   cluster_.settle();
-  expect_version(kNew);
+  expect_version(kNewer);
 }
 
 TEST_F(VersionKeeperTest, ARaiseWithUnknownOutcomeIsTriedAgain) {
   cluster_.elect(1);
-  start_as(1, kNew);
-  start_as(2, kNew);
+  start_as(1, kNewer);
+  start_as(2, kNewer);
   cluster_.commits = false;
-  start_as(3, kNew);
+  start_as(3, kNewer);
   cluster_.commit();
   cluster_.settle();
   cluster_.lose_uncommitted(consensus::Dropped::Outcome::unknown);
@@ -92,15 +92,15 @@ TEST_F(VersionKeeperTest, ARaiseWithUnknownOutcomeIsTriedAgain) {
   cluster_.settle();
   expect_version(kOld);
   cluster_.pass(10s);  // longer than the request timeout
-  expect_version(kNew);
+  expect_version(kNewer);
 }
 
 TEST_F(VersionKeeperTest, RisesWithoutAnyClientAfterTheLeaderWasBusy) {
   cluster_.elect(1);
-  start_as(1, kNew);
-  start_as(2, kNew);
+  start_as(1, kNewer);
+  start_as(2, kNewer);
   cluster_.commits = false;
-  start_as(3, kNew);
+  start_as(3, kNewer);
   cluster_.pass(10s);  // no timer of an earlier request is left
   cluster_[1].has_backpressure = true;
   cluster_.commits = true;
@@ -109,19 +109,19 @@ TEST_F(VersionKeeperTest, RisesWithoutAnyClientAfterTheLeaderWasBusy) {
   expect_version(kOld);
   cluster_[1].has_backpressure = false;
   cluster_.pass(1s);
-  expect_version(kNew);
+  expect_version(kNewer);
 }
 
 TEST_F(VersionKeeperTest, RisesWhenTheLastOldMemberIsRemoved) {
   cluster_.elect(1);
-  start_as(1, kNew);
-  start_as(2, kNew);
+  start_as(1, kNewer);
+  start_as(2, kNewer);
   expect_version(kOld);
   cluster_[1].own.membership.voters = {NodeId(1), NodeId(2)};
   cluster_[1].service->events().on_configuration_changed(
       {.membership = cluster_[1].own.membership, .id = {LogIndex(9), Term(2)}, .committed = true, .member_urls = {}});
   cluster_.settle();
-  expect_version(kNew);
+  expect_version(kNewer);
 }
 
 }  // namespace
