@@ -239,12 +239,14 @@ TEST_F(ServiceRules, ANewLeaderGoesOnCleaning) {
   client->submit(Call::create_ttl,
                  tree::test::create_body({.path = "/t", .mode = Mode::persistent_with_ttl, .ttl_ms = 1}));
   client->hear();
-  cluster->version = 3;  // so that the log gets no checkpoints of the session
   cluster->elect(3);
-  const std::size_t entries = cluster->log.size();
   pass_with_pings(2);
   EXPECT_FALSE(has("/t"));
-  EXPECT_EQ(cluster->log.size(), entries + 1) << "the others do not";
+  const auto is_cleaning = [](const auto& entry) {
+    const Result<group::Command> command = group::decode_command(entry.command.view());
+    return command && command->header.kind == std::to_underlying(tree::CommandKind::tool);
+  };
+  EXPECT_EQ(std::ranges::count_if(cluster->log, is_cleaning), 1) << "the others do not";
 }
 
 }  // namespace
