@@ -286,11 +286,11 @@ TEST_F(FlagsTest, OwnFlagsAndVariablesApplyBesideAFile) {
   std::ofstream(file_) << "leader-priority: 3\nwal-dir: /w\n";
   const Parsed parsed = parse({"--config-file", file_, "--ui=false", "--leader-priority=4", "--wal-dir=/x"},
                               {{"ETCD_MAX_CLUSTER_VERSION", "0.7"}});
-  EXPECT_EQ(parsed.options.replication.max_cluster_version, 5U);
+  EXPECT_EQ(parsed.options.replication.max_cluster_version, 6U);
   EXPECT_FALSE(parsed.options.has_page);
   EXPECT_EQ(parsed.options.replication.leader_priority, 3U);
   EXPECT_EQ(parsed.overridden, (std::vector<std::string>{"--leader-priority", "--wal-dir"}));
-  std::ofstream(file_) << "max-cluster-version: 0.7\n";
+  std::ofstream(file_) << "max-cluster-version: 0.8\n";
   expect_text(refusal({"--config-file", file_, "--max-cluster-version=0.7"}), {"another value", "line 1"});
 }
 
