@@ -6,7 +6,6 @@ import re
 INCLUDE = pathlib.Path(__file__).resolve().parents[2] / "include" / "quorate"
 ORDER = ["state_machine.h", "node.h", "options.h", "group.h", "pending.h", "result.h", "status.h", "simulate.h"]
 #: Former names of headers. Each only includes the new one.
-ALIASES = ["machine.h"]
 #: The C interface is its own reference.
 C_HEADER = "c.h"
 #: These need no comment: constructors for the library, moves, overloads for constants, and the protocol of co_await.
@@ -57,5 +56,5 @@ def header(name):
 
 
 def parts():
-    assert sorted([*ORDER, *ALIASES, C_HEADER]) == sorted(path.name for path in INCLUDE.iterdir())
+    assert sorted([*ORDER, C_HEADER]) == sorted(path.name for path in INCLUDE.iterdir())
     return [part for name in ORDER for part in header(name)]
