@@ -106,14 +106,15 @@ class Sources:
 
 def listed_messages(page: str) -> list[str]:
     rows = [line for line in page.splitlines() if line.startswith("| `")]
-    return [message for row in rows for message in re.findall(r"`([^`]+)`", row.split(" | ")[0])]
+    spans = [span for row in rows for _, span in re.findall(r"(``?)(.+?)\1", row.split(" | ")[0])]
+    return [span.replace("`", "").strip() for span in spans]
 
 
 def violations(files: dict[str, str], page: str) -> list[str]:
     listed = listed_messages(page)
     found = set()
     for name, line, branch in Sources(files).messages():
-        parts = [part.replace("`", "") for part in literals(branch)]  # a code span cannot have backquotes
+        parts = [part.replace("`", "") for part in literals(branch)]
         if not parts:
             found.add(f"{name}:{line}: cannot tell the text of the message `{' '.join(branch)}`; see tools/check_log_messages.py")
         elif not any(re.search(".*".join(map(re.escape, parts)), message) for message in listed):
