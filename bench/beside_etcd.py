@@ -32,7 +32,7 @@ sys.path.insert(0, str(ROOT / "tests" / "harness"))
 
 from certificates import Authority  # noqa: E402
 from processes import BINARY, FIXED_TIMEOUT, Cluster, Node, choose_consensus, consensus  # noqa: E402
-from real_etcd import EtcdNode  # noqa: E402
+from real_etcd import EtcdNode, etcd_output  # noqa: E402
 
 VALUE = b"v" * 256
 STEADY_RATE = 2000  # puts a second
@@ -311,8 +311,7 @@ def run_once(program, row):
 
 
 def peer_version():
-    text = subprocess.run([os.environ["QUORATE_PEER_ETCD"], "--version"], capture_output=True, text=True).stdout
-    return re.search(r"etcd Version: (\S+)", text).group(1)
+    return re.search(r"etcd Version: (\S+)", etcd_output("--version")).group(1)
 
 
 def main():

@@ -26,6 +26,7 @@ from pairs import alternate, field_of, print_table, save
 from cgroups import memory_limits
 from etcd_client import Client, grpc, pb
 from processes import BINARY, Cluster, Node, disk_bytes, free_ports, wait_for
+from real_etcd import etcd_program
 
 VALUE_BYTES = 4096
 KEYS_PER_GIGABYTE = 250_000
@@ -258,7 +259,7 @@ def main():
     options = parser.parse_args()
     keys = int(options.gigabytes * KEYS_PER_GIGABYTE)
     rows = [row for row in ROWS if row in (options.row or ROWS)]
-    programs = {"quorate": BINARY, "before": options.before, "etcd": None if options.alone else os.environ["QUORATE_PEER_ETCD"]}
+    programs = {"quorate": BINARY, "before": options.before, "etcd": None if options.alone else etcd_program()}
     runs = alternate({system: system for system, binary in programs.items() if binary}, options.pairs,
                      lambda system: measure(system, programs[system], keys, rows, options.memory_gib))
     print_table(f"{keys} keys", runs)

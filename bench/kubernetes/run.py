@@ -24,6 +24,7 @@ from beside_etcd import peer_version  # noqa: E402
 from cgroups import MemoryCgroup, cpu_limit  # noqa: E402
 from figures import Window  # noqa: E402
 from processes import BINARY  # noqa: E402
+from real_etcd import etcd_program  # noqa: E402
 from report import NAMES, is_comparable  # noqa: E402
 from rows import rows  # noqa: E402
 from store import Store  # noqa: E402
@@ -45,7 +46,7 @@ def gigabytes_that_fit(is_compressed):
 @contextlib.contextmanager
 def running_store(system, size, options, path):
     """Saves the members' logs and metrics next to `path` at the end."""
-    program, flags = [os.environ["QUORATE_PEER_ETCD"]], []
+    program, flags = [etcd_program()], []
     if system == "quorate":
         program, flags = [options.binary, "serve"], options.flag
     with contextlib.ExitStack() as stack:

@@ -1,12 +1,11 @@
 """`etcd grpc-proxy` and `etcd gateway`: Quorate refuses them, and those of etcd work in front of it."""
 
-import os
-import shutil
 import subprocess
 
 import pytest
 
 from processes import BINARY, Cluster, free_ports, wait_for
+from real_etcd import ETCD, NO_ETCD, launch_etcd
 
 FOR_EVERY_PROTOCOL = False
 
@@ -19,10 +18,8 @@ def test_the_refusal_names_the_way(tmp_path, command):
     assert result.returncode == 1 and f"does not implement `{command}`. etcd's version works in front of Quorate" in result.stderr
 
 
+@pytest.mark.skipif(ETCD is None, reason=NO_ETCD)
 def test_etcds_own_works_in_front_of_quorate(tmp_path, command):
-    binary = os.environ.get("QUORATE_PEER_ETCD") or shutil.which("etcd")
-    if binary is None:
-        pytest.skip("no etcd: run ./dev conformance, which fetches Debian's")
     with Cluster(tmp_path / "cluster", size=1) as cluster:
         node = cluster.start().nodes[0]
         endpoint = f"127.0.0.1:{free_ports(1)[0]}"
@@ -31,8 +28,8 @@ def test_etcds_own_works_in_front_of_quorate(tmp_path, command):
         def run(*words):
             return subprocess.run([*etcdctl, *words], capture_output=True, text=True, timeout=30).stdout
 
-        started = [subprocess.Popen([binary, command, "start", f"--endpoints={node.endpoint}", f"--listen-addr={endpoint}"],
-                                    cwd=tmp_path, stderr=subprocess.DEVNULL)]
+        started = [launch_etcd(command, "start", f"--endpoints={node.endpoint}", f"--listen-addr={endpoint}",
+                               cwd=tmp_path, stderr=subprocess.DEVNULL)]
         try:
             wait_for(lambda: run("put", "k", "v") == "OK\n", 60, "a write through it")
             assert run("get", "k") == "k\nv\n"

@@ -13,6 +13,7 @@ import threading
 import pytest
 from certificates import Authority
 from processes import BINARY, free_ports
+from real_etcd import ETCD, NO_ETCD, launch_etcd
 
 FOR_EVERY_PROTOCOL = False
 
@@ -102,8 +103,7 @@ def as_flags_and_variables(dice, _folder, settings, doubtful):
 
 def settings_of_etcd(folder, arguments, variables):
     """From the log of a real start; None if etcd exits."""
-    process = subprocess.Popen([os.environ["QUORATE_PEER_ETCD"], *arguments], stderr=subprocess.PIPE, stdout=subprocess.DEVNULL,
-                               text=True, cwd=folder, env={**os.environ, **variables})
+    process = launch_etcd(*arguments, stderr=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True, cwd=folder, env={**os.environ, **variables})
     watchdog = threading.Timer(60, process.kill)
     watchdog.start()
     events = {}
@@ -135,9 +135,8 @@ def settings_of_etcd(folder, arguments, variables):
     return found
 
 
+@pytest.mark.skipif(ETCD is None, reason=NO_ETCD)
 def test_beside_etcd(tmp_path):
-    if "QUORATE_PEER_ETCD" not in os.environ:
-        pytest.skip("no etcd to compare with: set QUORATE_PEER_ETCD")
     authority = Authority(tmp_path / "tls")
     authority.issue("server", "server")
     compared = 0

@@ -17,6 +17,7 @@ import pytest
 from etcd_client import pb
 from etcd_move import Move
 from processes import BINARY, Node, free_ports, wait_for
+from real_etcd import etcd_output
 
 FOR_EVERY_PROTOCOL = False
 
@@ -135,7 +136,7 @@ def test_an_etcd_that_would_regain_its_quorum_is_refused(tmp_path):
 
 
 def test_an_endpoint_that_does_not_answer_http_is_a_finding(tmp_path):
-    usage = subprocess.run([os.environ["QUORATE_PEER_ETCD"], "--help"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True).stdout
+    usage = etcd_output("--help")
     other = f"http://127.0.0.1:{free_ports(1)[0]}"
     has_http_port = "--listen-client-http-urls" in usage
     with Move(tmp_path, size=1) as move:
@@ -261,7 +262,7 @@ def test_a_nested_transaction_under_nospace_is_followed(tmp_path):
 
 @pytest.mark.parametrize("snapshot_count", [2, 1000])
 def test_keys_of_the_v2_api_are_dropped_only_on_request(tmp_path, snapshot_count):
-    if not re.search(rb"Version: 3\.[45]\.", subprocess.check_output([os.environ["QUORATE_PEER_ETCD"], "--version"])):
+    if not re.search(r"Version: 3\.[45]\.", etcd_output("--version")):
         pytest.skip("this etcd has no v2 API")
     with Move(tmp_path, size=1, flags=["--enable-v2", f"--snapshot-count={snapshot_count}"]) as move:
         move.migrate("check").finish()

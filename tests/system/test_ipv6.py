@@ -1,7 +1,6 @@
 """Every API and the commands, on a machine with only IPv6. Each test has its own network, so ports are fixed."""
 
 import json
-import os
 import socket
 import ssl
 import subprocess
@@ -15,6 +14,7 @@ from certificates import Authority
 from etcd_move import Command
 from ipv6_host import ipv6_host  # noqa: F401
 from processes import BINARY, wait_for
+from real_etcd import ETCD, NO_ETCD, launch_etcd
 from zookeeper_servers import SUPER_USER
 
 FOR_EVERY_PROTOCOL = False
@@ -147,13 +147,13 @@ def test_an_ensemble_from_zoo_cfg(start, tmp_path, monkeypatch):
         client.close()
 
 
-@pytest.mark.skipif("QUORATE_PEER_ETCD" not in os.environ, reason="needs a real etcd")
+@pytest.mark.skipif(ETCD is None, reason=NO_ETCD)
 def test_the_switch_from_etcd(start):
     def member(peer_url):
         return f"--name=n1 --initial-cluster=n1={peer_url} --initial-advertise-peer-urls={peer_url} --listen-peer-urls={peer_url} " \
                "--listen-client-urls=http://[::1]:2379 --advertise-client-urls=http://[::1]:2379"
 
-    etcd = subprocess.Popen([os.environ["QUORATE_PEER_ETCD"], *member("http://[::1]:2380").split()])
+    etcd = launch_etcd(*member("http://[::1]:2380").split())
     try:
         expect("OK", "etcdctl --endpoints [::1]:2379 put key old")
         follower = start("migrate etcd start --from=[::1]:2379 --to=[::1]:2479 --peer-url=http://[::1]:2580 --follower-dir=follower "

@@ -18,6 +18,7 @@ from control_plane import Api, ControlPlane, Store  # noqa: E402
 from etcd_move import Move, SteadyLoad  # noqa: E402
 from kubeadm import Kubeadm  # noqa: E402
 from processes import BINARY, ROOT, wait_for  # noqa: E402
+from real_etcd import etcd_program  # noqa: E402
 from verdict import judge  # noqa: E402
 from workload import Workload  # noqa: E402
 
@@ -119,7 +120,7 @@ def test_the_api_server_of_kubernetes_goes_on(tmp_path):
     version, folder = programs.kubernetes(from_source=False)
     kubeadm = Kubeadm(folder, version, tmp_path / "kubernetes")
     kubeadm.phase("certs", "etcd-healthcheck-client")
-    store = Store(tmp_path / "etcd", [os.environ["QUORATE_PEER_ETCD"]], kubeadm.certificates)
+    store = Store(tmp_path / "etcd", [etcd_program()], kubeadm.certificates)
     with Move(tmp_path, etcd=store) as move:
         pki = kubeadm.certificates / "etcd"
         move.client_flags = [f"--cacert={pki}/ca.crt", f"--cert={pki}/healthcheck-client.crt", f"--key={pki}/healthcheck-client.key"]
