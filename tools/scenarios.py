@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""docs/internals/scenarios.md from tests/model/scenarios/catalogue.txt and the tests that name an ID.
+"""docs/internals/scenarios.md from the lists in tests/model/scenarios and the tests that name an ID.
 
     tools/scenarios.py          writes the document
     tools/scenarios.py --check  fails if it is not what would be written
@@ -14,6 +14,7 @@ import subprocess
 import sys
 
 CATALOGUE = "tests/model/scenarios/catalogue.txt"
+FAULTS = "tests/model/scenarios/faults.txt"
 DOCUMENT = "docs/internals/scenarios.md"
 ID = re.compile(r"\b[A-Z]-\d\d\b")
 TESTS = re.compile(r"^src/.*(_test\.cc|_for_test\.h|/testdata/.*)$|^src/(\w+/sim|simulator/(runs|world))/|^tests/(?!model/scenarios/catalogue)")
@@ -25,10 +26,10 @@ A test that covers it has this ID in its name or in a comment.
 """
 
 
-def read_catalogue(root):
+def read_catalogue(path):
     """[(section, [(id, title)])]"""
     sections = []
-    for line in (root / CATALOGUE).read_text().splitlines():
+    for line in path.read_text().splitlines():
         if line.startswith("["):
             sections.append((line.strip("[]"), []))
         elif line and not line.startswith("#"):
@@ -66,16 +67,30 @@ def render(sections, where):
     return HEADER + summary + "\n".join(lines).rstrip() + "\n"
 
 
+def render_faults(sections):
+    rows = [f"| {section} | {'; '.join(f'**{fault}** {meaning}' for fault, meaning in faults)} |\n" for section, faults in sections]
+    return f"\n## Faults\n\nComments name an injected fault by its ID from `{FAULTS}`.\n\n| kind | faults |\n|---|---|\n" + "".join(rows)
+
+
+def find_cited_faults(root):
+    command = ["git", "grep", "--untracked", "-ohwE", "F-[A-Z][0-9]+", "--", "src", "apps", "tests"]
+    return set(subprocess.run(command, cwd=root, check=True, capture_output=True, text=True).stdout.split())
+
+
 def main():
     root = pathlib.Path(__file__).resolve().parent.parent
-    sections = read_catalogue(root)
+    sections = read_catalogue(root / CATALOGUE)
     where = find_tests(root)
     unknown = set(where) - {scenario for _, scenarios in sections for scenario, _ in scenarios}
-    unknown = {scenario for scenario in unknown if scenario[0] not in "FIV"}  # faults and invariants have no list here
+    unknown = {scenario for scenario in unknown if scenario[0] not in "IV"}  # invariants have no list here
     if unknown:
         print(f"{CATALOGUE} does not know {', '.join(sorted(unknown))}")
         return 1
-    text = render(sections, where)
+    faults = read_catalogue(root / FAULTS)
+    if undefined := find_cited_faults(root) - {fault for _, of_kind in faults for fault, _ in of_kind}:
+        print(f"{FAULTS} does not know {', '.join(sorted(undefined))}")
+        return 1
+    text = render(sections, where) + render_faults(faults)
     document = root / DOCUMENT
     if "--check" in sys.argv[1:]:
         if not document.is_file() or document.read_text() != text:
