@@ -1,17 +1,14 @@
 #include "net/client/login.h"
 
+#include "codec/field_writer.h"
 #include "codec/proto_fields.h"
-#include "codec/writer.h"
 
 namespace quorate::client {
 
 std::string Login::request() const {
-  codec::Writer out;
-  out.varint(1U << 3U | 2U);
-  out.sized_bytes(user_);
-  out.varint(2U << 3U | 2U);
-  out.sized_bytes(password_);
-  return std::string(out.view());
+  constexpr std::uint32_t kNameField = 1;  // of etcdserverpb.AuthenticateRequest
+  constexpr std::uint32_t kPasswordField = 2;
+  return codec::FieldWriter().bytes(kNameField, user_).bytes(kPasswordField, password_).take();
 }
 
 std::string Login::forwarded_token(const std::string& authority) const {

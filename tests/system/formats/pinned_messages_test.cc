@@ -12,6 +12,7 @@
 
 #include "base/text.h"
 #include "cluster/member_table/group_placement.h"
+#include "group/conditions/node_condition.h"
 #include "net/peer/gossip.h"
 #include "node/health/report.h"
 #include "ranges/admin/messages.h"
@@ -175,6 +176,46 @@ TEST(PinnedMessages, OfThePlatform) {
       "005a5f0a0012001a0020013800423373656520646f63732f6f7065726174696e672f64697361737465722d7265636f766572792e6d642371"
       "756f72756d2d6c6f73734800500158006000680070007801980100a00100b20100ba0100f00100f80100600068007800880100a00100a801"
       "00b20100b80100c00100f20100");
+}
+
+TEST(PinnedMessages, OfANodesCondition) {
+  using group::Pressure;
+  using Clients = group::ReplicaProgress::Clients;
+  const auto check = pinned<group::NodeCondition>(group::encode_condition, from_view(group::decode_condition));
+  check({}, "4801");
+  check({.disk = {.pressure = Pressure::depleted}, .leader_priority = 0}, "08054800");
+  check({.disk = {Pressure::almost_full, 2, 3, 4},
+         .write_latency = Duration(5),
+         .write_stall = Duration(6),
+         .has_slow_disk = true,
+         .is_slow = true,
+         .leader_priority = 9,
+         .move_pause = {10, true},
+         .chosen_leaders = {{GroupId(1), NodeId(2)}, {}},
+         .engine_stall = Duration(13),
+         .move_penalties = {14, 15, 16, 17, 18},
+         .drops_data = true,
+         .progress = {{GroupId(1), LogIndex(3), Clients::sent_away}, {}},
+         .inode_pressure = Pressure::full,
+         .memory_pressure = Pressure::exhausted,
+         .data_memory_bytes = 35},
+        "080310021803200428053006380140014809500a5801620408011002620408001000680d700e780f800110880111900112800201880202"
+        "900203980223f00101fa0106080110031802fa010408001000");
+}
+
+TEST(PinnedMessages, TheNumbersAndListsOfAPeersConditionAreBounded) {
+  // The pressure 256, a write latency of 2^63 ns, and a malformed chosen leader.
+  std::string bytes = bytes_from_hex("0880022880808080808080808001620108");
+  for (std::size_t i = 0; i <= group::kMaxReportedReplicas; ++i) {
+    bytes += bytes_from_hex("fa01021809");  // a replica whose clients are in an unknown state
+  }
+  const std::optional<group::NodeCondition> condition = group::decode_condition(bytes);
+  ASSERT_TRUE(condition);
+  EXPECT_EQ(condition->disk.pressure, group::Pressure::depleted);
+  EXPECT_EQ(condition->write_latency, Duration(std::int64_t{1} << 56));
+  EXPECT_TRUE(condition->chosen_leaders.empty());
+  ASSERT_EQ(condition->progress.size(), group::kMaxReportedReplicas);
+  EXPECT_EQ(condition->progress.back().clients, group::ReplicaProgress::Clients::sent_away);
 }
 
 }  // namespace
