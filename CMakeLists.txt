@@ -74,7 +74,7 @@ if(QUORATE_PURE_ONLY)
   add_subdirectory(src)
   add_subdirectory(apps/simulator/wasm)
 else()
-  quorate_proto_library(quorate_proto ${PROJECT_SOURCE_DIR}/proto)
+  quorate_proto_library(quorate_proto ${PROJECT_SOURCE_DIR}/proto EXCEPT quorate/operator) # field lists encode those
   add_subdirectory(src)
   include(quorate_public)
   add_subdirectory(apps/quorate)
