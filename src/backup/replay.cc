@@ -1,9 +1,9 @@
 #include "backup/replay.h"
 
-#include <algorithm>
 #include <array>
 #include <utility>
 
+#include "backup/log_replay.h"
 #include "codec/quoted.h"
 #include "consensus/contract/membership_codec.h"
 #include "group/replica/applier.h"
@@ -95,38 +95,10 @@ Status Replay::load(const Part& part) {
 }
 
 Status Replay::run(const Window& window, LogIndex last, std::optional<std::int64_t> version) {
-  const auto is_done = [&] { return position_.index >= last || (version && state_.version() >= *version); };
-  std::vector<Segment> segments;
-  std::vector<std::string> names;
-  for (const Segment& segment : window.segments) {
-    if (segment.last >= position_.index && segment.after < std::min(segment.last, last)) {
-      segments.push_back(segment);
-      names.push_back(segment.name(window.part));
-    }
-  }
-  const ObjectStore::NextObject next_object = store_.read_in_order(std::move(names));
-  for (const Segment& segment : segments) {
-    if (is_done()) {
-      break;
-    }
-    Result<std::string> object = next_object();
-    QUORATE_TRY(object);
-    const Buffer bytes = Buffer::adopt(std::move(*object));
-    const Result<std::vector<Entry>> entries = decode_segment(window.part, segment, bytes.view());
-    QUORATE_TRY(entries);
-    for (auto entry = entries->begin(); entry != entries->end() && !is_done(); ++entry) {
-      if (entry->position.index == position_.index.next()) {
-        if (const Status applied = apply(*entry, bytes, version); !applied) {
-          const std::string index = std::to_string(entry->position.index.value());
-          return std::unexpected(applied.error().with_context(segment.name(window.part) + ": entry " + index));
-        }
-      } else if (entry->position.index >= position_.index && !entry->position.matches(position_)) {
-        return fail(ErrorCode::foreign, segment.name(window.part) + " belongs to another history");
-      }
-    }
-    QUORATE_TRY(write_records(state_));
-  }
-  return {};
+  const auto apply_next = [&](const Entry& entry, const Buffer& segment) { return apply(entry, segment, version); };
+  const auto has_version = [&] { return version && state_.version() >= *version; };
+  return replay_log(store_, window, state_,
+                    {.after = position_, .last = last, .apply = apply_next, .is_done = has_version});
 }
 
 Status Replay::apply(const Entry& entry, const Buffer& segment, std::optional<std::int64_t> version) {

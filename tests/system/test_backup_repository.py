@@ -1,9 +1,11 @@
 """`quorate backup` and `quorate restore`: all services, any point in time, undo, and what goes wrong."""
 
+import base64
 import contextlib
 import json
 import os
 import random
+import re
 import shutil
 import subprocess
 
@@ -302,7 +304,9 @@ def test_undo_spares_later_changes_and_locks(tmp_path, repository):
 
             for scope in ("--prefix=app/", "--path=/app"):
                 changes = [json.loads(line) for line in repository.run("diff", scope, since, until, "-w", "json").splitlines()]
-                assert [one["change"] for one in changes][:5] == ["changed", "deleted", "deleted", "deleted", "created"]
+                deletions = [("deleted", name) for name in ("changed", "deleted", "lock", "reused")]
+                leaves = [(one["change"], one["key"].rpartition("/")[2]) for one in changes if one["key"] not in ("/app", "/app/new")]
+                assert sorted(leaves[:4]) + leaves[4:] == [*deletions, ("created", "changed"), ("created", "child")]
                 assert all(one["user"].endswith("intern") for one in changes)
 
             def undo(*flags):
@@ -316,6 +320,49 @@ def test_undo_spares_later_changes_and_locks(tmp_path, repository):
             assert undo("--apply") == {"changed": b"bad", "deleted": b"old", "new": b"bad", "reused": b"later"}
             assert undo("--apply", until) == {"changed": b"old", "deleted": b"old", "reused": b"later"}
             assert undo("--apply", "--overwrite", "--ephemeral") == dict.fromkeys(("changed", "deleted", "lock", "reused"), b"old")
+
+
+def test_history_and_diff_name_the_user_of_each_change(tmp_path, repository):
+    def events(verb, *flags):
+        return [json.loads(line) for line in repository.run(verb, *flags, "-w", "json").splitlines()]
+
+    with single(tmp_path / "c") as (cluster, tree):
+        root = enable(cluster.start())
+        for name in ("alice", "bob"):
+            add_user(root, name, name)
+            permit(root, name, b"a", b"z")
+        alice, bob = login(cluster.endpoints, "alice"), login(cluster.endpoints, "bob")
+        first = root.put(b"app/k", b"first").header.revision
+        with repository.archiver(cluster, OFTEN, ROOT_USER, "--snapshot-interval=1s"):
+            repository.wait_until_archived("etcd", "zookeeper")
+            since = f"--since={utc(now_ms())}"
+            alice.delete(b"app/", range_end=b"app0")
+            bob.put(b"app/k", b"two\nlines \x1b[2J\xff")
+            root.compact(bob.put(b"app/lock", b"held", lease=bob.lease_grant(3).ID).header.revision)
+            with tree.client(auth_data=[("digest", "alice:x")]) as znodes:
+                znodes.create("/lock", b"mine", ephemeral=True)
+            wait_for(lambda: b"app/lock" not in keys_of(root), 60, "the lease expires")
+            backups = len(repository.windows())
+            wait_for(lambda: len(repository.windows()) > backups, 60, "a backup without the compacted history")
+            repository.wait_until_archived("etcd", "zookeeper")
+        root.put(b"app/k", b"unlogged")
+        repository.create(cluster, ROOT_USER)
+
+    assert [(one["change"], one["key"], one["user"], one["detail"]) for one in events("diff", "--prefix=app/", since)] == [
+        ("deleted", "app/k", "alice", ""), ("created", "app/k", "bob", ""),
+        ("created", "app/lock", "bob", ""), ("deleted", "app/lock", "", "lease expired"), ("changed", "app/k", "", "")]
+    assert re.sub(r"\d{4}-\S+Z", "T", repository.run("history", "app/k", "--since=24h")).splitlines() == [
+        "gap: etcd from T to T: no backup has the log, so changes may be missing",
+        f"existed app/k at T, revision {first}: first",
+        f"deleted app/k at T by alice, revision {first + 1}",
+        rf"created app/k at T by bob, revision {first + 2}: $'two\x0alines \x1b[2J\xff'",
+        "gap: etcd from T to T: no backup has the log, so changes may be missing",
+        f"changed app/k, revision {first + 5}: unlogged"]
+    assert base64.b64decode(events("history", "app/k")[2]["value_base64"]) == b"two\nlines \x1b[2J\xff"
+    created, deleted = [one for one in events("history", "--znode=/lock") if one["change"] != "gap"]
+    assert (created["value"], deleted["detail"], deleted["zxid"]) == ("mine", "session closed", created["zxid"] + 1)
+    assert created["user"].endswith("digest:alice") and deleted["user"] == created["user"]
+    assert "specify a KEY" in repository.run("history", "--znode=lock", code=2)
 
 
 def test_check_does_not_create_a_mistyped_directory(repository):

@@ -128,13 +128,32 @@ void add_writers(CLI::App& app, Options& options) {
   add_repository(*app.add_subcommand("check", "test that backups can be written to a repository"), options);
 }
 
+void add_history_flags(CLI::App& history, Options& options) {
+  const auto add_one_key = [&](const std::string& name, std::string& key, const std::string& description) {
+    const auto set = [&options, &key](const std::string& text) {
+      key = text;
+      options.is_one_key = true;
+    };
+    return history.add_option_function<std::string>(name, set, description)
+        ->excludes("--prefix")
+        ->excludes("--all-keys")
+        ->excludes("--path");
+  };
+  CLI::Option* const key = add_one_key("KEY", options.prefix, "one of etcd's keys");
+  add_one_key("--znode", options.path, "only this znode")->type_name("ZNODE")->excludes(key);
+  add_point(history, "--since", options.target, "the beginning (default: the oldest backup)");
+  add_point(history, "--until", options.until, "the end (default: the latest)");
+  add_format_flag(history, options.format);
+}
+
 void add_readers(CLI::App& app, Options& options) {
   CLI::App& list = *app.add_subcommand("list", "show what can be restored, and any gaps");
   CLI::App& verify = *app.add_subcommand("verify", "restore backups into $TMPDIR, and compare their digests");
   CLI::App& prune = *app.add_subcommand("prune", "delete old backups");
-  CLI::App& diff = *app.add_subcommand("diff", "show which keys or znodes changed between two times, and by whom");
+  CLI::App& diff = *app.add_subcommand("diff", "list the changes of keys or znodes between two times, and their users");
+  CLI::App& history = *app.add_subcommand("history", "show each value of a key or znode, with its time and user");
   CLI::App& undo = *app.add_subcommand("undo", "write earlier keys or znodes back to the running cluster");
-  for (CLI::App* command : {&list, &verify, &prune, &diff, &undo}) {
+  for (CLI::App* command : {&list, &verify, &prune, &diff, &history, &undo}) {
     add_timeline(add_repository(*command, options), options);
   }
   add_format_flag(list, options.format);
@@ -146,7 +165,7 @@ void add_readers(CLI::App& app, Options& options) {
       ->excludes("--keep")
       ->excludes("--keep-for");
   prune.add_flag("--dry-run", options.is_dry_run, "only show what would be deleted");
-  for (CLI::App* command : {&diff, &undo}) {
+  for (CLI::App* command : {&diff, &history, &undo}) {
     command->add_option("--prefix", options.prefix, "etcd's keys with this prefix")->type_name("KEY");
     command->add_flag("--all-keys")->description("all of etcd's keys")->excludes("--prefix");
     command->add_option("--path", options.path, "this znode and its descendants")
@@ -157,6 +176,7 @@ void add_readers(CLI::App& app, Options& options) {
   add_point(diff, "--since", options.target, "the earlier state")->required();
   add_point(diff, "--until", options.until, "the later state (default: the latest)");
   add_format_flag(diff, options.format);
+  add_history_flags(history, options);
   add_point(undo, "--since", options.target, "the state to bring back (default: the latest)");
   add_point(undo, "--until", options.until, "undo all changes up to this point, not only deletions")->needs("--since");
   undo.add_flag("--apply", options.undo.applies, "write; without this flag, only show what would be written");
@@ -177,11 +197,13 @@ void add_readers(CLI::App& app, Options& options) {
 /// Empty if the flags fit together.
 std::string_view usage_error(const CLI::App& command, const Options& options) {
   const std::string& name = command.get_name();
-  if (name == "diff" || name == "undo") {  // count() throws for a command without the flag
+  if (name == "diff" || name == "history" || name == "undo") {  // count() throws for a command without the flag
     const bool selects_keys =
-        command.count("--prefix") + command.count("--all-keys") > 0 || zookeeper::tree::is_valid_path(options.path);
+        !options.prefix.empty() || command.count("--all-keys") > 0 || zookeeper::tree::is_valid_path(options.path);
     if (!selects_keys) {
-      return "specify --prefix KEY for etcd's keys, or --path with a valid znode path such as /app";
+      return name == "history"
+                 ? "specify a KEY or --prefix for etcd's keys, or --znode or --path with a valid path such as /app"
+                 : "specify --prefix KEY for etcd's keys, or --path with a valid znode path such as /app";
     }
   }
   if (name == "prune" && !options.retention() && options.target.backup.empty()) {
@@ -215,8 +237,9 @@ int run_on_repository(const std::string& command, Run run, Options& options) {
 
 int backup_main(std::span<const std::string> arguments) {
   const std::map<std::string, Run> commands{
-      {"create", create_backup}, {"run", run_archiver},  {"list", list_backups}, {"verify", verify_backups},
-      {"prune", prune_backups},  {"diff", show_changes}, {"undo", undo_changes}, {"check", check_repository}};
+      {"create", create_backup},  {"run", run_archiver},    {"list", list_backups},
+      {"verify", verify_backups}, {"prune", prune_backups}, {"diff", show_changes},
+      {"history", show_history},  {"undo", undo_changes},   {"check", check_repository}};
   Options options;
   options.endpoints = dev::default_endpoints();
   CLI::App app("back up all services to a directory or an S3 bucket, and undo changes", "quorate backup");

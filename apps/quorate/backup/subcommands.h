@@ -25,7 +25,7 @@ struct Options {
   std::vector<std::string> services;  ///< empty: all
   std::string timeline;
   std::string format = "simple";
-  Target target;  ///< for diff and undo: --since
+  Target target;  ///< for diff, history and undo: --since
 
   // The running cluster.
   std::string endpoints;
@@ -46,10 +46,11 @@ struct Options {
   std::vector<std::string> data_dirs;  ///< of stopped members
   bool is_dry_run = false;
 
-  // diff and undo
+  // diff, history and undo
   std::optional<Target> until;
   std::string prefix;  ///< also `restore --range-prefix`
   std::string path;
+  bool is_one_key = false;  ///< `prefix` or `path` is the whole key
   std::vector<std::string> zookeeper_servers;
   backup::UndoRules undo;
 
@@ -81,6 +82,10 @@ struct Options {
 // create_from_stopped.cc
 [[nodiscard]] Status back_up_stopped_members(backup::ObjectStore& store, const Options& options);
 
+// history.cc
+[[nodiscard]] Status show_changes(backup::ObjectStore& store, const Options& options);
+[[nodiscard]] Status show_history(backup::ObjectStore& store, const Options& options);
+
 // inspect.cc
 [[nodiscard]] Status check_repository(backup::ObjectStore& store, const Options& options);
 [[nodiscard]] Status list_backups(backup::ObjectStore& store, const Options& options);
@@ -91,7 +96,6 @@ struct Options {
 [[nodiscard]] Status restore_member(backup::ObjectStore& store, const Options& options);
 
 // undo.cc
-[[nodiscard]] Status show_changes(backup::ObjectStore& store, const Options& options);
 [[nodiscard]] Status undo_changes(backup::ObjectStore& store, const Options& options);
 
 }  // namespace quorate::backup_cli

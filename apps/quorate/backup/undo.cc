@@ -1,11 +1,11 @@
-// `quorate backup diff` and `quorate backup undo`.
+// `quorate backup undo`.
 
+#include "backup/key_service.h"
 #include "backup/member_client.h"
 #include "backup/restore/comparison.h"
-#include "backup/services.h"
+#include "backup/restore/period.h"
 #include "backup/storage/scratch_engine.h"
 #include "base/utc_text.h"
-#include "codec/json.h"
 #include "ranges/admin/key_text.h"
 #include "server/command_line/output.h"
 #include "terminal/interruption.h"
@@ -13,42 +13,30 @@
 namespace quorate::backup_cli {
 namespace {
 
-Service service_of(const Options& options) { return *find_service(options.path.empty() ? kEtcd : kTree); }
-
-/// Compares the state at --since with that at `until`, in the given timeline.
+/// Compares the state at --since with that at --until, in the given timeline. Without --until, that state is empty.
 Status for_each_change(backup::ObjectStore& store, const Options& options, const std::string& timeline,
-                       const std::optional<Target>& until, const backup::Comparison::Visit& visit) {
-  const Service service = service_of(options);
-  const std::string name(service.name);
+                       const backup::VisitChange& visit) {
+  const KeyService keys = key_service_of(options);
+  const std::string name(keys.service.name);
   backup::Selection wanted = options.selection();
   wanted.timeline = timeline;
-  const Result<backup::Catalog> all = backup::Catalog::read(store);
-  QUORATE_TRY(all);
-  Result<backup::Catalog> catalog = backup::select_timeline(store, *all, wanted);
+  const Result<backup::Catalog> catalog = catalog_since(store, wanted);
   QUORATE_TRY(catalog);
-  catalog->advises_since = true;
-  const Result<backup::RestorePoint> first = find_point(store, *catalog, name, options.target);
-  QUORATE_TRY(first);
-  const Result<backup::RestorePoint> last = until ? find_point(store, *catalog, name, *until) : first;
-  QUORATE_TRY(last);
-  if (last->time_ms < first->time_ms) {
-    return fail(ErrorCode::invalid, "--until is before --since");
-  }
-  print_format(stderr, "comparing %s at %s with %s\n", name.c_str(), precise_utc_text(first->time_ms).c_str(),
-               until ? precise_utc_text(last->time_ms).c_str() : "the cluster");
+  const Result<backup::Period> period =
+      backup::find_period(store, *catalog, name, options.target, options.until.value_or(options.target));
+  QUORATE_TRY(period);
+  print_format(stderr, "comparing %s at %s with %s\n", name.c_str(), precise_utc_text(period->first.time_ms).c_str(),
+               options.until ? precise_utc_text(period->last.time_ms).c_str() : "the cluster");
   backup::ScratchEngine engine;
   QUORATE_TRY(engine.open());
-  backup::Comparison comparison(store, service, options.path.empty() ? options.prefix : options.path, engine);
-  const std::optional<backup::RestorePoint> later = until ? std::optional(*last) : std::nullopt;
-  QUORATE_TRY(comparison.load(*catalog, *first, later));
-  return comparison.for_each(visit);
-}
-
-std::string kind_of(const backup::Change& change) {
-  if (!change.before) {
-    return "created";
+  backup::PastState before(store, keys.service, GroupId(1), engine);
+  QUORATE_TRY(before.go_to(*catalog, period->first));
+  if (!options.until) {
+    return backup::compare_states(*before.state, nullptr, keys.scope, visit);
   }
-  return change.after ? "changed" : "deleted";
+  backup::PastState after(store, keys.service, GroupId(2), engine);
+  QUORATE_TRY(after.go_to(*catalog, period->last));
+  return backup::compare_states(*before.state, after.state.get(), keys.scope, visit);
 }
 
 /// Prints and counts the results.
@@ -96,31 +84,13 @@ Result<std::string> ask_timeline(MemberClient& members, backup::ObjectStore& sto
 
 }  // namespace
 
-Status show_changes(backup::ObjectStore& store, const Options& options) {
-  const auto show = [&](const backup::Change& change, const backup::LastWrite& write) {
-    const std::string kind = kind_of(change);
-    const std::string key = ranges::key_text(change.key);
-    const std::string time = write.time_ms == 0 ? "" : precise_utc_text(write.time_ms);
-    const std::string user = ranges::key_text(write.author);
-    if (options.format == "json") {
-      print_data(json::Object().text("change", kind).text("key", key).text("time", time).text("user", user).done());
-    } else {
-      const std::string at_time = time.empty() ? "" : " at " + time;
-      const std::string by_user = user.empty() ? "" : " by " + user;
-      print_line(kind + " " + key + at_time + by_user);
-    }
-    return Status();
-  };
-  return for_each_change(store, options, options.timeline, options.until.value_or(Target()), show);
-}
-
 Status undo_changes(backup::ObjectStore& store, const Options& options) {
   Result<MemberClient> members = MemberClient::discover(options);
   QUORATE_TRY(members);
   std::size_t member = 0;
+  const std::string service(key_service_of(options).service.name);
   const Result<std::string> timeline =
-      options.timeline.empty() ? ask_timeline(*members, store, std::string(service_of(options).name), member)
-                               : options.timeline;
+      options.timeline.empty() ? ask_timeline(*members, store, service, member) : options.timeline;
   QUORATE_TRY(timeline);
 
   MemberClient writer = *members;  // the first connections are idle while the backups load
@@ -130,7 +100,7 @@ Status undo_changes(backup::ObjectStore& store, const Options& options) {
                            : zookeeper::live_znodes(options.zookeeper_servers, options.zookeeper_login);
   backup::Undo undo(*live, options.undo);
   UndoReport report;
-  const auto undo_change = [&](const backup::Change& change, const backup::LastWrite&) -> Status {
+  const auto undo_change = [&](const backup::Change& change) -> Status {
     const Result<backup::UndoAction> action = is_interrupted() ? fail(ErrorCode::io, "interrupted") : undo.undo(change);
     const std::string key = ranges::key_text(change.key);
     if (!action && action.error().code == ErrorCode::io) {
@@ -139,7 +109,7 @@ Status undo_changes(backup::ObjectStore& store, const Options& options) {
     report.add(key, action);
     return {};
   };
-  QUORATE_TRY(for_each_change(store, options, *timeline, options.until, undo_change));
+  QUORATE_TRY(for_each_change(store, options, *timeline, undo_change));
   for (const Error& error : undo.finish()) {
     if (error.code == ErrorCode::io) {
       return fail(ErrorCode::io, error.text + ". It is safe to repeat the command");

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "backup/key_event.h"
 #include "backup/service.h"
 #include "backup/undo.h"
 
@@ -14,6 +15,9 @@ namespace quorate::etcd {
 inline constexpr const char* kBackupName = "etcd";
 
 [[nodiscard]] quorate::backup::Service backup_service();
+/// A backup::TraceCommand.
+[[nodiscard]] Status trace_command(group::OfflineState& state, EntryId id, const Buffer& command,
+                                   const quorate::backup::KeyScope& scope, const quorate::backup::ReportEvent& report);
 
 /// Makes one blocking gRPC call.
 using CallMember = std::function<Result<std::string>(std::string_view path, std::string_view request)>;

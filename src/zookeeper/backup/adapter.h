@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "backup/key_event.h"
 #include "backup/service.h"
 #include "backup/undo.h"
 #include "server/members/new_member.h"
@@ -15,6 +16,9 @@ namespace quorate::zookeeper {
 inline constexpr const char* kBackupName = "zookeeper";
 
 [[nodiscard]] backup::Service backup_service();
+/// A backup::TraceCommand.
+[[nodiscard]] Status trace_command(group::OfflineState& state, EntryId id, const Buffer& command,
+                                   const backup::KeyScope& scope, const backup::ReportEvent& report);
 
 /// The group of a restored tree. `consensus` is the value of --zookeeper-consensus, or empty.
 [[nodiscard]] Result<server::NewGroup> restored_group(std::string_view consensus,
