@@ -36,6 +36,38 @@ bool is_fault_of_server(rpc::Code code) {
 
 // ---- protobuf
 
+/// The field numbers of OTLP's messages, from opentelemetry/proto.
+namespace otlp {
+struct AnyValue {
+  static constexpr std::uint32_t kStringValue = 1;
+};
+struct KeyValue {
+  static constexpr std::uint32_t kKey = 1, kValue = 2;
+};
+struct Resource {
+  static constexpr std::uint32_t kAttributes = 1;
+};
+struct InstrumentationScope {
+  static constexpr std::uint32_t kName = 1;
+};
+struct Status {
+  static constexpr std::uint32_t kCode = 3;
+};
+struct Span {
+  static constexpr std::uint32_t kTraceId = 1, kSpanId = 2, kTraceState = 3, kParentSpanId = 4, kName = 5, kKind = 6;
+  static constexpr std::uint32_t kStartTime = 7, kEndTime = 8, kAttributes = 9, kStatus = 15;
+};
+struct ScopeSpans {
+  static constexpr std::uint32_t kScope = 1, kSpans = 2;
+};
+struct ResourceSpans {
+  static constexpr std::uint32_t kResource = 1, kScopeSpans = 2;
+};
+struct ExportRequest {
+  static constexpr std::uint32_t kResourceSpans = 1;
+};
+}  // namespace otlp
+
 void add_bytes(codec::Writer& to, std::uint32_t field, std::string_view bytes) {
   to.varint(field << 3 | 2U);
   to.sized_bytes(bytes);
@@ -54,30 +86,30 @@ void add_fixed64(codec::Writer& to, std::uint32_t field, std::uint64_t number) {
 /// Adds a KeyValue with a string value.
 void add_attribute(codec::Writer& to, std::uint32_t field, std::string_view key, std::string_view text) {
   codec::Writer value;
-  add_bytes(value, 1, text);
+  add_bytes(value, otlp::AnyValue::kStringValue, text);
   codec::Writer pair;
-  add_bytes(pair, 1, key);
-  add_bytes(pair, 2, value.view());
+  add_bytes(pair, otlp::KeyValue::kKey, key);
+  add_bytes(pair, otlp::KeyValue::kValue, value.view());
   add_bytes(to, field, pair.view());
 }
 
 /// Encodes an ExportTraceServiceRequest.
 std::string encode_export(const TracingOptions& options, std::string_view spans) {
   codec::Writer resource;
-  add_attribute(resource, 1, "service.name", options.service_name);
+  add_attribute(resource, otlp::Resource::kAttributes, "service.name", options.service_name);
   if (!options.instance_id.empty()) {
-    add_attribute(resource, 1, "service.instance.id", options.instance_id);
+    add_attribute(resource, otlp::Resource::kAttributes, "service.instance.id", options.instance_id);
   }
   codec::Writer scope;
-  add_bytes(scope, 1, "quorate");
+  add_bytes(scope, otlp::InstrumentationScope::kName, "quorate");
   codec::Writer scope_spans;
-  add_bytes(scope_spans, 1, scope.view());
+  add_bytes(scope_spans, otlp::ScopeSpans::kScope, scope.view());
   scope_spans.bytes(spans);
   codec::Writer resource_spans;
-  add_bytes(resource_spans, 1, resource.view());
-  add_bytes(resource_spans, 2, scope_spans.view());
+  add_bytes(resource_spans, otlp::ResourceSpans::kResource, resource.view());
+  add_bytes(resource_spans, otlp::ResourceSpans::kScopeSpans, scope_spans.view());
   codec::Writer request;
-  add_bytes(request, 1, resource_spans.view());
+  add_bytes(request, otlp::ExportRequest::kResourceSpans, resource_spans.view());
   return request.take();
 }
 
@@ -177,26 +209,26 @@ void OtlpTraces::on_call_end(const rpc::Call& call, rpc::Code code) {
       std::chrono::duration_cast<std::chrono::nanoseconds>(std::chrono::system_clock::now().time_since_epoch());
   const std::string_view name = std::string_view(call.method().path).substr(1);
   codec::Writer span;
-  add_bytes(span, 1, parent.has_value() ? parent->trace_id : random_bytes(entropy_, 16));
-  add_bytes(span, 2, random_bytes(entropy_, 8));
+  add_bytes(span, otlp::Span::kTraceId, parent.has_value() ? parent->trace_id : random_bytes(entropy_, 16));
+  add_bytes(span, otlp::Span::kSpanId, random_bytes(entropy_, 8));
   if (parent.has_value()) {
-    add_bytes(span, 3, call.metadata("tracestate"));
-    add_bytes(span, 4, parent->span_id);
+    add_bytes(span, otlp::Span::kTraceState, call.metadata("tracestate"));
+    add_bytes(span, otlp::Span::kParentSpanId, parent->span_id);
   }
-  add_bytes(span, 5, name);
-  add_number(span, 6, kServer);
-  add_fixed64(span, 7, static_cast<std::uint64_t>((end - (loop_.now() - call.began())).count()));
-  add_fixed64(span, 8, static_cast<std::uint64_t>(end.count()));
-  add_attribute(span, 9, "rpc.system.name", "grpc");
-  add_attribute(span, 9, "rpc.method", name);
-  add_attribute(span, 9, "rpc.response.status_code", kCodes[static_cast<std::size_t>(code)]);
+  add_bytes(span, otlp::Span::kName, name);
+  add_number(span, otlp::Span::kKind, kServer);
+  add_fixed64(span, otlp::Span::kStartTime, static_cast<std::uint64_t>((end - (loop_.now() - call.began())).count()));
+  add_fixed64(span, otlp::Span::kEndTime, static_cast<std::uint64_t>(end.count()));
+  add_attribute(span, otlp::Span::kAttributes, "rpc.system.name", "grpc");
+  add_attribute(span, otlp::Span::kAttributes, "rpc.method", name);
+  add_attribute(span, otlp::Span::kAttributes, "rpc.response.status_code", kCodes[static_cast<std::size_t>(code)]);
   if (is_fault_of_server(code)) {
     codec::Writer status;
-    add_number(status, 3, kError);
-    add_bytes(span, 15, status.view());
+    add_number(status, otlp::Status::kCode, kError);
+    add_bytes(span, otlp::Span::kStatus, status.view());
   }
   codec::Writer field;
-  add_bytes(field, 2, span.view());
+  add_bytes(field, otlp::ScopeSpans::kSpans, span.view());
   spans_.append(field.view());
   ++waiting_;
   if (!timer_.is_armed()) {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "codec/field_writer.h"
 #include "codec/proto_fields.h"
-#include "codec/writer.h"
 #include "net/rpc/gzip.h"
 
 namespace quorate::write_once {
@@ -38,22 +38,19 @@ Fields read(ByteView message) {
   return fields;
 }
 
-void write_bytes(codec::Writer& writer, std::uint32_t number, ByteView bytes) {
-  if (!bytes.empty()) {
-    writer.varint(number << 3 | 2U);
-    writer.sized_bytes(bytes);
-  }
+Buffer encode_propose_response(ByteView value, bool is_yours) {
+  constexpr std::uint32_t kValueField = 1;
+  constexpr std::uint32_t kIsYoursField = 2;
+  return codec::FieldWriter().bytes_if_set(kValueField, value).number_if_set(kIsYoursField, is_yours).take_buffer();
 }
 
-void write_flag(codec::Writer& writer, std::uint32_t number, bool flag) {
-  if (flag) {
-    writer.varint(number << 3);
-    writer.varint(1);
-  }
+Buffer encode_learn_response(bool is_decided, ByteView value) {
+  constexpr std::uint32_t kIsDecidedField = 1;
+  constexpr std::uint32_t kValueField = 2;
+  return codec::FieldWriter().number_if_set(kIsDecidedField, is_decided).bytes_if_set(kValueField, value).take_buffer();
 }
 
-void finish(rpc::Call& call, codec::Writer& writer) {
-  const Buffer body = writer.take_buffer();
+void finish(rpc::Call& call, const Buffer& body) {
   call.send({&body, 1});
   call.finish(rpc::Code::ok);
 }
@@ -113,9 +110,7 @@ void Api::on_call(rpc::Call& call) {
 
 void Api::on_message(rpc::Call& call, Buffer message) {
   if (call.method().id == kDescribe) {
-    codec::Writer writer;
-    writer.bytes(description_());
-    finish(call, writer);
+    finish(call, Buffer::adopt(description_()));
     return;
   }
   const Fields fields = read(message.view());
@@ -155,10 +150,7 @@ void Api::on_proposed(std::uint64_t token, const RegisterResponse& response) {
     refuse(*waiting.call, response.outcome);
     return;
   }
-  codec::Writer writer;
-  write_bytes(writer, 1, response.value.view());
-  write_flag(writer, 2, response.value == waiting.proposal);
-  finish(*waiting.call, writer);
+  finish(*waiting.call, encode_propose_response(response.value.view(), response.value == waiting.proposal));
 }
 
 void Api::on_learnt(std::uint64_t token, const RegisterResponse& response) {
@@ -170,10 +162,7 @@ void Api::on_learnt(std::uint64_t token, const RegisterResponse& response) {
     refuse(*waiting.call, response.outcome);
     return;
   }
-  codec::Writer writer;
-  write_flag(writer, 1, response.outcome == Outcome::decided);
-  write_bytes(writer, 2, response.value.view());
-  finish(*waiting.call, writer);
+  finish(*waiting.call, encode_learn_response(response.outcome == Outcome::decided, response.value.view()));
 }
 
 // ---- HTTP endpoints -------------------------------------------------------------------------------------

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "codec/field_writer.h"
 #include "codec/proto_fields.h"
 
 namespace quorate::etcd {
@@ -18,11 +19,25 @@ bool read_service(ByteView request, ByteView& service) {
   return codec::read_fields<kServiceField>(request, service);
 }
 
+std::string encode_health_check_response(int serving_status) {
+  constexpr std::uint32_t kStatusField = 1;
+  return codec::FieldWriter().number(kStatusField, static_cast<std::uint64_t>(serving_status)).take();
+}
+
+/// Its map has one entry, for the empty name, which stands for the whole server.
+Buffer encode_health_list_response(int serving_status) {
+  constexpr std::uint32_t kStatusesField = 1;
+  constexpr std::uint32_t kKeyField = 1;  // of a map's entry
+  constexpr std::uint32_t kValueField = 2;
+  codec::FieldWriter entry;
+  entry.bytes(kKeyField, "").bytes(kValueField, encode_health_check_response(serving_status));
+  return codec::FieldWriter().bytes(kStatusesField, entry.take()).take_buffer();
+}
+
 }  // namespace
 
 void HealthService::send(rpc::Call& call, int serving_status) {
-  const char bytes[] = {0x08, static_cast<char>(serving_status)};  // HealthCheckResponse.status
-  responder_.send(call, Buffer::copy_of(ByteView(bytes, sizeof bytes)));
+  responder_.send(call, Buffer::adopt(encode_health_check_response(serving_status)));
 }
 
 void HealthService::check(Request& request) {
@@ -38,9 +53,7 @@ void HealthService::check(Request& request) {
 }
 
 void HealthService::list(Request& request) {
-  // HealthListResponse.statuses, a map with one entry: the key "" and a HealthCheckResponse
-  const char bytes[] = {0x0A, 6, 0x0A, 0, 0x12, 2, 0x08, static_cast<char>(serving_ ? serving : not_serving)};
-  request.reply_without_header(Buffer::copy_of(ByteView(bytes, sizeof bytes)));
+  request.reply_without_header(encode_health_list_response(serving_ ? serving : not_serving));
 }
 
 void HealthService::watch(Request& request) {
