@@ -1,12 +1,14 @@
 #include "net/tls/certificate_files.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <iterator>
 #include <optional>
 #include <utility>
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <sys/stat.h>
 
 #include "env/posix/input/text_file.h"
 #include "net/tls/key_store.h"
@@ -124,6 +126,36 @@ Status use_system_authorities(SSL_CTX& context) {
 }
 
 }  // namespace
+
+std::vector<std::string> files_of(const Settings& settings) {
+  std::vector<std::string> paths{settings.cert_file,       settings.key_file,        settings.client_cert_file,
+                                 settings.client_key_file, settings.trusted_ca_file, settings.crl_file};
+  std::erase(paths, "");
+  return paths;
+}
+
+bool has_pipe(const Settings& settings) {
+  std::error_code ignored;
+  return std::ranges::any_of(files_of(settings),
+                             [&ignored](const std::string& path) { return std::filesystem::is_other(path, ignored); });
+}
+
+std::string fingerprint_of_files(const std::vector<std::string>& paths) {
+  std::string text;
+  for (const std::string& path : paths) {
+    struct stat about{};
+    if (::stat(path.c_str(), &about) == 0) {
+      for (const auto number :
+           {static_cast<std::int64_t>(about.st_ino), static_cast<std::int64_t>(about.st_size),
+            static_cast<std::int64_t>(about.st_mtim.tv_sec), static_cast<std::int64_t>(about.st_mtim.tv_nsec),
+            static_cast<std::int64_t>(about.st_ctim.tv_sec), static_cast<std::int64_t>(about.st_ctim.tv_nsec)}) {
+        text += std::to_string(number) + ' ';
+      }
+    }
+    text += '\n';
+  }
+  return text;
+}
 
 BioOwner pem_reader(std::string_view bytes) {
   const std::string text = posix::normalize_text(bytes).value_or(std::string(bytes));

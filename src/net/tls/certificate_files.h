@@ -10,8 +10,18 @@
 
 #include "base/result.h"
 #include "net/tls/openssl.h"
+#include "net/tls/settings.h"
 
 namespace quorate::tls {
+
+/// The paths of all files that the settings name.
+[[nodiscard]] std::vector<std::string> files_of(const Settings& settings);
+
+/// True if one of these files is a pipe or a device, so that it can be read only once.
+[[nodiscard]] bool has_pipe(const Settings& settings);
+
+/// A text made of the files' metadata, which changes when one of them is written, replaced or deleted.
+[[nodiscard]] std::string fingerprint_of_files(const std::vector<std::string>& paths);
 
 /// A reader for OpenSSL's PEM functions, on a copy of `bytes` that is free of what editors and mail programs add.
 [[nodiscard]] BioOwner pem_reader(std::string_view bytes);

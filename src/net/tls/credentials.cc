@@ -4,7 +4,6 @@
 #include <utility>
 
 #include <openssl/err.h>
-#include <sys/stat.h>
 
 #include "net/tls/certificate_files.h"
 #include "net/tls/certificate_rules.h"
@@ -82,6 +81,8 @@ bool shows_expired_certificate(const SslContext& context) {
   return certificate != nullptr && X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0;
 }
 
+}  // namespace
+
 Status check_settings(const Settings& settings) {
   if (settings.cert_file.empty() != settings.key_file.empty()) {
     return fail(ErrorCode::invalid, "a certificate and its key must be given together: certificate '" +
@@ -97,8 +98,6 @@ Status check_settings(const Settings& settings) {
   }
   return {};
 }
-
-}  // namespace
 
 Result<std::string> cipher_list_of(const std::vector<std::string>& iana_names) {
   const SslContext context(SSL_CTX_new(TLS_server_method()));
@@ -195,23 +194,7 @@ Result<std::shared_ptr<const LoadedFiles>> Credentials::for_client() {
   return files_;
 }
 
-std::string Credentials::fingerprint() const {
-  std::string text;
-  for (const std::string* path : {&settings_.cert_file, &settings_.key_file, &settings_.client_cert_file,
-                                  &settings_.client_key_file, &settings_.trusted_ca_file, &settings_.crl_file}) {
-    struct stat about{};
-    if (!path->empty() && ::stat(path->c_str(), &about) == 0) {
-      for (const auto number :
-           {static_cast<std::int64_t>(about.st_ino), static_cast<std::int64_t>(about.st_size),
-            static_cast<std::int64_t>(about.st_mtim.tv_sec), static_cast<std::int64_t>(about.st_mtim.tv_nsec),
-            static_cast<std::int64_t>(about.st_ctim.tv_sec), static_cast<std::int64_t>(about.st_ctim.tv_nsec)}) {
-        text += std::to_string(number) + ' ';
-      }
-    }
-    text += '\n';
-  }
-  return text;
-}
+std::string Credentials::fingerprint() const { return fingerprint_of_files(files_of(settings_)); }
 
 Result<std::shared_ptr<LoadedFiles>> Credentials::read_files(bool for_client_too) const {
   auto files = std::make_shared<LoadedFiles>();

@@ -62,6 +62,9 @@ class Credentials {
   std::set<std::string> reported_expired_;
 };
 
+/// Fails if settings contradict each other. Reads no file.
+[[nodiscard]] Status check_settings(const Settings& settings);
+
 /// Converts IANA cipher suite names to an OpenSSL cipher list. Empty if none of them is for TLS 1.2.
 [[nodiscard]] Result<std::string> cipher_list_of(const std::vector<std::string>& iana_names);
 
