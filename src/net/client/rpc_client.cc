@@ -245,7 +245,12 @@ std::string RpcClient::advice_for(ErrorCode code, std::string_view path) const {
   if (code == ErrorCode::login_required) {
     return "authentication is enabled: log in with --user NAME:PASSWORD, or set ETCDCTL_USER";
   }
-  if (std::ranges::count(kEtcdDenials, text_) != 0 && !path.starts_with("/etcdserverpb.KV/")) {
+  const bool is_denied = std::ranges::count(kEtcdDenials, text_) != 0;
+  if (is_denied && path == kDescribePath && login_ == nullptr) {
+    return "the certificate's common name is not a user. Any user will do: create it with `etcdctl user add NAME "
+           "--no-password`, or log in with --user NAME:PASSWORD";
+  }
+  if (is_denied && !path.starts_with("/etcdserverpb.KV/")) {
     return (login_ == nullptr ? "the certificate's user" : "user " + login_->user()) +
            " needs the root role for this operation";
   }
