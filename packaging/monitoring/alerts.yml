@@ -50,6 +50,21 @@ groups:
           summary: "{{ $labels.instance }} has restarted at least five times in 15 minutes. Check its log."
           runbook: docs/operating/failures.md#failure-modes
 
+      - alert: QuorateRestartBlocked
+        expr: quorate_restart_blocked == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} would not come back after a restart. quorate doctor names the file."
+          runbook: docs/operating/monitoring.md#certificates-and-configuration-files
+
+      - alert: QuorateCertificateExpiring
+        expr: quorate_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.file }} on {{ $labels.instance }} expires within 30 days, or has expired."
+          runbook: docs/operating/monitoring.md#certificates-and-configuration-files
+
       - alert: QuorateFrequentElections
         expr: max by (job) (increase(etcd_server_leader_changes_seen_total{job=~".*quorate.*"}[15m])) > 5
         for: 5m

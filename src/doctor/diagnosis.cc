@@ -10,6 +10,7 @@
 
 #include "base/name_list.h"
 #include "node/health/evaluation.h"
+#include "node/health/file_findings.h"
 #include "node/health/member_findings.h"
 #include "node/health/service_findings.h"
 
@@ -24,7 +25,8 @@ constexpr std::array kLagCauseKinds{"disk_full"sv,     "memory_full"sv,  "inodes
                                     "log_in_repair"sv, "link_missing"sv, "disk_slow"sv,   "cpu_limit_reached"sv};
 constexpr std::array kHistoryKinds{kRollbackFinding, kForkFinding, kQuarantineFinding, kRejoinFinding,
                                    kNewestDiskFinding};
-constexpr std::array kWarningKinds{"member_restarts"sv, kBackupFinding, kBackupFailureFinding, kStandbyFinding};
+constexpr std::array kWarningKinds{"member_restarts"sv, "settings_differ"sv, kBackupFinding, kBackupFailureFinding,
+                                   kStandbyFinding};
 /// In the advice of a finding, the last resort follows these words.
 constexpr std::string_view kIfLost = "permanently lost: ";
 
@@ -62,6 +64,14 @@ std::vector<Finding> merge_outages(const ClusterSummary& summary, const std::vec
     }
   }
   return merged;
+}
+
+std::string describe_partial_outage(const ClusterSummary& summary) {
+  if (std::string groups = describe_unavailable_groups(summary); !groups.empty()) {
+    return groups;
+  }
+  return std::ranges::any_of(summary.services(), &ServiceSummary::lacks_space) ? "writes that add data are refused"
+                                                                               : "";
 }
 
 /// Members that take no part in the cluster for one cause.
@@ -107,12 +117,17 @@ class Diagnoser {
     std::ranges::stable_sort(result_.problems, {},
                              [](const Problem& one) { return std::pair(one.cause.urgency, one.is_warning); });
     result_.tolerated_failures = count_tolerated_failures();
+    result_.partial_outage = describe_partial_outage(summary_);
+    if (result_.tolerated_failures && !result_.partial_outage.empty()) {
+      result_.tolerated_failures = 0;
+    }
     return std::move(result_);
   }
 
  private:
   void add_problems(const std::vector<Finding>& findings);
   void find_absent_members();
+  [[nodiscard]] bool blame_certificate(NodeId member);
   void group_absent_members(const std::vector<NodeId>& members);
   [[nodiscard]] std::vector<NodeId> decisive_voters(const ServiceSummary& service) const;
   void attach_outages();
@@ -165,10 +180,27 @@ void Diagnoser::find_absent_members() {
   };
   std::vector<NodeId> members;
   for (const Finding& finding : take_findings(findings_, is_absence)) {
-    members.push_back(finding.member);
+    if (!blame_certificate(finding.member)) {
+      members.push_back(finding.member);
+    }
   }
   group_absent_members(members);
-  std::ranges::stable_sort(absent_, {}, [](const AbsentMembers& one) { return one.problem.cause.urgency; });
+  // The action for a refused member may be to replace it. That needs the quorum, which the other members may restore.
+  const bool has_quorum = summary_.services().front().has_quorum;
+  std::ranges::stable_sort(absent_, {}, [has_quorum](const AbsentMembers& one) {
+    return std::pair(!has_quorum && !one.absence, one.problem.cause.urgency);
+  });
+}
+
+/// If the absent member reports a defect of its peer certificates, makes that the cause and returns true.
+bool Diagnoser::blame_certificate(NodeId member) {
+  std::vector<Finding> defects =
+      take_findings(findings_, [member](const Finding& one) { return one.member == member && prevents_links(one); });
+  for (Finding& defect : defects) {
+    defect.impact = "it has no link to the other members; " + describe_loss_of(summary_, {member});
+    absent_.push_back({.members = {member}, .absence = Absence::partitioned, .problem = {.cause = std::move(defect)}});
+  }
+  return !defects.empty();
 }
 
 void Diagnoser::group_absent_members(const std::vector<NodeId>& members) {
@@ -340,6 +372,9 @@ bool Diagnosis::is_healthy() const { return std::ranges::all_of(problems, &Probl
 std::string Diagnosis::tolerance_text() const {
   if (!tolerated_failures) {
     return "the quorum is lost";
+  }
+  if (!partial_outage.empty()) {
+    return partial_outage;
   }
   if (*tolerated_failures == 0) {
     return "one more failure can stop writes";

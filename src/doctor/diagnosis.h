@@ -49,6 +49,8 @@ struct Diagnosis {
   std::map<NodeId, Absence> absences{};
   /// All services keep their quorums if any so many more members fail. None if a quorum is lost already.
   std::optional<std::size_t> tolerated_failures{};
+  /// What fails already, although all services have their quorums. Empty if nothing does.
+  std::string partial_outage{};
 
   [[nodiscard]] bool is_healthy() const;
   /// Such as "the cluster can tolerate 1 more failure".

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "node/health/reports_for_test.h"
+#include "node/health/service_findings.h"
 
 namespace quorate::doctor {
 namespace {
@@ -188,7 +189,8 @@ TEST_F(DiagnosisTest, a_disaster_recovery_requires_the_loss_of_the_members_of_al
   lose(2, Reply::no_listener);
   refuse(3, peer::RefusalCode::other_data_dir);
   lose_leaders();
-  ASSERT_EQ(kinds(), "member_lost_data (no_majority), member_silent");
+  ASSERT_EQ(kinds(), "member_silent (no_majority), member_lost_data") << "`member remove` needs the quorum";
+  EXPECT_TRUE(first().advice.starts_with("start n2")) << first().advice;
   EXPECT_TRUE(first().advice.contains("Only if n2 and n3 are all permanently lost: see docs/operating/disaster"))
       << first().advice;
 }
@@ -266,6 +268,67 @@ TEST_F(DiagnosisTest, odd_reports_cause_neither_a_crash_nor_an_absurd_count) {
   reports_ = healthy_reports(1);
   node(1).services[0].is_hosted = node(1).services[1].is_hosted = false;
   EXPECT_EQ(result().tolerated_failures, std::nullopt);
+}
+
+TEST_F(DiagnosisTest, a_lost_disk_comes_first_while_the_quorum_can_replace_it) {
+  reports_ = healthy_reports(5);
+  lose(2, Reply::no_listener);
+  refuse(3, peer::RefusalCode::other_data_dir);
+  EXPECT_EQ(kinds(), "member_lost_data, member_silent");
+}
+
+TEST_F(DiagnosisTest, writes_fail_if_one_member_is_down_and_another_is_full) {
+  node(2).resources = {{.resource = Resource::disk, .is_full = true}};
+  EXPECT_EQ(result().tolerance_text(), "one more failure can stop writes");
+  lose(3, Reply::no_listener);
+  EXPECT_EQ(result().tolerance_text(), "writes that add data are refused");
+  EXPECT_TRUE(first().impact.ends_with("writes that add data are refused")) << first().impact;
+}
+
+TEST_F(DiagnosisTest, a_service_with_groups_without_a_majority_is_not_available) {
+  reports_ = healthy_reports(7);
+  lose(6, Reply::no_listener);
+  lose(7, Reply::no_listener);
+  add_alarm(Urgency::soon, "ranges_few_replicas");
+  EXPECT_EQ(availability_of(ClusterSummary(reports_).services()[1]), kAvailable);
+  EXPECT_TRUE(first().impact.ends_with("the cluster continues to work")) << first().impact;
+
+  add_alarm(Urgency::now, "ranges_no_majority");
+  const ClusterSummary summary(reports_);
+  EXPECT_EQ(availability_of(summary.services()[0]), kAvailable);
+  EXPECT_EQ(availability_of(summary.services()[1]), "partly unavailable");
+  ASSERT_EQ(kinds(), "ranges_no_majority, member_silent, ranges_few_replicas");
+  EXPECT_EQ(result().problems[1].cause.impact, "some keys of tree can be neither read nor written");
+  EXPECT_EQ(result().tolerance_text(), "some keys of tree can be neither read nor written");
+  EXPECT_EQ(result().tolerated_failures, 0U);
+}
+
+TEST_F(DiagnosisTest, a_peer_certificate_is_a_fault_and_then_the_cause_of_a_partition) {
+  node(3).certificates = {{.port = "peer", .file = "peer.crt", .validity_s = -1}};
+  EXPECT_EQ(kinds(), "peer_certificate_expired");
+  EXPECT_FALSE(result().is_healthy());
+  partition({3});
+  EXPECT_EQ(kinds(), "peer_certificate_expired");
+  EXPECT_TRUE(first().impact.starts_with("it has no link to the other members; 2 of 3")) << first().impact;
+  EXPECT_EQ(first().advice, "renew 'peer.crt' and its key on n3; no restart is needed");
+}
+
+TEST_F(DiagnosisTest, a_rolling_change_of_a_harmless_setting_leaves_the_cluster_healthy) {
+  node(1).services[0].policy = "--limit 1";
+  node(2).services[0].policy = "--limit 2";
+  EXPECT_EQ(kinds(), "settings_differ");
+  EXPECT_TRUE(result().is_healthy());
+  node(1).services[0].setup = "one";
+  node(2).services[0].setup = "another";
+  EXPECT_FALSE(result().is_healthy());
+}
+
+TEST_F(DiagnosisTest, a_backup_is_not_overdue_because_one_member_has_missed_it) {
+  node(1).services[1].backup_age = std::chrono::hours(30);
+  add_alarm(Urgency::soon, std::string(kBackupFinding));
+  EXPECT_EQ(kinds(), kBackupFinding);
+  node(2).services[1].backup_age = std::chrono::hours(6);
+  EXPECT_EQ(kinds(), "");
 }
 
 TEST_F(DiagnosisTest, warnings_leave_the_cluster_healthy) {

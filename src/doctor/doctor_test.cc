@@ -221,6 +221,20 @@ TEST_F(ClusterDoctorTest, peer_urls_of_which_some_have_tls) {
   EXPECT_EQ(kinds(), "peer_urls_mixed");
 }
 
+TEST_F(ClusterDoctorTest, two_voters_get_a_third_from_a_running_learner) {
+  view(1).voters = {1, 2};
+  ASSERT_EQ(kinds(), "two_voters");
+  EXPECT_TRUE(examine()[0].advice.ends_with("`quorate member promote n3`")) << examine()[0].advice;
+  lose(3);
+  EXPECT_EQ(examine().back().advice, "add a third voter: `quorate member add`");
+}
+
+TEST_F(ClusterDoctorTest, an_unknown_name_may_be_that_of_a_member_that_has_not_started) {
+  EXPECT_TRUE(view(1).find("n4").error().text.contains("`quorate member add`"));
+  view(1).members[2].set_name("");
+  EXPECT_TRUE(view(1).find("n3").error().text.ends_with("use its ID or its peer URL: 3 (http://10.0.0.3:2380)"));
+}
+
 TEST_F(ClusterDoctorTest, two_voters) {
   view(1).voters = {1, 2};
   EXPECT_EQ(kinds(), "two_voters");

@@ -97,8 +97,17 @@ Result<const v1::MemberDescription*> MembershipView::find(std::string_view name)
     }
   }
   if (found == nullptr) {
+    std::vector<std::string> nameless;
+    for (const v1::MemberDescription& member : members) {
+      if (member.name().empty()) {
+        nameless.push_back(hex(member.id()) + " (" + joined(member.peer_urls()) + ")");
+      }
+    }
     return fail(ErrorCode::not_found, "no member is named " + std::string(name),
-                "see `quorate member list` for names and IDs, or add it with `quorate member add`");
+                nameless.empty()
+                    ? "see `quorate member list` for names and IDs, or add it with `quorate member add`"
+                    : "a new member gets its name when it starts. Until then, use its ID or its peer URL: " +
+                          join(nameless, ", "));
   }
   return found;
 }

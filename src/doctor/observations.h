@@ -38,7 +38,8 @@ struct MemberProbe {
   std::string metrics;  ///< only those that warnings.h reads; empty if unavailable
   /// The error from connecting to the member's peer URL, or empty. Unset if the member has not responded.
   std::optional<std::string> peer_url_error;
-  /// The remaining validity of the certificate on the member's client port. Unset if the port does not use TLS.
+  /// The remaining validity of the certificate on the member's client port. Unset if the port does not use TLS, or if
+  /// the member reports that certificate itself.
   std::optional<std::chrono::seconds> certificate_validity;
   /// The same for its peer port. That is probed only if its links fail, because the member logs the probe.
   std::optional<std::chrono::seconds> peer_certificate_validity;

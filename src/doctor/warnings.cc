@@ -10,6 +10,7 @@
 #include "base/quoting.h"
 #include "base/text.h"
 #include "doctor/election_findings.h"
+#include "doctor/expiry_findings.h"
 #include "doctor/host_findings.h"
 #include "doctor/metrics_text.h"
 #include "doctor/version_hold.h"
@@ -24,7 +25,6 @@ constexpr double kFewestDescriptors = 64;   // minimum number of free file descr
 constexpr double kFewestRoundTrips = 10;    // minimum number of samples for a meaningful average
 constexpr double kTripsPerElection = 10;    // the advice, as for etcd
 constexpr double kMinTripsPerElection = 3;  // with fewer, one retransmission can take as long as the timeout
-constexpr auto kCertificateEnds = std::chrono::days(30);
 
 std::string number_text(double value) {
   char text[32];
@@ -57,9 +57,9 @@ class ClusterChecker {
         check_log(member);
         check_round_trips(member);
         check_checksums(member);
-        check_certificate(member);
       }
     }
+    evaluate_expiry(summary, observed_.probes, findings_);
     return std::move(findings_);
   }
 
@@ -75,7 +75,7 @@ class ClusterChecker {
   void check_log(const v1::MemberDescription& member);
   void check_round_trips(const v1::MemberDescription& member);
   void check_checksums(const v1::MemberDescription& member);
-  void check_certificate(const v1::MemberDescription& member);
+  [[nodiscard]] std::string advice_for_third_voter() const;
 
   /// Adds `finding` if `text` returns different values for different members. An empty string means the value is
   /// unknown.
@@ -151,13 +151,26 @@ void ClusterChecker::check_client_urls() {
   }
 }
 
+std::string ClusterChecker::advice_for_third_voter() const {
+  const v1::MemberDescription* best = nullptr;
+  for (const v1::MemberDescription& member : view_.members) {
+    const bool is_running_learner = !view_.votes(member.id()) && !member.name().empty() && !member.unreachable();
+    if (is_running_learner && (best == nullptr || member.match() > best->match())) {
+      best = &member;
+    }
+  }
+  return best == nullptr
+             ? "add a third voter: `quorate member add`"
+             : "promote a learner once it has caught up: `quorate member promote " + shell_word(best->name()) + "`";
+}
+
 void ClusterChecker::check_voters() {
   if (view_.voters.size() == 2) {
     findings_.push_back({.urgency = Urgency::later,
                          .kind = "two_voters",
                          .headline = "the cluster has only two voters",
                          .impact = "if either fails, all writes fail: this is less available than a single member",
-                         .advice = "add a third voter: `quorate member add`"});
+                         .advice = advice_for_third_voter()});
   }
   if (view_.voters.size() > kMaxAdvisedVoters && view_.needs_leader() && view_.quorum_sizes.are_majorities()) {
     std::vector<std::uint64_t> kept = view_.voters;
@@ -353,20 +366,6 @@ void ClusterChecker::check_checksums(const v1::MemberDescription& member) {
                            .impact = "they were retransmitted; no data was lost",
                            .advice = "check the network cards, cables and memory of both machines"});
     }
-  }
-}
-
-void ClusterChecker::check_certificate(const v1::MemberDescription& member) {
-  const std::optional<std::chrono::seconds> rest = probe(member).certificate_validity;
-  if (rest && *rest < kCertificateEnds) {
-    const auto days = std::chrono::duration_cast<std::chrono::days>(*rest).count();
-    findings_.push_back(
-        {.urgency = Urgency::soon,
-         .kind = "certificate_ends",
-         .headline =
-             "the certificate of member " + view_.label(member.id()) + " expires in " + std::to_string(days) + " days",
-         .impact = "once it expires, clients reject it, and so do peers if it is also the peer certificate",
-         .advice = "replace the files named by --cert-file and --key-file; no restart is needed"});
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <tuple>
 #include <utility>
 
 #include "base/quoting.h"
@@ -13,6 +14,7 @@
 #include "group/conditions/disk_reserve.h"
 #include "node/consistency/consistency_check.h"
 #include "node/member_group.h"
+#include "server/check_files.h"
 #include "server/config/members_file.h"
 #include "server/config/node_config.h"
 #include "server/data/rejoin.h"
@@ -398,6 +400,7 @@ void Daemon::close() {
     frontend->release_client_api();
   }
   resource_monitor_.reset();
+  file_monitor_.reset();
   members_port_.reset();
   node_.reset();
   records_.reset();
@@ -408,6 +411,8 @@ void Daemon::close() {
 Status Daemon::run() {
   client_memory_.set_max_write_bytes(node_->options().service.max_forwarded_bytes());
   resource_monitor_ = std::make_unique<ResourceMonitor>(options_, loop_, node_->host(), client_memory_, connections_);
+  file_monitor_ = std::make_unique<FileMonitor>(options_, tls_ports_of(options_, products_), loop_);
+  restore_backup_points();
   on_second(0);
   watch_for_stop(0);
   loop_.run();
@@ -417,12 +422,32 @@ Status Daemon::run() {
     if (was_ready_) {
       last_members_.update(node_->log_facts().current);
     }
+    // Without the file, the member only knows of no backup until the next report.
+    std::ignore = save_backup_points(options_.member.data_dir, identity_.cluster, std::move(points_at_stop_));
     log_.info("stopped");
   } else if (has_damaged_records()) {
     QUORATE_TRY(cluster::check_repair(identity_.self, log_facts()));
     QUORATE_TRY(set_records_aside(ended_.error()));  // so that the next start fetches the state from other members
   }
   return ended_;
+}
+
+void Daemon::restore_backup_points() {
+  for (const BackupPoint& point : take_backup_points(options_.member.data_dir, identity_.cluster)) {
+    if (health::BackupStatus* const status = node_->health().find_backup(point.service)) {
+      status->on_restorable(point.restorable_ms, point.max_age_ms, loop_.wall().unix_ms);
+    }
+  }
+}
+
+std::vector<BackupPoint> Daemon::backup_points() const {
+  std::vector<BackupPoint> points;
+  for (const auto& service : node_->services()) {
+    if (const health::BackupStatus backup = node_->health().backup_of(service->name()); backup.restorable_ms() != 0) {
+      points.push_back({service->name(), backup.restorable_ms(), backup.max_age_ms()});
+    }
+  }
+  return points;
 }
 
 void Daemon::on_ready() {
@@ -516,6 +541,12 @@ std::vector<health::ResourceUsage> Daemon::client_resources() const {
   return resource_monitor_ == nullptr ? std::vector<health::ResourceUsage>() : resource_monitor_->usage();
 }
 
+void Daemon::report_files(health::NodeReport& report) const {
+  if (file_monitor_ != nullptr) {
+    file_monitor_->add_to(report);
+  }
+}
+
 std::vector<peer::MemberNames> Daemon::configured_names() const {
   std::vector<peer::MemberNames> names;
   for (const cluster::ListedServer& server : server_list_of(options_.member.initial_cluster)) {
@@ -574,6 +605,7 @@ std::string Daemon::metrics_text() const {
   }
   const health::NodeReport report = node_->health().report();
   add_resource_metrics(metrics, report.resources);
+  add_file_metrics(metrics, report);
   for (const health::ServiceReport& service : report.services) {
     if (service.is_hosted && service.needs_leader) {
       metrics.gauge("quorate_service_has_leader",
@@ -676,6 +708,9 @@ void Daemon::begin_graceful_stop() {
     systemd_.stopping();
   }
   stop_began_ = loop_.now();
+  if (!is_removed_) {
+    points_at_stop_ = backup_points();
+  }
   for (ServiceFrontend* front : frontends_) {
     front->begin_graceful_stop();
   }

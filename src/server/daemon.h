@@ -17,7 +17,9 @@
 #include "env/posix/tcp_transport.h"
 #include "env/zstd/compressor.h"
 #include "net/tls/transport.h"
+#include "server/data/backup_points.h"
 #include "server/faults/fault_file.h"
+#include "server/file_monitor.h"
 #include "server/members/last_members.h"
 #include "server/metrics/trace_counts.h"
 #include "server/process/crash_record.h"
@@ -84,6 +86,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   [[nodiscard]] std::vector<peer::MemberNames> configured_names() const override;
   [[nodiscard]] history::Reading read_syncs() override;
   [[nodiscard]] std::vector<health::ResourceUsage> client_resources() const override;
+  void report_files(health::NodeReport& report) const override;
   [[nodiscard]] health::ServiceReport describe_absent(GroupId group) const override;
   // TraceSink
   void trace(const TraceEvent& event) override { traces_.count(event); }
@@ -93,6 +96,8 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   [[nodiscard]] Status open_node(const cluster::StartSettings& settings);
   [[nodiscard]] Status open_records();
   void record_cluster_version();
+  void restore_backup_points();
+  [[nodiscard]] std::vector<BackupPoint> backup_points() const;
   [[nodiscard]] Status open_services();
   [[nodiscard]] Result<node::NodeOptions> node_options();
   [[nodiscard]] bool has_damaged_records() const;
@@ -140,10 +145,12 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   std::unique_ptr<ServiceFrontend> members_port_;  ///< serves the client URLs; null if a service such as etcd does
   std::vector<ServiceFrontend*> frontends_;
   std::unique_ptr<ResourceMonitor> resource_monitor_;  ///< null until run()
+  std::unique_ptr<FileMonitor> file_monitor_;          ///< null until run()
 
   Status ended_;  ///< an error: the node has failed, or could not be opened
   std::atomic<bool> stop_requested_{false};
   Instant stop_began_{};
+  std::vector<BackupPoint> points_at_stop_;
   /// A former leader that is stopping keeps running until this time.
   Instant lingers_until_{};
   Instant next_eviction_log_{};

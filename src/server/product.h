@@ -15,6 +15,7 @@
 #include "server/config/options.h"
 #include "server/config/setting.h"
 #include "server/hosted_service.h"
+#include "server/listen/tls_port.h"
 
 namespace quorate::migration {
 class Peers;
@@ -37,7 +38,9 @@ class Product {
   [[nodiscard]] virtual std::vector<std::string> without_effect() const { return {}; }
   /// The settings in force that came from the product's own files and variables, rather than from flags.
   [[nodiscard]] virtual std::vector<Setting> own_settings() const { return {}; }
-  /// For --check: reads the keys and other files that the product's service would read. Changes nothing, and may block.
+  /// The product's own ports that have TLS. The server checks their files, for --check and while it runs.
+  [[nodiscard]] virtual std::vector<TlsPort> tls_ports(const ServerOptions& /*server*/) const { return {}; }
+  /// For --check: reads the other files that the product's service would read. Changes nothing, and may block.
   [[nodiscard]] virtual Status check_files(const ServerOptions& /*server*/) const { return {}; }
   /// The peer URLs of `member` in the product's records; empty if there are none. The log has only recent changes.
   [[nodiscard]] virtual std::string stored_peer_urls(const StoppedMember& /*stopped*/, NodeId /*member*/) const {

@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "env/posix/data_directory.h"
 #include "env/posix/process_limits.h"
+#include "net/tls/certificate_files.h"
 #include "server/check_files.h"
 #include "server/config/flag_parser.h"
 #include "server/config/server_flags.h"
@@ -145,11 +146,27 @@ std::vector<Setting> settings_of_products(const Program& program) {
 
 /// Reads what a start would read, and returns what it would do.
 Result<std::string> try_start(const Program& program, const ServerOptions& options, EventLog& log) {
-  QUORATE_TRY(check_files(options, log));
-  for (const Product* product : program.products) {
-    QUORATE_TRY(product->check_files(options));
-  }
+  QUORATE_TRY(check_files(options, program.products, log));
   return describe_start(options, program.products);
+}
+
+/// Parses the settings again, with the configuration file as it is now, and loads the TLS files that they name. The
+/// values of the products' flags are not checked, because their setters would change the running services.
+Status parse_again(Flags flags, std::span<const std::string> arguments, const EnvironmentVariables& variables) {
+  ServerOptions options;
+  Flags of_server = server_flags(options);
+  for (Flag& flag : flags) {
+    flag.set = [](std::string_view, std::string_view) { return Status(); };
+    flag.get = nullptr;
+  }
+  std::ranges::move(of_server, flags.begin());  // flags_of_program() puts them first
+  QUORATE_TRY(parse_flags(flags, arguments, variables));
+  for (const TlsPort& port : tls_ports_of(options, {})) {
+    if (!tls::has_pipe(port.settings)) {
+      QUORATE_TRY(check_tls_port(port));
+    }
+  }
+  return {};
 }
 
 /// Runs --check. Warnings go to stderr, because the log's own files may belong to a running member.
@@ -192,7 +209,8 @@ int serve_main(const Program& program, std::span<const std::string> arguments) {
   }
   ServerOptions options;
   const Flags flags = flags_of_program(program, options);
-  const Result<ParsedFlags> parsed = parse_flags(flags, arguments, read_environment(program.variable_prefix, environ));
+  const EnvironmentVariables variables = read_environment(program.variable_prefix, environ);
+  const Result<ParsedFlags> parsed = parse_flags(flags, arguments, variables);
   if (!parsed) {
     return print_error(parsed.error(), 2);
   }
@@ -207,6 +225,8 @@ int serve_main(const Program& program, std::span<const std::string> arguments) {
   if (parsed->check) {
     return check(program, flags, *parsed, options);
   }
+  options.config_file = parsed->config_file;
+  options.check_config_file = [&] { return parse_again(flags, arguments, variables); };
   SystemdNotifier systemd([](const char* name) { return std::getenv(name); });
   const LogOptions& wanted = options.log;
   Result<LogSinks> outputs =

@@ -15,12 +15,12 @@ basicConstraints = critical,CA:{is_authority}
 """
 
 
-def _make(directory, name, subject, is_authority, more, arguments):
+def _make(directory, name, subject, is_authority, more, arguments, days=365):
     configuration = directory / f"{name}.cnf"
     configuration.write_text(CONFIGURATION.format(is_authority="TRUE" if is_authority else "FALSE", more=more))
     # Written beside and renamed, so that a running node never sees half a file.
     subprocess.run(
-        ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2",
+        ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", str(days),
          "-config", configuration, "-subj", subject, "-keyout", directory / f"{name}-key.new",
          "-out", directory / f"{name}.new", *arguments], check=True, capture_output=True)
     (directory / f"{name}-key.new").rename(directory / f"{name}-key.pem")
@@ -43,10 +43,10 @@ class Authority:
     def text(self):
         return self.path(self.name).read_text()
 
-    def issue(self, name, common_name, hosts="IP:127.0.0.1,IP:127.0.0.2,DNS:localhost", usage=""):
+    def issue(self, name, common_name, hosts="IP:127.0.0.1,IP:127.0.0.2,DNS:localhost", usage="", days=365):
         more = (f"subjectAltName = {hosts}\n" if hosts else "") + (f"extendedKeyUsage = {usage}" if usage else "")
         _make(self.directory, name, f"/O=test/CN={common_name}", False, more,
-              ["-CA", self.path(self.name), "-CAkey", self.path(f"{self.name}-key")])
+              ["-CA", self.path(self.name), "-CAkey", self.path(f"{self.name}-key")], days)
 
     def issue_with_own_subject(self, name, hosts="IP:127.0.0.1,IP:127.0.0.2"):
         """As cfssl does when one request serves for both: nothing but the signature tells it from a self-signed one."""

@@ -28,6 +28,9 @@ CASES = {
         ("etcd_network_active_peers", 'Remote="2"', "0x4", "0x4"), ("etcd_network_active_peers", 'Remote="3"', "1x4", "1x4"),
         ("up", "", "1x4", "1x4"), ("up", N2, "1x4", "1 1 0 0 0")]),
     "QuorateMemberRestarting": (10, N1, [("process_start_time_seconds", "", "0+60x10", "0x5 300x5")]),
+    "QuorateRestartBlocked": (6, N1, [("quorate_restart_blocked", "", "1x6", "0x3 1x2")]),
+    "QuorateCertificateExpiring": (1, {**N1, "file": "ca.crt"}, [
+        ("quorate_certificate_expiry_timestamp_seconds", 'file="ca.crt"', "2500000x1", "2700000x1")]),
     "QuorateFrequentElections": (20, {}, [("etcd_server_leader_changes_seen_total", "", "0+1x20", "0x9 1 2 3x9")]),
     "QuorateSlowDisk": (15, N1, [
         ("etcd_disk_wal_fsync_duration_seconds_bucket", 'le="0.256"', "0+90x15", "0+995x15"),

@@ -207,8 +207,9 @@ def test_real_nodes_have_every_metric_and_label_of_the_rules_and_the_dashboard(i
             project.etcd("n1", "maintenance/alarm", action="ACTIVATE", memberID=member, alarm=alarm)
 
         series("count(up == 1) == 3")
-        for rule in ALERTS.values():
-            check_names(rule["expr"])
+        for name, rule in ALERTS.items():
+            if name != "QuorateCertificateExpiring":  # these nodes have no TLS; tests/system/test_file_checks.py checks its metric
+                check_names(rule["expr"])
         for alert in ("QuorateEtcdNoSpace", "QuorateEtcdCorrupt"):
             series(f'ALERTS{{alertname="{alert}", alertstate="firing"}}')
 

@@ -10,6 +10,7 @@ import tempfile
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
 
 import library_reference  # noqa: E402
+from certificates import Authority  # noqa: E402
 from processes import BINARY, ROOT, Cluster, free_ports, wait_for  # noqa: E402
 
 FOLDER = ROOT / "docs/reference"
@@ -111,8 +112,12 @@ def metrics():
             cluster.start().wait_linked()
             wait_for(lambda: any("leader_uptime" in node.get("/metrics")[1] for node in cluster.nodes), 60, "a leader of the tree")
             text = "".join(node.get("/metrics")[1] for node in cluster.nodes)
-        with Cluster(pathlib.Path(folder) / "r", size=1, consensus="paxos") as register:
-            text = register.start().nodes[0].get("/metrics")[1] + text
+        authority = Authority(pathlib.Path(folder) / "certificates")
+        authority.issue("n1", "n1")
+        tls_flags = [*authority.flags("n1"), *authority.flags("n1", "peer-")]
+        with Cluster(pathlib.Path(folder) / "r", size=1, consensus="paxos", tls_flags=tls_flags) as register:
+            node = register.start().nodes[0]
+            text = wait_for(lambda: "quorate_certificate" in (page := node.get("/metrics")[1]) and page, 60, "the check of the files") + text
     meanings = dict(re.findall(r"^# HELP (\S+) (.*)", text, re.M))
     left = dict(sorted(re.findall(r"^# TYPE (\S+) (\S+)", text, re.M)))
     parts = []
@@ -120,7 +125,7 @@ def metrics():
         names = [name for name in left if name.startswith(prefixes)]
         parts += [f"## {title}", table(["metric", "type", "description"], [[f"`{name}`", left.pop(name), meanings[name]] for name in names])]
     return page("Metrics", "A healthy member exports these metrics at `/metrics`.\n"
-                "Some appear only if you use the ZooKeeper API, ranges, the register, `--metrics=extensive` or tracing.\n"
+                "Some appear only if you use TLS, the ZooKeeper API, ranges, the register, `--metrics=extensive` or tracing.\n"
                 "A few have a different meaning than in [etcd](../operating/monitoring.md#metrics-and-alerts) or in\n"
                 "[ZooKeeper](../zookeeper/monitoring.md#metrics).", *parts)
 

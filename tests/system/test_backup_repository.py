@@ -242,6 +242,9 @@ def test_the_right_to_one_service_is_not_the_right_to_another(tmp_path, reposito
         assert "ago (overdue)" in output_of(cluster, "status", ROOT_USER)
         assert "the last restorable point of zookeeper is" in output_of(cluster, "doctor", ROOT_USER)
         assert cluster.nodes[0].metric('quorate_backup_restorable_timestamp_seconds{service="etcd"}') > 0
+        assert cluster.nodes[0].stop() == 0
+        cluster.start()
+        wait_for(lambda: "the last restorable point of zookeeper is" in output_of(cluster, "doctor", ROOT_USER), 60, "a restart hides nothing")
 
 
 def test_undo_leaves_working_queues(tmp_path, repository):

@@ -47,6 +47,7 @@ def test_a_member_that_restarts_again_and_again_and_has_other_limits(tmp_path):
         found = finds(cluster, ["member_restarts", "settings_differ"])
         assert found["member_restarts"]["headline"] == "member n3 has restarted 5 times in the last 10 min"
         assert found["settings_differ"]["headline"].endswith(": --max-request-bytes 100000 (n3); --max-request-bytes 1572864 (n1 and n2)")
+        assert "warning: the members have different settings" in output_when_well("status", "--endpoints", cluster.endpoints)
 
 
 def test_a_leader_that_is_paused_again_and_again(tmp_path):

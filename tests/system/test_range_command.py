@@ -190,6 +190,9 @@ def test_a_range_without_majority_is_reported_and_recovered_only_on_demand(tmp_p
         assert finding["headline"] == f"range {lost} has no majority" and "quorate range recover --lost " in finding["do"]
         assert cluster.running[0].metric('quorate_ranges_unwell{problem="no_majority",key_space="raw"}') == 1
         assert cluster.running[0].get("/readyz")[0] == 200, "the other ranges work"
+        status = json.loads(quorate("status", "--json", f"--endpoints={cluster.running[0].endpoint}").stdout)
+        assert {one["name"]: (one["serves"], one["state"]) for one in status["services"]}["ranges"] == (False, "partly unavailable")
+        assert status["tolerance"] == "some keys of ranges can be neither read nor written"
 
         assert "a voter on n5, which is unreachable" in refusal(cluster, "recover", "--lost", "n4", "--accept-data-loss")
         plan = cluster.run_range("recover", "--lost", "n4,n5")

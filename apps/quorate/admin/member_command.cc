@@ -14,11 +14,13 @@
 #include "base/quoting.h"
 #include "base/text.h"
 #include "cluster/client.h"
+#include "cluster/product_findings.h"
 #include "cluster/zookeeper_login.h"
 #include "codec/json.h"
 #include "doctor/membership_view.h"
 #include "env/address.h"
 #include "etcd/rpc.pb.h"
+#include "node/health/file_findings.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
 #include "server/config/options.h"
@@ -142,6 +144,15 @@ int add(ClusterClient& cluster, const MemberOptions& options) {
   return 0;
 }
 
+/// Why the member's files, or those of its peers, would keep it from coming back; empty if they would not.
+Result<std::string> query_restart_blocker(ClusterClient& cluster, NodeId member) {
+  const doctor::ClusterObservations observed{.responses = cluster.query_all()};
+  if (best_view(observed.responses) == nullptr) {
+    return std::unexpected(explain_missing_view(observed.responses));
+  }
+  return health::find_restart_blocker(doctor::diagnose_cluster(observed, kProductFindings).summary, member);
+}
+
 /// `quorate member can-stop`. Returns exit code 0 only if the member can be stopped safely.
 int can_stop(ClusterClient& cluster, const MemberOptions& options) {
   const Clock::time_point end = Clock::now() + std::chrono::seconds(options.stop_wait);
@@ -159,7 +170,10 @@ int can_stop(ClusterClient& cluster, const MemberOptions& options) {
     }
     const Result<std::string> sent =
         cluster.inspect(service::encode_operator_request(server::kCanStopCall, hex((*member)->id())));
-    const Result<std::string> blocker = sent ? service::decode_operator_response(*sent) : sent;
+    Result<std::string> blocker = sent ? service::decode_operator_response(*sent) : sent;
+    if (blocker && blocker->empty()) {
+      blocker = query_restart_blocker(cluster, NodeId((*member)->id()));
+    }
     const bool is_safe = blocker && blocker->empty();
     if (!is_safe && Clock::now() < end) {
       continue;
@@ -173,7 +187,7 @@ int can_stop(ClusterClient& cluster, const MemberOptions& options) {
     } else if (is_safe) {
       print_format(stdout, "%s is safe to stop\n", name.c_str());
     } else {
-      print_format(stdout, "%s is not safe to stop: %s\n", name.c_str(), blocker->c_str());
+      print_format(stdout, "%s is not safe to stop: %s\n", name.c_str(), terminal_text(*blocker).c_str());
     }
     return is_safe ? 0 : 1;
   }

@@ -8,6 +8,7 @@
 #include "codec/json.h"
 #include "doctor/cluster_diagnosis.h"
 #include "doctor/version_hold.h"
+#include "node/health/service_findings.h"
 
 namespace quorate {
 namespace {
@@ -123,7 +124,8 @@ std::string services_as_json(const health::ClusterSummary& summary) {
     services.push_back(
         json::Object()
             .text("name", report.name)
-            .flag("serves", service.is_available())
+            .flag("serves", health::availability_of(service) == health::kAvailable)
+            .text("state", health::availability_of(service))
             .text("leader", report.leader.is_none() ? "" : summary.name_of(report.leader))
             .number("voters", report.membership.voters.size())
             .number("working", service.working.size())

@@ -1,7 +1,9 @@
 #include "cluster/probes.h"
 
 #include <algorithm>
+#include <array>
 #include <future>
+#include <tuple>
 #include <utility>
 
 #include "base/text.h"
@@ -9,6 +11,7 @@
 #include "cluster/zones.h"
 #include "etcd/service/standby_calls.h"
 #include "net/client/http/http_client.h"
+#include "node/health/file_findings.h"
 
 namespace quorate {
 namespace {
@@ -22,6 +25,23 @@ std::string metrics_target(bool is_leader) {
              "quorate_heartbeat_interval_seconds,quorate_log_damaged_places,quorate_groups_in_repair,"
              "etcd_network_peer_received_failures_total") +
          (is_leader ? ",etcd_network_peer_round_trip_time_seconds" : "");
+}
+
+bool reports_certificate(const NodeResponse* response, std::string_view port) {
+  return response != nullptr && response->view && response->view->health &&
+         std::ranges::contains(response->view->health->certificates, port, &health::CertificateReport::port);
+}
+
+/// Waits for a response before it closes the connection, or the member would log an unfinished handshake.
+std::optional<std::chrono::seconds> fetch_certificate_validity(const client::Endpoint& port, int timeout_ms) {
+  const Result<client::Socket> socket = client::connect_to(port, timeout_ms);
+  if (!socket) {
+    return std::nullopt;
+  }
+  if (std::array<char, 1024> response{}; socket->send_all("GET /version HTTP/1.1\r\nHost: localhost\r\n\r\n")) {
+    std::ignore = socket->receive(response);
+  }
+  return socket->certificate_validity();
 }
 
 void probe_client_port(const ClusterClient& cluster, const NodeResponse& response, doctor::MemberProbe& probe) {
@@ -38,10 +58,8 @@ void probe_client_port(const ClusterClient& cluster, const NodeResponse& respons
   if (metrics && metrics->status == 200) {
     probe.metrics = metrics->body;
   }
-  if (port->security != nullptr) {
-    if (const Result<client::Socket> socket = client::connect_to(*port, cluster.timeout_ms())) {
-      probe.certificate_validity = socket->certificate_validity();
-    }
+  if (port->security != nullptr && !reports_certificate(&response, health::kClientPort)) {
+    probe.certificate_validity = fetch_certificate_validity(*port, cluster.timeout_ms());
   }
 }
 
@@ -68,7 +86,7 @@ doctor::MemberProbe probe_member(const ClusterClient& cluster, const v1::MemberD
   if (response != nullptr && response->view) {
     probe.peer_url_error = probe_peer_urls(member);
   }
-  if (member.unreachable() && !member.peer_urls().empty()) {
+  if (member.unreachable() && !member.peer_urls().empty() && !reports_certificate(response, health::kPeerPort)) {
     if (const Result<client::Endpoint> port = client::Endpoint::parse(member.peer_urls(0))) {
       probe.peer_certificate_validity = probe_certificate_validity(*port);
     }

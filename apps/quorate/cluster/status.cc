@@ -41,22 +41,14 @@ std::string leader_of(const health::ClusterSummary& summary, const health::Servi
   return service.report->leader.is_none() ? "-" : summary.name_of(service.report->leader);
 }
 
-std::string availability_of(const health::ServiceSummary& service) {
-  if (!service.report->is_hosted) {
-    return "not running";
-  }
-  // A leader keeps its role for a moment after it has lost its quorum.
-  const bool lacks_voters = !service.has_quorum && !service.down.empty() && !health::has_only_write_quorum(service);
-  return service.is_available() && !lacks_voters ? "available" : "down";
-}
-
 std::string describe_services(const health::ClusterSummary& summary, const ServiceProtocols& protocols) {
   std::vector<std::vector<std::string>> rows = {{"SERVICE", "PROTOCOL", "STATE", "LEADER", "VOTERS"}};
   for (const health::ServiceSummary& service : summary.services()) {
     const bool is_hosted = service.report->is_hosted;
     const auto protocol = protocols.find(service.report->name);
     rows.push_back({service.report->name, protocol == protocols.end() ? "-" : protocol->second,
-                    availability_of(service), leader_of(summary, service), is_hosted ? service.count_text() : "-"});
+                    std::string(health::availability_of(service)), leader_of(summary, service),
+                    is_hosted ? service.count_text() : "-"});
   }
   return table_of(std::move(rows));
 }
@@ -162,9 +154,8 @@ std::string describe_backups(const health::ClusterSummary& summary) {
   std::vector<std::string> ages;
   for (const health::ServiceSummary& service : summary.services()) {
     if (const std::optional<Duration> age = summary.backup_age(service)) {
-      const bool is_overdue = std::ranges::count(service.report->alarms, health::kBackupFinding, &Finding::kind) != 0;
       ages.push_back(service.report->name + " " + server::duration_text(std::chrono::ceil<std::chrono::seconds>(*age)) +
-                     (is_overdue ? " ago (overdue)" : " ago"));
+                     (summary.is_backup_overdue(service) ? " ago (overdue)" : " ago"));
     }
   }
   return ages.empty() ? "" : "last restorable point: " + join(ages, ", ") + "\n";

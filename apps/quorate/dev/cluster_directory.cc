@@ -104,10 +104,23 @@ Result<posix::Descriptor> lock_folder(const std::string& path) {
 /// True if `quorate serve` creates a file with this name in a data directory. See
 /// docs/internals/formats/data_directory.md.
 bool is_name_of_node_data(std::string_view name) {
-  constexpr std::string_view kNames[] = {"log",          "engine",         "met_lives",        "met_lives.new",
-                                         "identity.new", "member",         "refused_copy",     "forced_start",
-                                         "applying",     "last_members",   "last_members.new", "forced_peer_urls",
-                                         "superseded",   "refused_orders", "quorum_recovery"};
+  constexpr std::string_view kNames[] = {"log",
+                                         "engine",
+                                         "met_lives",
+                                         "met_lives.new",
+                                         "identity.new",
+                                         "member",
+                                         "refused_copy",
+                                         "forced_start",
+                                         "applying",
+                                         "last_members",
+                                         "last_members.new",
+                                         "backup_points",
+                                         "backup_points.new",
+                                         "forced_peer_urls",
+                                         "superseded",
+                                         "refused_orders",
+                                         "quorum_recovery"};
   return std::ranges::find(kNames, name) != std::end(kNames) || name.starts_with("engine.damaged-") ||
          name.starts_with("quarantined-") || name.starts_with("skipped-") || server::is_etcd_fence_name(name);
 }

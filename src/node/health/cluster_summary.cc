@@ -77,13 +77,23 @@ std::size_t count_spare_voters(const ServiceReport& service, const std::vector<N
                             : spare_of(members.voters);
 }
 
+bool refuses_data(const NodeReport* node) {
+  return node != nullptr && std::ranges::any_of(node->resources, [](const ResourceUsage& usage) {
+           return usage.is_full && usage.resource != Resource::connections && usage.resource != Resource::client_memory;
+         });
+}
+
 /// False if the member runs, but could not take the place of a failed one in a quorum.
 bool can_stand_in(const NodeReport* node, const ServiceReport& service) {
-  const auto refuses_data = [](const ResourceUsage& usage) {
-    return usage.is_full && usage.resource != Resource::connections && usage.resource != Resource::client_memory;
-  };
   const ServiceReport* const its = node == nullptr ? nullptr : node->find_service(service);
-  return its == nullptr || (!its->is_in_repair && std::ranges::none_of(node->resources, refuses_data));
+  return its == nullptr || (!its->is_in_repair && !refuses_data(node));
+}
+
+bool reports_unavailable_groups(const NodeReport& node, const ServiceReport& service) {
+  const ServiceReport* const its = node.find_service(service);
+  return its != nullptr && std::ranges::any_of(its->alarms, [](const Finding& alarm) {
+           return std::ranges::contains(kGroupOutageFindings, alarm.kind);
+         });
 }
 
 /// Omits one end of each link that is missing or has a relay. The rest stay connected, whichever of them fail.
@@ -264,6 +274,11 @@ void ClusterSummary::count_members(ServiceSummary& service) const {
     }
   }
   service.has_quorum = is_quorum(best, service.working);
+  service.has_unavailable_groups =
+      std::ranges::any_of(reports_, [&best](const NodeReport& node) { return reports_unavailable_groups(node, best); });
+  std::vector<NodeId> with_space = service.working;
+  std::erase_if(with_space, [this](NodeId voter) { return refuses_data(report_of(voter)); });
+  service.lacks_space = service.has_quorum && best.quorum_sizes.are_majorities() && !is_quorum(best, with_space);
   service.tolerated_failures = count_spare_voters(best, reliable_among(service.working, best));
 }
 
@@ -367,6 +382,16 @@ std::optional<Duration> ClusterSummary::backup_age(const ServiceSummary& service
     }
   }
   return age;
+}
+
+bool ClusterSummary::is_backup_overdue(const ServiceSummary& service) const {
+  constexpr Duration kReportSkew = std::chrono::seconds(10);  // the members are not queried at the same moment
+  const std::optional<Duration> least = backup_age(service);
+  return std::ranges::any_of(reports_, [&](const NodeReport& node) {
+    const ServiceReport* const its = node.find_service(*service.report);
+    return its != nullptr && std::ranges::contains(its->alarms, kBackupFinding, &Finding::kind) &&
+           its->backup_age.value_or(Duration()) - least.value_or(Duration()) <= kReportSkew;
+  });
 }
 
 std::string ClusterSummary::scope() const {

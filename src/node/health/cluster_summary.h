@@ -29,6 +29,9 @@ struct ServiceSummary {
   std::vector<NodeId> down{};             ///< the voters that are not up, or partitioned
   std::vector<NodeId> idle{};  ///< members that are up, but do not run the service or use incompatible settings
   bool has_quorum = false;
+  /// The service has further groups than the one in its report, and some of those cannot serve their keys.
+  bool has_unavailable_groups = false;
+  bool lacks_space = false;  ///< it has a quorum only with voters that refuse new data
   /// The service keeps a quorum if any so many more voters fail. With weights, this is a lower bound.
   std::size_t tolerated_failures = 0;
 
@@ -76,6 +79,8 @@ class ClusterSummary {
 
   /// The age of the service's last restorable point; none if no member knows one.
   [[nodiscard]] std::optional<Duration> backup_age(const ServiceSummary& service) const;
+  /// True if the members that know that point report it as overdue. Others may have missed it while they were down.
+  [[nodiscard]] bool is_backup_overdue(const ServiceSummary& service) const;
 
   /// The services and members that were checked: "one and two on n1, n2 and n3".
   [[nodiscard]] std::string scope() const;

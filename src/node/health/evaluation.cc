@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "consensus/contract/recency.h"
+#include "node/health/file_findings.h"
 #include "node/health/member_findings.h"
 #include "node/health/service_findings.h"
 
@@ -132,6 +133,7 @@ std::vector<Finding> evaluate(const ClusterSummary& summary) {
   for (const ServiceSummary& service : summary.services()) {
     evaluate_service(summary, service, findings);
   }
+  evaluate_files(summary, findings);
   evaluate_members(summary, findings);
   add_history_findings(summary, findings);
   sort_by_urgency(findings);

@@ -2,6 +2,7 @@
 // A problem of a cluster or of a member: its description, its impact, and advice. A value type.
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -38,6 +39,10 @@ struct Finding {
 inline constexpr std::string_view kStandbyFinding = "standby";
 inline constexpr std::string_view kBackupFinding = "backup_overdue";
 inline constexpr std::string_view kBackupFailureFinding = "backup_failing";
+
+/// The kinds of the alarms with which a service says that some of its groups cannot serve their keys.
+inline constexpr std::array<std::string_view, 3> kGroupOutageFindings{"ranges_no_majority", "ranges_no_leader",
+                                                                      "ranges_lost_child"};
 
 /// The kinds of the findings in NodeReport::history.
 inline constexpr std::string_view kRollbackFinding = "disk_rolled_back";

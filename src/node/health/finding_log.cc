@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/health/evaluation.h"
+#include "node/health/file_findings.h"
 #include "node/health/trends.h"
 
 namespace quorate::health {
@@ -47,6 +48,9 @@ Duration age_at_first_sight(const Finding& finding) {
 Duration FindingLog::grace_period_of(const Finding& finding, const NodeReport& report) const {
   if (finding.kind == "no_leader" || finding.kind == "no_majority") {
     return 2 * election_timeout_;
+  }
+  if (finding.kind == kStartRefusedFinding || finding.kind.ends_with("certificate_unusable")) {
+    return kSilence;  // files are replaced one after the other
   }
   const PeerReport* peer = report.find_peer(finding.member);
   return peer != nullptr && !peer->is_linked ? kSilence : Duration();

@@ -58,7 +58,7 @@ Finding explain_absence(const ClusterSummary& summary, NodeId member) {
     finding.advice =
         "start it, with --initial-cluster-state=existing if it was added later. If it is running, check its "
         "log, and that it listens at " +
-        peer->urls + ". Or remove it: `quorate member remove`";
+        peer->urls + ". Or remove it: `quorate member remove " + hex(member.value()) + "`";
     finding.urgency = weakest_service(summary, {member}) == nullptr ? Urgency::later : Urgency::soon;
   }
   return finding;
@@ -282,6 +282,10 @@ void evaluate_node(const NodeReport& node, std::vector<Finding>& findings) {
 
 std::string describe_loss_of(const ClusterSummary& summary, const std::vector<NodeId>& members) {
   const ServiceSummary* const service = weakest_service(summary, members);
+  if (std::string outage = describe_unavailable_groups(summary);
+      !outage.empty() && (service == nullptr || service->has_quorum)) {
+    return outage;
+  }
   if (service == nullptr) {
     return members.size() == 1 ? "it does not count toward the quorum" : "they do not count toward the quorum";
   }

@@ -102,6 +102,17 @@ void describe(auto& field, Is<ResourceUsage> auto& usage) {
   field(6, usage.drops_entries);
 }
 
+void describe(auto& field, Is<CertificateReport> auto& certificate) {
+  field(1, certificate.port);
+  field(2, certificate.file);
+  field(3, certificate.is_authority);
+  field(4, certificate.expires_at_s);
+  field(5, certificate.validity_s);
+  field(6, certificate.rejection);
+  field(7, certificate.may_be_accepted);
+  field(8, certificate.keys);
+}
+
 void describe(auto& field, Is<NodeReport> auto& node) {
   field(1, node.self);
   field(2, node.name);
@@ -126,6 +137,8 @@ void describe(auto& field, Is<NodeReport> auto& node) {
   field(22, node.host_label);
   field(23, node.has_busy_loop);
   field(24, node.exhausted_millicores);
+  field(25, node.certificates);
+  field.if_set(26, node.start_refusal);
   field(30, node.advice_to_continue);
 }
 

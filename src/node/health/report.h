@@ -158,6 +158,21 @@ struct ResourceUsage {
   friend bool operator==(const ResourceUsage&, const ResourceUsage&) = default;
 };
 
+/// A file with certificates that one of the node's ports uses, as it is on disk now.
+struct CertificateReport {
+  std::string port{};  ///< kClientPort, kPeerPort (file_findings.h), or the name of a service with a port of its own
+  std::string file{};
+  bool is_authority = false;      ///< the file has the trusted CAs, not the port's own certificate
+  std::int64_t expires_at_s = 0;  ///< Unix time
+  std::int64_t validity_s = 0;    ///< the time until then. A Duration is too short for the year 9999
+  std::string rejection{};        ///< why the other side would reject it; empty if it would not
+  /// The rejection depends on the peers' settings, and was the same at the start. So a working link disproves it.
+  bool may_be_accepted = false;
+  std::vector<std::uint64_t> keys{};  ///< only for the peer port; see tls::CheckedFile
+
+  friend bool operator==(const CertificateReport&, const CertificateReport&) = default;
+};
+
 struct NodeReport {
   NodeId self{};
   std::string name{};
@@ -176,6 +191,8 @@ struct NodeReport {
   bool has_busy_loop = false;              ///< for most of the last minute; set by LoadMeter
   std::uint64_t exhausted_millicores = 0;  ///< its CPU limit, if it uses all of it; otherwise 0
   std::string advice_to_continue{};        ///< see node::NodeOptions; only set while a service has no leader
+  std::vector<CertificateReport> certificates{};
+  std::string start_refusal{};  ///< why a start would refuse the files that are on disk now; empty if it would not
 
   // The CLI fills in the next two fields; they are not serialized.
   std::string endpoint{};

@@ -190,7 +190,8 @@ void evaluate_followers(const ClusterSummary& summary, const ServiceSummary& ser
   }
 }
 
-void evaluate_replica(const NodeReport& node, const ServiceReport& service, std::vector<Finding>& findings) {
+void evaluate_replica(const NodeReport& node, const ServiceReport& service, bool is_backup_overdue,
+                      std::vector<Finding>& findings) {
   const std::string where = service.name + " on " + node.name;
   const bool is_rejoining = std::ranges::count(node.history, kRejoinFinding, &Finding::kind) != 0;
   if (service.is_in_repair && !is_rejoining) {
@@ -221,7 +222,8 @@ void evaluate_replica(const NodeReport& node, const ServiceReport& service, std:
       return one.headline == alarm.headline ||
              (!alarm.resolved_message.empty() && one.resolved_message == alarm.resolved_message);
     };
-    if (std::ranges::none_of(findings, is_same)) {
+    const bool is_outdated = alarm.kind == kBackupFinding && !is_backup_overdue;
+    if (!is_outdated && std::ranges::none_of(findings, is_same)) {
       findings.push_back(alarm);
     }
   }
@@ -257,12 +259,36 @@ bool has_only_write_quorum(const ServiceSummary& service) {
          service.working.size() >= report.quorum_sizes.phase_2_of(members.voters.size());
 }
 
+std::string_view availability_of(const ServiceSummary& service) {
+  if (!service.report->is_hosted) {
+    return "not running";
+  }
+  // A leader keeps its role for a moment after it has lost its quorum.
+  const bool lacks_voters = !service.has_quorum && !service.down.empty() && !has_only_write_quorum(service);
+  if (!service.is_available() || lacks_voters) {
+    return "down";
+  }
+  return service.has_unavailable_groups ? "partly unavailable" : kAvailable;
+}
+
+std::string describe_unavailable_groups(const ClusterSummary& summary) {
+  std::vector<std::string> names;
+  for (const ServiceSummary& service : summary.services()) {
+    if (service.has_unavailable_groups) {
+      names.push_back(service.report->name);
+    }
+  }
+  return names.empty() ? "" : "some keys of " + list_of_names(names) + " can be neither read nor written";
+}
+
 std::string describe_fault_tolerance(const ServiceSummary& service) {
   const char* consequence = ": if one more fails, nothing can be written";
   if (has_only_write_quorum(service)) {
     consequence = ": writes continue, but no new leader can be elected, so do not restart the leader";
   } else if (!service.has_quorum) {
     consequence = ": nothing can be written";
+  } else if (service.lacks_space) {
+    consequence = ": too few of them have space, so writes that add data are refused";
   } else if (service.tolerated_failures > 0) {
     consequence = ": the cluster continues to work";
   }
@@ -309,9 +335,10 @@ void evaluate_service(const ClusterSummary& summary, const ServiceSummary& servi
   }
   evaluate_policies(summary, service, findings);
   evaluate_progress(summary, service, findings);
+  const bool is_backup_overdue = summary.is_backup_overdue(service);
   for (const NodeReport& node : summary.reports()) {
     if (const ServiceReport* its = node.find_service(*service.report)) {
-      evaluate_replica(node, *its, findings);
+      evaluate_replica(node, *its, is_backup_overdue, findings);
     }
   }
   for (std::size_t i = first; i < findings.size(); ++i) {

@@ -3,6 +3,7 @@
 // A part of evaluation.h.
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "node/health/cluster_summary.h"
@@ -20,6 +21,11 @@ void evaluate_service(const ClusterSummary& summary, const ServiceSummary& servi
 [[nodiscard]] std::string describe_survivors(const ClusterSummary& summary, const ServiceSummary& service);
 /// True if flexible quorums let the current leader commit, although too few voters work to elect another.
 [[nodiscard]] bool has_only_write_quorum(const ServiceSummary& service);
+inline constexpr std::string_view kAvailable = "available";
+/// kAvailable, "partly unavailable", "down" or "not running".
+[[nodiscard]] std::string_view availability_of(const ServiceSummary& service);
+/// Names the services of which some groups are unavailable, as a clause. Empty if there are none.
+[[nodiscard]] std::string describe_unavailable_groups(const ClusterSummary& summary);
 /// Describes the effect of one more member failing.
 [[nodiscard]] std::string describe_fault_tolerance(const ServiceSummary& service);
 

@@ -42,6 +42,8 @@ class NodeEvents {
   [[nodiscard]] virtual history::Reading read_syncs() { return {}; }
   /// The resources of the owner's client ports. The node adds those of its data.
   [[nodiscard]] virtual std::vector<health::ResourceUsage> client_resources() const { return {}; }
+  /// Adds the state of the owner's certificates and configuration to the node's report.
+  virtual void report_files(health::NodeReport& /*report*/) const {}
   /// Describes a group whose data is on this node but whose service is not running: gives the service's name and how to
   /// start it.
   [[nodiscard]] virtual health::ServiceReport describe_absent(GroupId group) const;

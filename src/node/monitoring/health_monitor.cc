@@ -125,6 +125,7 @@ health::NodeReport HealthMonitor::report() {
   }
   report.resources = data_resources(node_.host().conditions());
   std::ranges::copy(owner_.client_resources(), std::back_inserter(report.resources));
+  owner_.report_files(report);
   for (const auto& service : node_.services()) {
     if (const std::vector<GroupId> groups = node_.groups_of(*service); !groups.empty()) {
       report.services.push_back(describe(*service, groups));

@@ -3,8 +3,8 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
-#include "net/tls/credentials.h"
 #include "ranges/hosting/flags.h"
 #include "ranges/hosting/service.h"
 
@@ -23,9 +23,12 @@ class RangesProduct final : public server::Product {
     return is_raw() ? complete_ranges_settings(*both_, server) : Status();
   }
 
-  [[nodiscard]] Status check_files(const server::ServerOptions& /*server*/) const override {
-    if (is_wanted()) {
-      QUORATE_TRY(tls::Credentials::load(settings().tls));
+  /// The ports of both key spaces share their files, so the raw one names them for both.
+  [[nodiscard]] std::vector<server::TlsPort> tls_ports(const server::ServerOptions& /*server*/) const override {
+    for (const RangesSettings* const space : {&both_->raw, &both_->transactional}) {
+      if (is_raw() && space->listen && space->listen->is_secure()) {
+        return {{.name = "tikv", .settings = space->tls}};
+      }
     }
     return {};
   }

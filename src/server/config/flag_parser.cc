@@ -267,7 +267,8 @@ Result<ParsedFlags> parse_flags(std::span<const Flag> flags, std::span<const std
                 [](const Setting& argument) { return argument.name == kFileFlag || is_action(argument.name); });
   settings = with_variables(*settings, variables, flags, parsed);
   if (settings && !file.empty()) {
-    settings = with_file(*settings, without_line_breaks(file), flags, parsed);
+    parsed.config_file = without_line_breaks(file);
+    settings = with_file(*settings, parsed.config_file, flags, parsed);
   }
   QUORATE_TRY(settings);
   settings = without_empty(*settings, flags);

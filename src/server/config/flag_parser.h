@@ -33,6 +33,7 @@ struct ParsedFlags {
   bool help = false;
   bool help_all = false;
   bool check = false;
+  std::string config_file;  ///< empty if none was given
   /// The settings that were given, by the flag's name. A preset is the source of the options that it has changed.
   std::map<std::string, Setting, std::less<>> given;
 

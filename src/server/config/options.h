@@ -165,6 +165,9 @@ struct ServerOptions {
   std::uint64_t memory_limit_bytes = 0;  ///< complete_options() replaces 0 with the cgroup's limit, if there is one
   std::string host_label;                ///< see node::NodeOptions
   bool is_dry_run = false;               ///< --check: nothing may be changed, on this machine or on another
+  std::string config_file;               ///< --config-file
+  /// Fails if a start would refuse `config_file` as it is now. Blocking; any thread may call it.
+  std::function<Status()> check_config_file;
 };
 
 /// These functions fill in values that depend on other flags, and check that the flags are consistent. An error names

@@ -1,6 +1,6 @@
 #pragma once
-// Exposes the check whether a member can safely stop (node/can_stop/can_stop_check.h), as the /can-stop endpoint and as
-// the operator call behind `quorate member can-stop`.
+// Exposes the check whether a member can safely stop (node/can_stop/can_stop_check.h) and would come back, as the
+// /can-stop endpoint and as the operator call behind `quorate member can-stop`.
 
 #include <memory>
 #include <string_view>

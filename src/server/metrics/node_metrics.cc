@@ -1,6 +1,7 @@
 #include "server/metrics/node_metrics.h"
 
 #include "base/text.h"
+#include "node/health/file_findings.h"
 #include "server/members/identity.h"
 
 namespace quorate::server {
@@ -94,6 +95,22 @@ void add_node_metrics(Metrics& metrics, const NodeMetricSources& sources) {
                     {{"trace_point", std::string(name)}});
   }
   metrics.add_process();
+}
+
+void add_file_metrics(Metrics& metrics, const health::NodeReport& report) {
+  for (const health::CertificateReport& certificate : report.certificates) {
+    metrics.gauge("quorate_certificate_expiry_timestamp_seconds",
+                  "When the certificate or certificate authority in a port's file expires.",
+                  static_cast<double>(certificate.expires_at_s),
+                  {{"port", certificate.port},
+                   {"kind", certificate.is_authority ? "authority" : "certificate"},
+                   {"file", certificate.file}});
+  }
+  const std::string blocker = health::find_restart_blocker(health::ClusterSummary({report}), report.self);
+  metrics.gauge(
+      "quorate_restart_blocked",
+      "1 if this member's TLS files or configuration file would keep it from starting or rejoining, 0 otherwise.",
+      blocker.empty() ? 0 : 1);
 }
 
 void add_client_memory_metrics(Metrics& metrics, const rpc::ClientMemory& memory) {

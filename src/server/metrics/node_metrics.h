@@ -41,6 +41,8 @@ void add_node_metrics(Metrics& metrics, const NodeMetricSources& sources);
 /// Adds the connection metrics of the frontend that serves the client URLs.
 void add_client_metrics(Metrics& metrics, const ClientListener& clients);
 void add_resource_metrics(Metrics& metrics, const std::vector<health::ResourceUsage>& resources);
+/// Adds the expiry of the certificates, and whether the member would come back after a restart.
+void add_file_metrics(Metrics& metrics, const health::NodeReport& report);
 void add_client_memory_metrics(Metrics& metrics, const rpc::ClientMemory& memory);
 
 }  // namespace quorate::server

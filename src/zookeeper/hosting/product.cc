@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "base/text.h"
-#include "net/tls/credentials.h"
 #include "zookeeper/config/config.h"
 #include "zookeeper/config/consensus_protocol.h"
 #include "zookeeper/config/other_data.h"
@@ -41,6 +40,7 @@ class ZookeeperProduct final : public server::Product {
     return is_wanted() ? find_other_data(settings_, server.member.data_dir) : std::vector<cluster::OtherData>();
   }
   [[nodiscard]] std::vector<server::Setting> own_settings() const override { return settings_.given; }
+  [[nodiscard]] std::vector<server::TlsPort> tls_ports(const server::ServerOptions& server) const override;
   [[nodiscard]] Status check_files(const server::ServerOptions& server) const override;
   [[nodiscard]] Status prepare(const server::ServerOptions& server, std::span<server::Product* const> all,
                                server::EventLog& log) override;
@@ -162,11 +162,17 @@ Status ZookeeperProduct::complete(server::ServerOptions& server, server::EventLo
   return {};
 }
 
+std::vector<server::TlsPort> ZookeeperProduct::tls_ports(const server::ServerOptions& server) const {
+  Result<tls::Settings> of_port = tls_of_clients(settings_, server.clients.tls.settings);
+  if (of_port && (settings_.secure_listen || settings_.unifies_ports)) {
+    return {{.name = "zookeeper", .settings = std::move(*of_port)}};
+  }
+  return {};
+}
+
 Status ZookeeperProduct::check_files(const server::ServerOptions& server) const {
   if (settings_.secure_listen || settings_.unifies_ports) {
-    const Result<tls::Settings> of_port = tls_of_clients(settings_, server.clients.tls.settings);
-    QUORATE_TRY(of_port);
-    QUORATE_TRY(tls::Credentials::load(*of_port));
+    QUORATE_TRY(tls_of_clients(settings_, server.clients.tls.settings));
   }
   if (is_wanted()) {
     QUORATE_TRY(read_sasl_files(settings_));

@@ -58,6 +58,11 @@ def renew(site, is_peer, names):
         site.issue_certificate(node.name + ("-peer" if is_peer else ""))
 
 
+@remedy(r"renew '.*/([\w-]+)\.pem' and its key on n\d; no restart")
+def renew_file(site, name):
+    site.issue_certificate(name)
+
+
 @remedy(r"the client certificate '.*/(\w+)\.pem', which has expired: renew it")
 def renew_client_certificate(site, name):
     site.issue_certificate(name)

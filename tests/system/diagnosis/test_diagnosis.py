@@ -123,6 +123,7 @@ ROWS = [
     Row("expired_certificate", expire("n3"), "the certificate of member n3 has expired", ONE_MORE, setup=TLS),
     Row("all_certificates_expired", expire("n1", "n2", "n3"), "the server's certificate has expired", None, setup=TLS),
     Row("expired_peer_certificate", restart_with_expired_peer_certificate, "the peer certificate of member n3 has expired", NO_RESERVE, setup=TLS),
+    Row("expired_peer_certificate_with_links", expire("n3-peer"), "the peer certificate of member n3 has expired", ONE_MORE, setup=TLS),
     Row("expired_client_certificate", expire("client"), "rejects the client certificate .* which has expired", None, setup=TLS),
     Row("no_client_certificate", omit_client_certificate, "requires a client certificate", None, setup=TLS),
     Row("wrong_port", use_peer_port, "is a peer port", None),

@@ -33,7 +33,7 @@ function row(service) {
   const figures = service.name === "etcd" && leases !== null ? { ...busy.figures, leases } : busy.figures;
   const voters = service.voters && `${service.working} of ${service.voters} voters`;
   const trouble = service.alarms > 0 && count(service.alarms, "alarm");
-  const state = !service.serves ? ["unavailable", voters]
+  const state = !service.serves ? [service.state === "partly unavailable" ? service.state : "unavailable", voters]
     : Object.values(SERVICES).includes(service.name) ? [describeRangeLeaders(service), trouble || (service.working < service.voters && voters)]
     : [`leader ${service.leader}`, trouble || voters];
   const kind = !service.serves ? "bad" : service.working < service.voters || trouble ? "warn" : "good";

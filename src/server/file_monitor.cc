@@ -1,0 +1,98 @@
+#include "server/file_monitor.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <utility>
+
+#include "net/tls/certificate_files.h"
+#include "node/health/file_findings.h"
+#include "server/check_files.h"
+
+namespace quorate::server {
+namespace {
+
+constexpr Duration kFilePollInterval = std::chrono::milliseconds(200);
+// A defect may end without a change: a certificate becomes valid, or descriptors become free.
+constexpr auto kDefectRetryInterval = std::chrono::seconds(10);
+
+}  // namespace
+
+FileMonitor::FileMonitor(const ServerOptions& options, std::vector<TlsPort> ports, posix::EventLoop& loop)
+    : options_(options), loop_(loop), ports_(std::move(ports)) {
+  std::erase_if(ports_, [](const TlsPort& port) { return tls::has_pipe(port.settings); });
+  for (const TlsPort& port : ports_) {
+    std::ranges::copy(tls::files_of(port.settings), std::back_inserter(paths_));
+  }
+  if (std::error_code ignored; std::filesystem::is_regular_file(options.config_file, ignored)) {
+    config_file_ = options.config_file;
+    paths_.push_back(config_file_);
+  }
+  if (!paths_.empty()) {
+    thread_.emplace("file checks");
+    on_tick(0);
+  }
+}
+
+void FileMonitor::add_to(health::NodeReport& report) const {
+  const std::lock_guard lock(mutex_);
+  report.start_refusal = results_.start_refusal;
+  report.certificates = results_.certificates;
+  for (health::CertificateReport& certificate : report.certificates) {
+    certificate.validity_s = certificate.expires_at_s - loop_.wall().unix_ms / 1000;
+  }
+}
+
+void FileMonitor::on_tick(std::uint64_t) {
+  if (!is_checking_.exchange(true)) {
+    thread_->add([this] {
+      check_if_due();
+      is_checking_ = false;
+    });
+  }
+  timer_.arm(loop_.now() + kFilePollInterval);
+}
+
+void FileMonitor::check_if_due() {
+  const auto now = std::chrono::steady_clock::now();
+  const std::string before = std::exchange(fingerprint_, tls::fingerprint_of_files(paths_));
+  if (fingerprint_ == before && (!retry_at_ || now < *retry_at_)) {
+    return;
+  }
+  Results results;
+  for (const TlsPort& port : ports_) {
+    check_port(port, results);
+  }
+  // Every user may read the report, and the parser's error may quote a secret.
+  if (results.start_refusal.empty() && !config_file_.empty() && !options_.check_config_file()) {
+    results.start_refusal = "the configuration file '" + config_file_ + "' is invalid, or names an unusable file";
+  }
+  const auto is_rejected = [](const health::CertificateReport& one) { return !one.rejection.empty(); };
+  const bool has_defect = !results.start_refusal.empty() || std::ranges::any_of(results.certificates, is_rejected);
+  retry_at_ = has_defect ? std::optional(now + kDefectRetryInterval) : std::nullopt;
+  const std::lock_guard lock(mutex_);
+  results_ = std::move(results);
+}
+
+void FileMonitor::check_port(const TlsPort& port, Results& results) {
+  Result<std::vector<tls::CheckedFile>> files = check_tls_port(port);
+  if (!files) {
+    results.start_refusal = files.error().without_advice();
+    return;
+  }
+  if (!port.is_in_use) {
+    return;
+  }
+  for (tls::CheckedFile& file : *files) {
+    const std::string& first = first_rejections_.try_emplace(port.name + file.path, file.rejection).first->second;
+    results.certificates.push_back(
+        {.port = port.name,
+         .file = std::move(file.path),
+         .is_authority = file.is_authority,
+         .expires_at_s = file.expires_at_s,
+         .rejection = file.rejection,
+         .may_be_accepted = !file.is_rejection_certain && file.rejection == first,
+         .keys = port.name == health::kPeerPort ? std::move(file.keys) : std::vector<std::uint64_t>()});
+  }
+}
+
+}  // namespace quorate::server
