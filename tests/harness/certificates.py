@@ -48,6 +48,14 @@ class Authority:
         _make(self.directory, name, f"/O=test/CN={common_name}", False, more,
               ["-CA", self.path(self.name), "-CAkey", self.path(f"{self.name}-key")], days)
 
+    def expire(self, name):
+        """Replaces a certificate with one that has the same key and has expired."""
+        request = subprocess.run(["openssl", "x509", "-x509toreq", "-copy_extensions", "copy", "-in", self.path(name),
+                                  "-key", self.path(f"{name}-key")], check=True, capture_output=True).stdout
+        subprocess.run(["openssl", "x509", "-req", "-copy_extensions", "copy", "-CA", self.path(self.name), "-CAkey", self.path(f"{self.name}-key"),
+                        "-days", "-1", "-out", self.directory / f"{name}.new"], input=request, check=True, capture_output=True)
+        (self.directory / f"{name}.new").rename(self.path(name))
+
     def issue_with_own_subject(self, name, hosts="IP:127.0.0.1,IP:127.0.0.2"):
         """As cfssl does when one request serves for both: nothing but the signature tells it from a self-signed one."""
         _make(self.directory, name, f"/CN={self.name}", False, f"subjectAltName = {hosts}\nauthorityKeyIdentifier = none",

@@ -59,9 +59,7 @@ def test_peer_certificates_are_judged_as_they_are_on_disk(tmp_path):
         assert "clientAuth" in refusal("peer_certificate_unusable")
         assert n3.get("/can-stop", 10)[0] == 503 and n3.metric("quorate_restart_blocked") == 1
 
-        expired = subprocess.run(["openssl", "x509", "-in", ours.path("n3"), "-CA", ours.path("ca"), "-CAkey", ours.path("ca-key"), "-days", "-1"],
-                                 check=True, capture_output=True).stdout
-        ours.path("n3").write_bytes(expired)
+        ours.expire("n3")
         assert refusal("peer_certificate_expired") == "the peer certificate of member n3 has expired"
 
         trusted.write_text(ours.text + other.text)
