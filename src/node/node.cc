@@ -11,6 +11,7 @@
 #include "env/remapping_store.h"
 #include "group/host/force_new_cluster.h"
 #include "group/range_groups.h"
+#include "node/can_stop/can_stop_check.h"
 #include "node/consistency/consistency_check.h"
 #include "node/copied_disks/member_move.h"
 #include "node/copied_disks/second_cluster_check.h"
@@ -319,25 +320,38 @@ Status Node::start_group(const Service& owner, const GroupSpec& group, group::St
   if (std::ranges::none_of(groups_, [&owner](const auto& one) { return one.second.owner == &owner; })) {
     subject.elections = &elections_of(owner);
   }
+  if (calls_ == nullptr) {
+    open_calls(group.id);
+    subject.calls = calls_.get();
+  }
   if (group.members != nullptr) {
     QUORATE_ASSERT(membership_group_.is_none() && owner.owns_membership(), "one group owns the membership", group.id);
     membership_group_ = group.id;
     member_sync_.set_members(*group.members);
     subject.history = &history_;
-    consistency_ =
-        std::make_unique<ConsistencyCheck>(*this, options_.comparison, group.id, options_.host.mesh.instance.start);
-    subject.consistency = consistency_.get();
+    consistency_ = std::make_unique<ConsistencyCheck>(*this, options_.comparison, *calls_, group.id,
+                                                      options_.host.mesh.instance.start);
     subject.on_members_restored = [this] { on_members_restored(); };
-  }
-  if (stop_check_ == nullptr) {
-    stop_check_ = std::make_unique<CanStopCheck>(*this, group.id);
-    subject.stop_check = stop_check_.get();
   }
   auto observer = std::make_unique<GroupObserver>(*this, std::move(subject), state_machine, events);
   QUORATE_TRY(host_->add_group(config_of(group), state_machine, *observer));
   groups_[group.id] = {
       .owner = &owner, .observer = std::move(observer), .quorum_sizes = config_of(group).core.quorum_sizes};
   return {};
+}
+
+void Node::open_calls(GroupId carrier) {
+  const auto send = [this, carrier](NodeId to, Buffer message) {
+    return host_->replica(carrier).send_service_message(to, std::move(message));
+  };
+  calls_ = std::make_unique<service::MemberCalls>(
+      service::CallChannel{.self = context_.self,
+                           .incarnation = incarnation_,
+                           .clock = environment_.clock,
+                           .loop = environment_.loop,
+                           .cluster_version = [this] { return host_->known_cluster_version(); },
+                           .send = send});
+  stop_check_ = std::make_unique<CanStopCheck>(*this, *calls_);
 }
 
 Status Node::start_following_group(const Service& owner, const GroupSpec& group, service::ReplicatedService& service) {
@@ -577,7 +591,7 @@ bool Node::may_be_unlisted(NodeId member) const { return unlisted_ != nullptr &&
 
 // ---- stop -----------------------------------------------------------------------------------------------
 
-void Node::check_stop(NodeId member, CanStopCheck::Done done) {
+void Node::check_stop(NodeId member, std::function<void(const std::string& blocker)> done) {
   if (stop_check_ == nullptr) {
     done("this check needs a protocol with a log");
   } else {

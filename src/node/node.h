@@ -52,6 +52,7 @@ class RemappingStore;
 
 namespace quorate::node {
 
+class CanStopCheck;
 class MemberMove;
 class SecondClusterCheck;
 class ServerListTransport;
@@ -149,7 +150,7 @@ class Node final : public NodeAccess, private group::HostEvents {
   /// Like is_unlisted(), but also if the file may only be half written. Such a member must gain no vote.
   [[nodiscard]] bool may_be_unlisted(NodeId member) const;
   /// Checks whether `member` can safely stop now. Call only after start(). See CanStopCheck::start_check().
-  void check_stop(NodeId member, CanStopCheck::Done done);
+  void check_stop(NodeId member, std::function<void(const std::string& blocker)> done);
 
   /// The health monitor. Call only after start().
   [[nodiscard]] HealthMonitor& health() const { return *health_; }
@@ -204,6 +205,8 @@ class Node final : public NodeAccess, private group::HostEvents {
   /// True if the predicate `is_so` holds for the status of any running group.
   [[nodiscard]] bool any_group(const std::function<bool(const consensus::CoreStatus&)>& is_so) const;
   [[nodiscard]] MajorityClock::Sources clock_sources() const;
+  /// Makes the service channel of `carrier` carry the node's calls.
+  void open_calls(GroupId carrier);
   void report_recovery() const;
   void start_services();
   void on_part_ready();
@@ -237,8 +240,9 @@ class Node final : public NodeAccess, private group::HostEvents {
   std::unique_ptr<Publisher> publisher_;
   std::unique_ptr<SecondClusterCheck> second_cluster_check_;  ///< null if no other server is listed
   std::unique_ptr<HealthMonitor> health_;
+  std::unique_ptr<service::MemberCalls> calls_;  ///< null if no group has a log
   std::unique_ptr<ConsistencyCheck> consistency_;
-  std::unique_ptr<CanStopCheck> stop_check_;  ///< null if no group has a log
+  std::unique_ptr<CanStopCheck> stop_check_;  ///< null without `calls_`
   std::size_t waits_for_ = 1;                 ///< number of parts (member sync, services) that are not ready yet
   bool is_stopping_ = false;
   bool is_removed_ = false;

@@ -29,6 +29,7 @@
 #include "ranges/range_table/commands.h"
 #include "ranges/service/messages.h"
 #include "ranges/transactions/messages.h"
+#include "service/calls/call_message.h"
 #include "service/change_request.h"
 #include "service/service_message.h"
 #include "target.h"
@@ -85,10 +86,20 @@ void decode_products(ByteView input) {
   QUORATE_ROUND_TRIP(input, ranges::decode_reply, ranges::encode_reply);
 }
 
+template <class... Calls>
+void decode_calls(ByteView input) {
+  if (const std::optional<service::CallMessage> message = service::decode_call_message(Buffer::copy_of(input))) {
+    ((void)service::decode_request_body<Calls>(message->body), ...);
+    ((void)service::decode_response_body<Calls>(message->body), ...);
+  }
+}
+
 void run(ByteView input) {
   decode_consensus(input);
   decode_platform(input);
   decode_products(input);
+  decode_calls<ranges::RouteCall, ranges::CopiesCall, ranges::ProofCall, ranges::MembersCall, ranges::OracleCall,
+               ranges::PromiseCall>(input);
 }
 
 Seeds seeds_of_ranges() {
@@ -96,15 +107,18 @@ Seeds seeds_of_ranges() {
   const Descriptor range{.id = RangeId(2), .start = "a", .end = "m", .version = 3, .voters = {NodeId(1), NodeId(2)}};
   const Step step{.range = RangeId(2), .voters = {NodeId(1)}, .reason = "why"};
   const Copy copy{.start = "a", .end = "m", .node = NodeId(1), .range = RangeId(2), .version = 3};
-  return {text(encode_key_space_message(NodeHeartbeat{.ranges = {{.range = RangeId(2)}}, .steps = std::vector{step}})),
-          text(encode_key_space_message(ExecuteStep{step})),
-          text(encode_key_space_message(CopiesResponse{.copies = {copy}})),
-          text(encode_transaction_message(TimestampRequest{.count = 3})),
-          text(encode_transaction_message(DeadlockDetected{.cycle = {mvcc::Wait{}}})),
-          text(encode_range_table_command(ReportDescriptors{{range}})),
-          text(encode_range_table_command(ReplaceRange{range, NodeId(1), {{"g", NodeId(2)}}})),
-          text(encode_request({range.id, 3, Split{{Buffer::copy_of("g")}, RangeId(9)}})),
-          text(encode_reply({.pairs = {{Buffer::copy_of("k"), Buffer::copy_of("v")}}, .ranges = {range}}))};
+  return {
+      text(encode_key_space_message(NodeHeartbeat{.ranges = {{.range = RangeId(2)}}, .steps = std::vector{step}})),
+      text(encode_key_space_message(ExecuteStep{step})),
+      text(service::encode_call_response({.call = CopiesCall::kId}, service::encode_response_body<CopiesCall>({copy}))),
+      text(service::encode_call_request({.call = OracleCall::kId,
+                                         .body = service::encode_request_body<OracleCall>({.count = 3}),
+                                         .has_old_encoding = true})),
+      text(encode_transaction_message(DeadlockDetected{.cycle = {mvcc::Wait{}}})),
+      text(encode_range_table_command(ReportDescriptors{{range}})),
+      text(encode_range_table_command(ReplaceRange{range, NodeId(1), {{"g", NodeId(2)}}})),
+      text(encode_request({range.id, 3, Split{{Buffer::copy_of("g")}, RangeId(9)}})),
+      text(encode_reply({.pairs = {{Buffer::copy_of("k"), Buffer::copy_of("v")}}, .ranges = {range}}))};
 }
 
 Seeds seeds() {

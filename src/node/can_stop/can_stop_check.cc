@@ -4,36 +4,22 @@
 #include <utility>
 
 #include "base/text.h"
-#include "codec/field_list.h"
 #include "group/conditions/condition_monitor.h"
 #include "service/change_safety_checks.h"
 
 namespace quorate::node {
 namespace {
 
-constexpr char kStopCheckKind = static_cast<char>(0xC0);
 constexpr std::size_t kGroupsEvaluatedPerSlice = 1024;
 constexpr int kEvaluationsPerElectionTimeout = 50;
 constexpr std::string_view kVoterLacksData = " lacks data";
 
-constexpr auto kIdPairFields = [](auto& field, auto& pair) { field.in_order(pair.first, pair.second); };
-constexpr auto kStopCheckFields = [](auto& field, auto& message) {
-  field.if_set(1, message.is_response);
-  field(2, message.process);
-  field(3, message.round);
-  field(4, message.member);
-  field.if_set(5, message.blocker);
-  field(6, message.alive);
-  field(7, message.led);
-  field(8, message.held);
-  field(9, message.unlinked, kIdPairFields);
-  field(10, message.stopped, kIdPairFields);
-};
-
 }  // namespace
 
-CanStopCheck::CanStopCheck(NodeAccess& node, GroupId carrier)
-    : node_(node), carrier_(carrier), timer_(node.context().loop, Callback<>::to<&CanStopCheck::on_tick>(this)) {}
+CanStopCheck::CanStopCheck(NodeAccess& node, service::MemberCalls& calls)
+    : node_(node), calls_(calls), timer_(node.context().loop, Callback<>::to<&CanStopCheck::on_tick>(this)) {
+  calls_.serve<StopCheckCall>(std::bind_front(&CanStopCheck::on_request, this));
+}
 
 // ---- the requesting node ------------------------------------------------------------------------------------
 
@@ -46,9 +32,9 @@ void CanStopCheck::start_check(NodeId member, Done done) {
 /// wait for the next one, so that a result is never older than its request.
 void CanStopCheck::begin_check() {
   Check& check = check_.emplace(Check{});
-  check.findings.member = waiting_.front().first;
+  check.request.member = waiting_.front().first;
   for (auto& [member, done] : std::exchange(waiting_, {})) {
-    if (member == check.findings.member) {
+    if (member == check.request.member) {
       check.done.push_back(std::move(done));
     } else {
       waiting_.emplace_back(member, std::move(done));
@@ -60,43 +46,46 @@ void CanStopCheck::begin_check() {
       members.insert(link.node);
     }
   }
-  begin_round(check, members, node_.context().election_timeout);
+  begin_round(members, node_.context().election_timeout);
 }
 
-void CanStopCheck::begin_round(Check& check, const std::set<NodeId>& members, Duration time) {
-  check.findings.process = node_.options().host.mesh.instance.start;
-  check.findings.round = ++rounds_;
-  check.awaited = members;
-  check.deadline = node_.context().clock.now() + time;
-  const Message request = check.findings;
+void CanStopCheck::begin_round(const std::set<NodeId>& members, Duration time) {
+  const Instant deadline = node_.context().clock.now() + time;
+  check_->silent = members;
   for (const NodeId member : members) {
-    send(member, request);
+    const auto done = std::bind_front(&CanStopCheck::on_response, this, member);
+    if (calls_.call<StopCheckCall>(scope_, member, check_->request, deadline, done)) {
+      ++check_->open_calls;
+    }
   }
+  schedule_tick(Duration());  // the round is over if no request could be sent
 }
 
-void CanStopCheck::on_response(NodeId from, Message response) {
-  const bool is_stale =
-      !check_ || response.process != check_->findings.process || response.round != check_->findings.round;
-  if (is_stale || check_->awaited.erase(from) == 0) {
+void CanStopCheck::on_response(NodeId from, std::optional<Response> response) {
+  Check& check = *check_;
+  --check.open_calls;
+  schedule_tick(Duration());
+  if (!response) {
     return;
   }
-  Message& findings = check_->findings;
-  if (check_->is_ping_round && response.blocker.empty()) {
-    findings.alive.insert(from);
-    findings.unlinked.merge(response.unlinked);
-    findings.stopped.merge(response.stopped);
-  } else if (!check_->is_ping_round && findings.blocker.empty()) {
-    findings.blocker = std::move(response.blocker);
+  check.silent.erase(from);
+  if (!check.is_ping_round) {
+    if (check.findings.blocker.empty()) {
+      check.findings.blocker = std::move(response->blocker);
+    }
+    check.findings.led.merge(response->led);
+    check.findings.held.merge(response->held);
+  } else if (response->blocker.empty()) {
+    check.request.alive.insert(from);
+    check.request.defects.unlinked.merge(response->defects.unlinked);
+    check.request.defects.stopped.merge(response->defects.stopped);
   }
-  findings.led.merge(response.led);
-  findings.held.merge(response.held);
-  schedule_tick(Duration());
 }
 
 void CanStopCheck::end_round() {
-  if (check_->is_ping_round && !check_->findings.alive.empty()) {
+  if (check_->is_ping_round && !check_->request.alive.empty()) {
     check_->is_ping_round = false;
-    begin_round(*check_, check_->findings.alive, 2 * node_.context().election_timeout);
+    begin_round(check_->request.alive, 2 * node_.context().election_timeout);
     return;
   }
   const Check ended = *std::exchange(check_, std::nullopt);
@@ -107,16 +96,16 @@ void CanStopCheck::end_round() {
 }
 
 std::string CanStopCheck::conclude(const Check& check) const {
-  const Message& findings = check.findings;
+  const Response& findings = check.findings;
   if (!findings.blocker.empty()) {
     return findings.blocker;
   }
-  if (!findings.alive.contains(node_.identity().self)) {
+  if (!check.request.alive.contains(node_.identity().self)) {
     const std::string absence = own_absence();
     return "this member" + (absence.empty() ? " is busy" : absence) + "; try another member";
   }
-  if (!check.awaited.empty()) {
-    return node_.name_of(*check.awaited.begin()) + " has not responded";
+  if (!check.silent.empty()) {
+    return node_.name_of(*check.silent.begin()) + " has not responded";
   }
   for (const GroupId group : findings.held) {
     if (!findings.led.contains(group)) {
@@ -124,7 +113,7 @@ std::string CanStopCheck::conclude(const Check& check) const {
     }
   }
   // Finally ask the services, because the checks above miss a group whose voters are all down.
-  return node_.member_sync().needs(findings.member).value_or("");
+  return node_.member_sync().needs(check.request.member).value_or("");
 }
 
 // ---- the responding nodes -----------------------------------------------------------------------------------
@@ -136,34 +125,33 @@ std::string CanStopCheck::own_absence() const {
   return node_.check_quarantine() ? "" : " is quarantined";
 }
 
-void CanStopCheck::on_request(NodeId from, Message request) {
+void CanStopCheck::on_request(const service::Caller<StopCheckCall>& caller, Request request) {
   const NodeContext& context = node_.context();
   const std::string absence = own_absence();
-  request.is_response = true;
-  request.blocker = absence.empty() ? relay_blocker(request) : node_.name_of(node_.identity().self) + absence;
-  if (!request.blocker.empty()) {
-    send(from, request);
+  const std::string blocker = absence.empty() ? relay_blocker(request) : node_.name_of(node_.identity().self) + absence;
+  if (!blocker.empty()) {
+    calls_.respond(caller, {.blocker = blocker});
     return;
   }
-  Evaluation evaluation{.response = std::move(request)};
-  if (evaluation.response.alive.empty()) {
+  Evaluation evaluation{.caller = caller, .request = std::move(request)};
+  if (evaluation.request.is_ping()) {
     for (const std::unique_ptr<Service>& service : node_.services()) {
       evaluation.probes.merge(service->probe_state_machines());
     }
     evaluation.deadline = context.clock.now() + context.election_timeout / 2;
     if (evaluate_ping(evaluation)) {
-      send(from, evaluation.response);
+      calls_.respond(caller, evaluation.response);
       return;
     }
   } else {
     evaluation.unseen = node_.host().groups();
     evaluation.deadline = context.clock.now() + context.election_timeout;
   }
-  evaluations_[from] = std::move(evaluation);
+  evaluations_[caller.node] = std::move(evaluation);
   schedule_tick(Duration());
 }
 
-std::string CanStopCheck::relay_blocker(const Message& request) const {
+std::string CanStopCheck::relay_blocker(const Request& request) const {
   const auto stays = [&request](NodeId member) { return member != request.member && request.alive.contains(member); };
   for (const peer::LinkStatus& link : node_.host().links()) {
     if (link.relay == request.member && stays(link.node) && std::ranges::none_of(link.possible_relays, stays)) {
@@ -178,7 +166,7 @@ bool CanStopCheck::evaluate_ping(Evaluation& evaluation) const {
   std::erase_if(evaluation.probes, [](const auto& probe) { return probe.second(); });
   const NodeId self = node_.identity().self;
   const Instant now = node_.context().clock.now();
-  std::set<std::pair<NodeId, GroupId>>& stopped = evaluation.response.stopped;
+  std::set<std::pair<NodeId, GroupId>>& stopped = evaluation.response.defects.stopped;
   stopped.clear();
   for (const auto& [group, probe] : evaluation.probes) {
     stopped.emplace(self, group);
@@ -194,7 +182,7 @@ bool CanStopCheck::evaluate_ping(Evaluation& evaluation) const {
   }
   for (const peer::LinkStatus& link : node_.host().links()) {
     if (!link.up) {
-      evaluation.response.unlinked.emplace(self, link.node);
+      evaluation.response.defects.unlinked.emplace(self, link.node);
     }
   }
   return true;
@@ -202,7 +190,8 @@ bool CanStopCheck::evaluate_ping(Evaluation& evaluation) const {
 
 bool CanStopCheck::evaluate(Evaluation& evaluation) const {
   group::Host& host = node_.host();
-  Message& response = evaluation.response;
+  const Request& request = evaluation.request;
+  Response& response = evaluation.response;
   for (std::size_t seen = 0; !evaluation.unseen.empty(); ++seen, evaluation.unseen.pop_back()) {
     if (seen == kGroupsEvaluatedPerSlice) {
       return false;
@@ -215,10 +204,10 @@ bool CanStopCheck::evaluate(Evaluation& evaluation) const {
     const consensus::CoreStatus status = host.status(group);
     if (status.role == consensus::Role::leader) {
       response.led.insert(group);
-      if (shortfall_of(group, status.last, response)) {
+      if (shortfall_of(group, status.last, request)) {
         evaluation.unmet[group] = status.last;
       }
-    } else if (status.membership.voters.empty() || status.membership.is_voter(response.member)) {
+    } else if (status.membership.voters.empty() || status.membership.is_voter(request.member)) {
       response.held.insert(group);
     }
   }
@@ -228,7 +217,7 @@ bool CanStopCheck::evaluate(Evaluation& evaluation) const {
       response.blocker = node_.name_of(group) + " is changing its leader; try again";
       return true;
     }
-    if (const std::optional<Shortfall> shortfall = shortfall_of(group, index, response)) {
+    if (const std::optional<Shortfall> shortfall = shortfall_of(group, index, request)) {
       if (shortfall->may_end_soon && node_.context().clock.now() < evaluation.deadline) {
         return false;
       }
@@ -236,7 +225,7 @@ bool CanStopCheck::evaluate(Evaluation& evaluation) const {
       if (is_changing) {
         response.blocker = node_.name_of(group) + " is changing its members; try again";
       } else {
-        response.blocker = node_.name_of(group) + " would have no quorum without " + node_.name_of(response.member) +
+        response.blocker = node_.name_of(group) + " would have no quorum without " + node_.name_of(request.member) +
                            (shortfall->reasons.empty() ? "" : ": " + join(shortfall->reasons, ", "));
       }
       return true;
@@ -249,7 +238,7 @@ bool CanStopCheck::evaluate(Evaluation& evaluation) const {
 /// Never returns nullopt (safe to stop) while a membership change is uncommitted: the change may be undone, and the
 /// former voters would then be needed again.
 std::optional<CanStopCheck::Shortfall> CanStopCheck::shortfall_of(GroupId group, LogIndex index,
-                                                                  const Message& request) const {
+                                                                  const Request& request) const {
   const service::FollowingGroup evaluated{node_.host().status(group), node_.quorum_sizes_of(group)};
   const consensus::Membership& members = evaluated.status.membership;
   if (evaluated.status.is_changing_members) {
@@ -277,14 +266,14 @@ std::optional<CanStopCheck::Shortfall> CanStopCheck::shortfall_of(GroupId group,
   }
   const auto could_lead = [&](NodeId leader) {
     return service::has_quorum(evaluated, [&](NodeId voter) {
-      return counted.contains(voter) && !request.unlinked.contains({leader, voter}) &&
-             !request.unlinked.contains({voter, leader});
+      return counted.contains(voter) && !request.defects.unlinked.contains({leader, voter}) &&
+             !request.defects.unlinked.contains({voter, leader});
     });
   };
   if (std::ranges::any_of(counted, could_lead)) {
     return std::nullopt;
   }
-  for (const auto& [one, other] : request.unlinked) {
+  for (const auto& [one, other] : request.defects.unlinked) {
     if (counted.contains(one) && counted.contains(other)) {
       shortfall.reasons.push_back(node_.name_of(one) + " has no link to " + node_.name_of(other));
       break;
@@ -296,7 +285,7 @@ std::optional<CanStopCheck::Shortfall> CanStopCheck::shortfall_of(GroupId group,
 /// Any pressure is a defect, because writes are soon refused unless a quorum has none (resource_table.h).
 /// A defect that the target shares is ignored. The stop then takes no healthy voter away, and may be needed for the
 /// cure, such as a higher memory limit on all members.
-std::string_view CanStopCheck::defect_of(NodeId voter, GroupId group, bool has_log, const Message& request) const {
+std::string_view CanStopCheck::defect_of(NodeId voter, GroupId group, bool has_log, const Request& request) const {
   if (!request.alive.contains(voter)) {
     return " is unreachable";
   }
@@ -315,54 +304,34 @@ std::string_view CanStopCheck::defect_of(NodeId voter, GroupId group, bool has_l
   if (hangs(voter) && !hangs(request.member)) {
     return " has a hung disk";
   }
-  if (request.stopped.contains({voter, group}) && !request.stopped.contains({request.member, group})) {
+  if (request.defects.stopped.contains({voter, group}) && !request.defects.stopped.contains({request.member, group})) {
     return " has a state machine that has stopped or lags";
   }
   return has_log ? "" : kVoterLacksData;
 }
 
-// ---- messages and time --------------------------------------------------------------------------------------
-
-bool CanStopCheck::is_message(ByteView bytes) { return bytes.starts_with(kStopCheckKind); }
-
-void CanStopCheck::send(NodeId to, const Message& message) {
-  std::string bytes = kStopCheckKind + codec::encode_message(message, kStopCheckFields);
-  if (to == node_.identity().self) {
-    on_message(to, bytes);
-  } else {
-    node_.host().replica(carrier_).send_service_message(to, Buffer::adopt(std::move(bytes)));
-  }
-}
-
-void CanStopCheck::on_message(NodeId from, ByteView bytes) {
-  bytes.remove_prefix(1);
-  Message message;
-  if (!codec::decode_into(bytes, message, kStopCheckFields)) {
-    return;
-  }
-  message.is_response ? on_response(from, std::move(message)) : on_request(from, std::move(message));
-}
+// ---- time ---------------------------------------------------------------------------------------------------
 
 void CanStopCheck::on_tick(std::uint64_t) {
   const NodeContext& context = node_.context();
   bool has_unseen = false;
   for (auto next = evaluations_.begin(); next != evaluations_.end();) {
-    const bool is_ping = next->second.response.alive.empty();
-    if (is_ping ? evaluate_ping(next->second) : evaluate(next->second)) {
-      const auto ended = evaluations_.extract(next++);
-      send(ended.key(), ended.mapped().response);
+    Evaluation& evaluation = next->second;
+    if (evaluation.request.is_ping() ? evaluate_ping(evaluation) : evaluate(evaluation)) {
+      calls_.respond(evaluation.caller, evaluation.response);
+      next = evaluations_.erase(next);
     } else {
-      has_unseen = has_unseen || !next->second.unseen.empty();
+      has_unseen = has_unseen || !evaluation.unseen.empty();
       ++next;
     }
   }
-  if (check_ && (check_->awaited.empty() || context.clock.now() >= check_->deadline)) {
+  if (check_ && check_->open_calls == 0) {
     end_round();
   }
   if (!check_ && !waiting_.empty()) {
     begin_check();
   }
-  if (!timer_.is_armed() && (check_ || !evaluations_.empty())) {
+  if (!timer_.is_armed() && !evaluations_.empty()) {
     schedule_tick(has_unseen ? Duration() : context.election_timeout / kEvaluationsPerElectionTimeout);
   }
 }

@@ -24,56 +24,87 @@
 #include <utility>
 #include <vector>
 
-#include "base/bytes.h"
 #include "base/ids.h"
 #include "base/time.h"
 #include "env/timer.h"
 #include "node/context/service.h"
 #include "node/interface/node_access.h"
+#include "service/calls/member_calls.h"
 
 namespace quorate::node {
+
+/// One round of a check.
+struct StopCheckCall {
+  static constexpr std::uint32_t kId = 1;
+  static constexpr Version kFirstVersion = 6;
+
+  struct Defects {
+    std::set<std::pair<NodeId, NodeId>> unlinked{};  ///< the first has no link to the second
+    std::set<std::pair<NodeId, GroupId>> stopped{};  ///< state machines that do not respond
+  };
+  struct Request {
+    NodeId member{};
+    std::set<NodeId> alive{};  ///< the members that responded to the ping; empty in the ping itself
+    Defects defects{};         ///< of all these members
+
+    [[nodiscard]] bool is_ping() const { return alive.empty(); }
+  };
+  struct Response {
+    std::string blocker{};
+    std::set<GroupId> led{};
+    std::set<GroupId> held{};  ///< groups in which the member may be a voter
+    Defects defects{};         ///< the sender's; only in response to the ping
+  };
+
+  static constexpr auto kDefectFields = [](auto& field, auto& defects) {
+    const auto pair_fields = [](auto& inner, auto& pair) { inner.in_order(pair.first, pair.second); };
+    field(9, defects.unlinked, pair_fields);
+    field(10, defects.stopped, pair_fields);
+  };
+  static constexpr auto kRequestFields = [](auto& field, auto& request) {
+    field(4, request.member);
+    field(6, request.alive);
+    kDefectFields(field, request.defects);
+  };
+  static constexpr auto kResponseFields = [](auto& field, auto& response) {
+    field.if_set(5, response.blocker);
+    field(7, response.led);
+    field(8, response.held);
+    kDefectFields(field, response.defects);
+  };
+};
 
 class CanStopCheck {
  public:
   /// Receives the result of a check. `blocker` says why the member must not stop; it is empty if the member may stop.
   using Done = std::function<void(const std::string& blocker)>;
 
-  /// The check's messages are sent on the service channel of the group `carrier`, which must have a log and run on all
-  /// members.
-  CanStopCheck(NodeAccess& node, GroupId carrier);
+  /// The channel of `calls` must reach all members. Serves their requests from now on.
+  CanStopCheck(NodeAccess& node, service::MemberCalls& calls);
 
   /// Checks whether `member` can safely stop, and calls `done` once, unless this node is destroyed first. A check takes
   /// three election timeouts at most, and checks of different members run one at a time. Two members may each pass
   /// although they cannot both stop, so stop one at a time.
   void start_check(NodeId member, Done done);
 
-  [[nodiscard]] static bool is_message(ByteView bytes);
-  void on_message(NodeId from, ByteView bytes);
-
  private:
-  struct Message {
-    bool is_response = false;
-    std::uint64_t process = 0;  ///< identifies the requesting process
-    std::uint64_t round = 0;
-    NodeId member{};
-    std::set<NodeId> alive{};  ///< the members that responded to the initial ping; empty in that ping itself
-    std::string blocker{};
-    std::set<GroupId> led{};
-    std::set<GroupId> held{};                        ///< groups in which `member` may be a voter
-    std::set<std::pair<NodeId, NodeId>> unlinked{};  ///< the first has no link to the second
-    std::set<std::pair<NodeId, GroupId>> stopped{};  ///< state machines that do not respond
-  };
+  using Request = StopCheckCall::Request;
+  using Response = StopCheckCall::Response;
+
   /// The state of a check in progress that this node has started.
   struct Check {
-    Message findings{};
-    std::set<NodeId> awaited{};
+    Request request{};    ///< the ping round fills it in for the second round
+    Response findings{};  ///< of the second round
     bool is_ping_round = true;
-    Instant deadline{};
+    std::size_t open_calls = 0;
+    std::set<NodeId> silent{};  ///< the members that have not responded in this round
     std::vector<Done> done{};
   };
   /// This node's evaluation of whether its groups can tolerate the stop, made for the node that runs the stop check.
   struct Evaluation {
-    Message response{};
+    service::Caller<StopCheckCall> caller{};
+    Request request{};
+    Response response{};
     StateMachineProbes probes{};  ///< only in the ping round
     std::vector<GroupId> unseen{};
     /// For each group that this node leads and that is not yet safe: the log index that the other voters must reach.
@@ -87,11 +118,11 @@ class CanStopCheck {
   };
 
   void begin_check();
-  void begin_round(Check& check, const std::set<NodeId>& members, Duration time);
+  void begin_round(const std::set<NodeId>& members, Duration time);
   void end_round();
   [[nodiscard]] std::string conclude(const Check& check) const;
-  void on_request(NodeId from, Message request);
-  void on_response(NodeId from, Message response);
+  void on_request(const service::Caller<StopCheckCall>& caller, Request request);
+  void on_response(NodeId from, std::optional<Response> response);
   /// Evaluates the next slice of groups. Returns true when the evaluation is complete.
   [[nodiscard]] bool evaluate(Evaluation& evaluation) const;
   /// Like evaluate(), for the ping round.
@@ -99,21 +130,20 @@ class CanStopCheck {
   /// Why this node takes no part in a check, such as " is stopping"; empty if it does.
   [[nodiscard]] std::string own_absence() const;
   /// Empty unless one of this node's links needs the target as its relay.
-  [[nodiscard]] std::string relay_blocker(const Message& request) const;
+  [[nodiscard]] std::string relay_blocker(const Request& request) const;
   /// Returns nullopt if the group keeps a quorum without the target.
-  [[nodiscard]] std::optional<Shortfall> shortfall_of(GroupId group, LogIndex index, const Message& request) const;
+  [[nodiscard]] std::optional<Shortfall> shortfall_of(GroupId group, LogIndex index, const Request& request) const;
   /// Why the voter does not count, such as " lacks data"; empty if it counts.
-  [[nodiscard]] std::string_view defect_of(NodeId voter, GroupId group, bool has_log, const Message& request) const;
-  void send(NodeId to, const Message& message);
+  [[nodiscard]] std::string_view defect_of(NodeId voter, GroupId group, bool has_log, const Request& request) const;
   void on_tick(std::uint64_t);
   void schedule_tick(Duration pause);
 
   NodeAccess& node_;
-  const GroupId carrier_;
+  service::MemberCalls& calls_;
+  service::CallScope scope_;
   std::deque<std::pair<NodeId, Done>> waiting_;
   std::optional<Check> check_;
   std::map<NodeId, Evaluation> evaluations_;  ///< keyed by the requesting node
-  std::uint64_t rounds_ = 0;
   env::Timer timer_;
 };
 

@@ -8,7 +8,6 @@
 #include <gtest/gtest.h>
 
 #include "cluster/membership/members_for_test.h"
-#include "codec/field_writer.h"
 #include "group/cluster_for_test.h"
 #include "node/node.h"
 
@@ -20,9 +19,8 @@ using consensus::Role;
 using Script = group::FakeCore::Script;
 
 constexpr Duration kTimeout = 20ms;  // the election timeout
-constexpr std::uint64_t kProcess = 77;
-constexpr GroupId kData{2};   // the group whose state the tests vary
-constexpr GroupId kSpare{3};  // its messages are recorded, and get no response
+constexpr GroupId kData{2};          // the group whose state the tests vary
+constexpr GroupId kSpare{3};
 
 struct ThreeGroups final : Service {
   explicit ThreeGroups(Node& owner) : node(owner) {}
@@ -85,7 +83,7 @@ struct Cluster : fakes::TestCluster<fakes::TestNode<Process>> {
         options.host.mesh.peers.push_back({id, name + ":1"});
       }
     }
-    options.host.mesh.instance = {.incarnation = Incarnation(1), .start = kProcess};
+    options.host.mesh.instance = {.incarnation = Incarnation(1), .start = 77};
     options.host.mesh.listen_addresses = {one.network.address()};
     options.host.log = {.segment_bytes = 64U << 10};
     options.core.election_timeout = kTimeout;
@@ -136,17 +134,31 @@ struct Cluster : fakes::TestCluster<fakes::TestNode<Process>> {
   std::deque<std::string> results;
 };
 
-/// A message about stopping n3; see docs/internals/formats/health.md.
-std::string message(bool is_response, std::uint64_t round, std::uint64_t process = kProcess, ByteView blocker = {}) {
-  codec::FieldWriter out;
-  out.number_if_set(1, is_response)
-      .number(2, process)
-      .number(3, round)
-      .number(4, 3)
-      .bytes_if_set(5, blocker)
-      .number(6, 1);
-  return '\xC0' + out.take();
-}
+/// Another check on n1, for which the test plays the other members.
+struct ScriptedCheck {
+  explicit ScriptedCheck(Cluster& cluster)
+      : calls({.self = NodeId(1),
+               .incarnation = Incarnation(1),
+               .clock = cluster.process(1).loop,
+               .loop = cluster.process(1).loop,
+               .cluster_version = [] { return kNewestVersion; },
+               .send =
+                   [this](NodeId to, const Buffer& message) {
+                     last_sent[to.value()] = service::decode_call_message(message).value();
+                     return is_linked;
+                   }}),
+        check(cluster.node(1), calls) {}
+
+  void respond(std::uint64_t from, const StopCheckCall::Response& response = {}) {
+    const Buffer body = service::encode_response_body<StopCheckCall>(response);
+    calls.on_message(NodeId(from), service::encode_call_response(last_sent.at(from), body));
+  }
+
+  std::map<std::uint64_t, service::CallMessage> last_sent;
+  bool is_linked = true;
+  service::MemberCalls calls;
+  CanStopCheck check;
+};
 
 const std::string kNoQuorum = "data would have no quorum without n3";
 const std::string kLacksData = kNoQuorum + ": n2 lacks data";
@@ -278,11 +290,12 @@ TEST(can_stop_check, waits_briefly_for_a_change_or_a_lagging_voter_while_it_lead
 
 TEST(can_stop_check, skips_a_group_that_is_removed_after_the_request) {
   Cluster cluster;
-  CanStopCheck check(cluster.node(1), kSpare);
-  check.on_message(NodeId(2), message(/*is_response=*/false, 2));
+  ScriptedCheck n1(cluster);
+  const Buffer body = service::encode_request_body<StopCheckCall>({.member = NodeId(3), .alive = {NodeId(1)}});
+  n1.calls.on_message(NodeId(2), service::encode_call_request({.call = StopCheckCall::kId, .body = body}));
   ASSERT_TRUE(cluster.node(1).remove_group(kData, {}));
   cluster.run(2ms);
-  EXPECT_EQ(cluster.process(2).service->events.messages.size(), 1U);
+  EXPECT_TRUE(n1.last_sent.at(2).is_response);
 }
 
 TEST(can_stop_check, only_requests_about_the_same_member_share_a_result) {
@@ -302,28 +315,28 @@ TEST(can_stop_check, every_member_that_was_alive_must_respond_to_this_round) {
   const std::string missing = "n2 has not responded";
   const struct {
     const char* description;
-    NodeId from;
-    std::string response;
+    std::optional<StopCheckCall::Response> response;
+    bool is_linked;
     std::string blocker;
   } rows[] = {
-      {"its response", NodeId(2), message(true, 2), ""},
-      {"its objection", NodeId(2), message(true, 2, kProcess, "no"), "no"},
-      {"to the previous round", NodeId(2), message(true, 1), missing},
-      {"to another process", NodeId(2), message(true, 2, kProcess + 1), missing},
-      {"malformed", NodeId(2), message(true, 2) + '\xFF', missing},
-      {"from a node that was not asked", NodeId(4), message(true, 2, kProcess, "no"), missing},
+      {"its response", StopCheckCall::Response(), true, ""},
+      {"its objection", StopCheckCall::Response{.blocker = "no"}, true, "no"},
+      {"no response", std::nullopt, true, missing},
+      {"the links have ended", std::nullopt, false, missing},
   };
   Cluster cluster;
   for (const auto& row : rows) {
-    CanStopCheck check(cluster.node(1), kSpare);
-    check.on_message(row.from, row.response);  // no check runs yet
-    check.start_check(NodeId(3), cluster.record());
+    ScriptedCheck n1(cluster);
+    n1.check.start_check(NodeId(3), cluster.record());
     cluster.run(1ms);
-    check.on_message(NodeId(2), message(true, 1));
-    check.on_message(NodeId(3), message(true, 1));
+    n1.respond(2);
+    n1.respond(3);
+    n1.is_linked = row.is_linked;
     cluster.run(1ms);
-    check.on_message(row.from, row.response);
-    check.on_message(NodeId(3), message(true, 2));
+    if (row.response) {
+      n1.respond(2, *row.response);
+    }
+    n1.respond(3);
     EXPECT_EQ(cluster.next_result(), row.blocker) << row.description;
   }
 }

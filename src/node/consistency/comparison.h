@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "env/timer.h"
 #include "node/consistency/comparison_channel.h"
 #include "node/consistency/comparison_config.h"
 

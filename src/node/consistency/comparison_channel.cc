@@ -1,30 +1,35 @@
 #include "node/consistency/comparison_channel.h"
 
-#include <utility>
-
-#include "codec/field_list.h"
+#include "service/calls/member_calls.h"
 
 namespace quorate::node {
 namespace {
 
-constexpr auto kComparisonMessageFields = [](auto& field, auto& message) {
-  auto& slice = message.slice;
-  field.in_order(message.kind, message.coordinator, message.attempt, message.step, message.group, message.index,
-                 message.slice_records, slice.hash, slice.records, slice.is_last, slice.hashes, slice.names);
-  field.nested(
-      13, message.verdict, [](const auto& report) { return codec::encode_message(report, kComparisonReportFields); },
-      [](ByteView bytes) { return codec::decode_message<ComparisonReport>(bytes, kComparisonReportFields); });
+/// The messages are no calls, because the coordinator asks the leader, and all members respond (README.md).
+struct ComparisonNotification {
+  static constexpr std::uint32_t kId = 2;
+  static constexpr Version kFirstVersion = 6;
+  using Request = ComparisonMessage;
+  static constexpr auto kRequestFields = [](auto& field, auto& message) {
+    auto& slice = message.slice;
+    field.in_order(message.kind, message.coordinator, message.attempt, message.step, message.group, message.index,
+                   message.slice_records, slice.hash, slice.records, slice.is_last, slice.hashes, slice.names);
+    field.nested(
+        13, message.verdict, [](const auto& report) { return codec::encode_message(report, kComparisonReportFields); },
+        [](ByteView bytes) { return codec::decode_message<ComparisonReport>(bytes, kComparisonReportFields); });
+  };
 };
 
 }  // namespace
 
-ComparisonChannel::ComparisonChannel(const NodeView& node, GroupId carrier, std::uint64_t last_attempt,
-                                     Receiver receiver)
-    : node_(node),
-      carrier_(carrier),
-      receiver_(receiver),
-      last_attempt_(last_attempt),
-      timer_(node.context().loop, Callback<>::to<&ComparisonChannel::deliver_own>(this)) {}
+ComparisonChannel::ComparisonChannel(const NodeView& node, service::MemberCalls& calls, GroupId carrier,
+                                     std::uint64_t last_attempt, Receiver receiver)
+    : node_(node), calls_(calls), carrier_(carrier), last_attempt_(last_attempt) {
+  calls_.serve<ComparisonNotification>([this, receiver](const auto& sender, const ComparisonMessage& message) {
+    timed_out_at_.erase(sender.node);
+    receiver(sender.node, message);
+  });
+}
 
 bool ComparisonChannel::is_open() const {
   const group::Replica& carrier = node_.host().replica(carrier_);
@@ -36,26 +41,7 @@ bool ComparisonChannel::is_open() const {
 Duration ComparisonChannel::timeout() const { return 5 * node_.context().election_timeout; }
 
 void ComparisonChannel::send(NodeId to, const ComparisonMessage& message) {
-  if (to == node_.context().self) {
-    own_.push_back(message);
-    timer_.arm_no_later_than(node_.context().clock.now());
-  } else {
-    node_.host().replica(carrier_).send_service_message(
-        to, Buffer::adopt(kMarker + codec::encode_message(message, kComparisonMessageFields)));
-  }
-}
-
-void ComparisonChannel::deliver_own(std::uint64_t) {
-  for (const ComparisonMessage& message : std::exchange(own_, {})) {
-    receiver_(node_.context().self, message);
-  }
-}
-
-void ComparisonChannel::on_message(NodeId from, ByteView bytes) {
-  if (const auto message = codec::decode_message<ComparisonMessage>(bytes.substr(1), kComparisonMessageFields)) {
-    timed_out_at_.erase(from);
-    receiver_(from, *message);
-  }
+  calls_.notify<ComparisonNotification>(to, message);
 }
 
 bool ComparisonChannel::is_responsive(NodeId member) const {

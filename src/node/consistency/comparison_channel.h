@@ -1,5 +1,5 @@
 #pragma once
-// Carries the messages of the consistency check between nodes, and from a node to itself.
+// Carries the messages of the consistency check, and remembers which members are late.
 //
 // Invariant: a message is never delivered inside send().
 // Owned by the ConsistencyCheck, on the loop.
@@ -9,10 +9,13 @@
 #include <string>
 #include <vector>
 
-#include "base/bytes.h"
-#include "env/timer.h"
+#include "base/callback.h"
 #include "node/consistency/comparison_report.h"
 #include "node/context/node_view.h"
+
+namespace quorate::service {
+class MemberCalls;
+}  // namespace quorate::service
 
 namespace quorate::node {
 
@@ -44,12 +47,11 @@ struct ComparisonMessage {
 class ComparisonChannel {
  public:
   using Receiver = Callback<NodeId, const ComparisonMessage&>;
-  /// The first byte of each message. It sets them apart from the messages of the carrier's service.
-  static constexpr char kMarker = static_cast<char>(0xC1);
 
-  /// Uses the service channel of the group `carrier`, which runs on all members. Attempts are numbered after
+  /// `carrier` is the group whose channel `calls` uses. It runs on all members. Attempts are numbered after
   /// `last_attempt`, which must differ for each start of the node.
-  ComparisonChannel(const NodeView& node, GroupId carrier, std::uint64_t last_attempt, Receiver receiver);
+  ComparisonChannel(const NodeView& node, service::MemberCalls& calls, GroupId carrier, std::uint64_t last_attempt,
+                    Receiver receiver);
 
   /// True if no connected member runs an older version than this node.
   [[nodiscard]] bool is_open() const;
@@ -57,22 +59,17 @@ class ComparisonChannel {
   /// The time that a member has for a response.
   [[nodiscard]] Duration timeout() const;
   void send(NodeId to, const ComparisonMessage& message);
-  void on_message(NodeId from, ByteView bytes);
 
   /// False if `member` is disconnected or has just timed out. Otherwise each of thousands of groups would wait for it.
   [[nodiscard]] bool is_responsive(NodeId member) const;
   void on_timeout(NodeId member);
 
  private:
-  void deliver_own(std::uint64_t);
-
   const NodeView& node_;
+  service::MemberCalls& calls_;
   const GroupId carrier_;
-  const Receiver receiver_;
   std::uint64_t last_attempt_;
   std::map<NodeId, Instant> timed_out_at_;
-  std::vector<ComparisonMessage> own_;
-  env::Timer timer_;
 };
 
 }  // namespace quorate::node

@@ -14,11 +14,11 @@ constexpr std::size_t kMaxStateReaders = 64;
 
 }  // namespace
 
-ConsistencyCheck::ConsistencyCheck(const NodeView& node, const ComparisonConfig& config, GroupId carrier,
-                                   std::uint64_t last_attempt)
+ConsistencyCheck::ConsistencyCheck(const NodeView& node, const ComparisonConfig& config, service::MemberCalls& calls,
+                                   GroupId carrier, std::uint64_t last_attempt)
     : node_(node),
       config_(config),
-      channel_(node, carrier, last_attempt, ComparisonChannel::Receiver::to<&ConsistencyCheck::dispatch>(this)),
+      channel_(node, calls, carrier, last_attempt, ComparisonChannel::Receiver::to<&ConsistencyCheck::dispatch>(this)),
       pass_timer_(node.context().loop, Callback<>::to<&ConsistencyCheck::continue_pass>(this)),
       quarantine_timer_(node.context().loop, Callback<>::to<&ConsistencyCheck::quarantine>(this)) {
   if (const Duration interval = config_.interval; interval > Duration()) {

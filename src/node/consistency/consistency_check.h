@@ -25,8 +25,9 @@ class ConsistencyCheck {
   static constexpr Duration kAtFullSpeed = Duration::max();
 
   /// Schedules the background passes. Each compares the groups that this node leads, one at a time.
-  /// See ComparisonChannel for `carrier` and `last_attempt`.
-  ConsistencyCheck(const NodeView& node, const ComparisonConfig& config, GroupId carrier, std::uint64_t last_attempt);
+  /// See ComparisonChannel for `calls`, `carrier` and `last_attempt`.
+  ConsistencyCheck(const NodeView& node, const ComparisonConfig& config, service::MemberCalls& calls, GroupId carrier,
+                   std::uint64_t last_attempt);
 
   /// The local groups whose state machines can be compared, ascending.
   [[nodiscard]] std::vector<GroupId> groups() const;
@@ -35,7 +36,6 @@ class ConsistencyCheck {
   void compare(GroupId group, Duration full_speed_time, Comparison::OnReport on_report);
   /// `listener` gets the result of each comparison in which this member has taken part.
   void listen(Comparison::OnReport listener) { listeners_.push_back(std::move(listener)); }
-  void on_message(NodeId from, ByteView bytes) { channel_.on_message(from, bytes); }
 
   /// One finding for each group in which this member may have wrong data.
   [[nodiscard]] std::map<GroupId, health::Finding> findings() const;

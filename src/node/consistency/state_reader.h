@@ -8,6 +8,7 @@
 #include <deque>
 #include <memory>
 
+#include "env/timer.h"
 #include "group/state_machine/state_view.h"
 #include "node/consistency/comparison_channel.h"
 

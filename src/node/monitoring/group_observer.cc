@@ -2,7 +2,7 @@
 
 #include <chrono>
 
-#include "node/consistency/consistency_check.h"
+#include "service/calls/member_calls.h"
 
 namespace quorate::node {
 namespace {
@@ -125,11 +125,7 @@ void GroupObserver::on_snapshot_event(const group::SnapshotEvent& event) {
 }
 
 void GroupObserver::on_service_message(NodeId from, Buffer message) {
-  if (subject_.stop_check != nullptr && CanStopCheck::is_message(message.view())) {
-    subject_.stop_check->on_message(from, message.view());
-  } else if (subject_.consistency != nullptr && message.view().starts_with(ComparisonChannel::kMarker)) {
-    subject_.consistency->on_message(from, message.view());
-  } else {
+  if (subject_.calls == nullptr || !subject_.calls->on_message(from, message)) {
     service_.on_service_message(from, std::move(message));
   }
 }

@@ -10,15 +10,16 @@
 #include <vector>
 
 #include "group/host/host.h"
-#include "node/can_stop/can_stop_check.h"
 #include "node/context/node_view.h"
 #include "node/health/election_log.h"
 #include "node/history/node_history.h"
 #include "node/monitoring/snapshot_counts.h"
 
-namespace quorate::node {
+namespace quorate::service {
+class MemberCalls;
+}  // namespace quorate::service
 
-class ConsistencyCheck;
+namespace quorate::node {
 
 class GroupObserver final : public group::GroupEvents {
  public:
@@ -28,8 +29,7 @@ class GroupObserver final : public group::GroupEvents {
     history::NodeHistory* history = nullptr;      ///< null: the history does not track this group
     health::ElectionLog* elections = nullptr;     ///< null unless this is the first group of its service
     std::function<void()> on_members_restored{};  ///< called when a snapshot has restored a membership; may be null
-    CanStopCheck* stop_check = nullptr;           ///< null unless this group carries the stop check's messages
-    ConsistencyCheck* consistency = nullptr;      ///< null unless this group carries that check's messages
+    service::MemberCalls* calls = nullptr;        ///< null unless this group carries the node's calls
   };
 
   GroupObserver(const NodeView& node, Subject subject, const group::StateMachine& state_machine,

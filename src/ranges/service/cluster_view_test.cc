@@ -63,7 +63,7 @@ struct Viewer final : ServiceNode {
     }
     return text + (heartbeat.has_uninitialized_replicas ? " uninitialized" : "");
   }
-  void on_sent(NodeId, const Message&) override { ADD_FAILURE() << "a message to itself"; }
+  void on_message(NodeId, Message) override { ADD_FAILURE() << "a message to itself"; }
 
   std::map<std::uint64_t, std::uint64_t> sequences;
 };

@@ -44,7 +44,9 @@ Result<RangeId> first_unused_id(const node::Node& node, KeySpaceKind kind) {
 /// Connects the components (README.md), and registers the node in the range table.
 struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
   Parts(node::Node& node, const node::Service& the_owner, KeySpaceOptions options)
-      : context(node, std::move(options)), owner(the_owner) {}
+      : context(node, std::move(options)), owner(the_owner) {
+    serve_calls();
+  }
 
   template <class Event, class... Arguments>
   void notify_extension(Event event, const Arguments&... arguments) const {
@@ -122,20 +124,34 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
   }
   bool has_committed(RangeId range) const override { return cluster.has_committed(range); }
   void ask_for_proof(RangeId range, RangeId asker) override {
-    range_table.send(cluster.leader_of(range), ProofRequest{context.incarnation, range, asker});
+    const NodeId leader = cluster.leader_of(range);
+    const auto on_testimony = [this, leader, range, asker](std::optional<std::string> history) {
+      if (history) {
+        ranges.proofs().on_testimony(leader, range, asker, std::move(*history));
+        ranges.reconcile_soon(asker);
+      }
+    };
+    range_table.calls().call<ProofCall>(proof_calls, leader, range, context.now() + context.request_timeout,
+                                        on_testimony);
   }
 
-  void testify(NodeId to, const ProofRequest& request) {
-    const LocalRange* const range = ranges.find(request.range);
-    std::string history = range != nullptr && range->is_leader ? node::testimony_of(*range->replica) : "";
-    if (!history.empty()) {
-      range_table.send(to, ProofResponse{request, std::move(history)});
+  void serve_calls() {
+    service::MemberCalls& calls = range_table.calls();
+    calls.serve<RouteCall>(std::bind_front(&RequestRouter::on_routed_request, &router));
+    calls.serve<CopiesCall>(std::bind_front(&Parts::list_copies, this));
+    calls.serve<ProofCall>(std::bind_front(&Parts::testify, this));
+    calls.serve<MembersCall>(std::bind_front(&VoterChangeApprovals::on_request, &approvals));
+  }
+  void list_copies(const service::Caller<CopiesCall>& caller, const CopiesCall::Request& keys) {
+    if (const std::optional<std::vector<Copy>> copies = ranges.copies().list(keys.start, keys.end)) {
+      range_table.calls().respond(caller, *copies);
     }
   }
-  void on_testimony(NodeId from, ProofResponse response) {
-    if (response.request.incarnation == context.incarnation) {
-      ranges.proofs().on_testimony(from, response.request.range, response.request.asker, std::move(response.history));
-      ranges.reconcile_soon(response.request.asker);
+  void testify(const service::Caller<ProofCall>& caller, RangeId id) {
+    const LocalRange* const range = ranges.find(id);
+    const std::string history = range != nullptr && range->is_leader ? node::testimony_of(*range->replica) : "";
+    if (!history.empty()) {
+      range_table.calls().respond(caller, history);
     }
   }
 
@@ -159,18 +175,6 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
               [&](const ResyncRequest&) { cluster.on_resync_request(from); },
               [&](const ExecuteStep& one) { leader_tasks.execute_step(one.step); },
               [&](AdoptStep& one) { coordinator.adopt(std::move(one.step)); },
-              [&](const RoutedRequest& one) { router.on_routed_request(from, one); },
-              [&](const RoutedReply& one) { router.on_reply(one); },
-              [&](const CopiesRequest& one) {
-                if (std::optional<std::vector<Copy>> copies = ranges.copies().list(one.start, one.end)) {
-                  range_table.send(from, CopiesResponse{one.incarnation, one.number, std::move(*copies)});
-                }
-              },
-              [&](CopiesResponse& one) { unsafe_recovery.on_copies(from, std::move(one)); },
-              [&](const ProofRequest& one) { testify(from, one); },
-              [&](ProofResponse& one) { on_testimony(from, std::move(one)); },
-              [&](const MembersRequest& one) { approvals.on_request(from, one); },
-              [&](const MembersResponse& one) { approvals.on_response(one); },
               [&](const ExtensionMessage& one) { notify_extension(&KeySpaceExtension::on_message, from, one.bytes); }},
         message);
   }
@@ -256,6 +260,7 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
   SetAsideReader set_aside_reader{context, ranges};
   RollbackWatch rollback_watch{context, range_table, cluster};
   std::optional<MembershipVoterChanger> voters{context.node};
+  service::CallScope proof_calls;
   std::function<void()> ready;  ///< the callback passed to start(); cleared when it is called
   Instant waits_for_ranges_until;
   /// The node does not register, and so cannot split or recover a range, until the table has skipped the lower ids.

@@ -9,8 +9,9 @@
 namespace quorate::ranges {
 namespace {
 
-/// A message's first byte is its kind. The kinds are in the order of the alternatives of Message. 0x8B is unused.
-constexpr std::string_view kMessageKinds = "\x80\x81\x82\x83\x84\x85\x86\x87\x88\x89\x8A\x8C\x8D";
+/// A message's first byte is its kind. The kinds are in the order of the alternatives of Message.
+/// The others up to 0x8D are those of calls at cluster version 6.
+constexpr std::string_view kMessageKinds = "\x80\x81\x82\x83\x88";
 static_assert(kMessageKinds.size() == std::variant_size_v<Message>);
 constexpr unsigned char kFirstMessageKind = 0x80;
 
@@ -53,49 +54,18 @@ constexpr auto kNodeHeartbeatFields = [](auto& field, codec::Is<NodeHeartbeat> a
     field.each_readable(7, *heartbeat.steps, kStepFields);  // a later version may have other kinds of steps
   }
 };
-constexpr auto kProofRequestFields = [](auto& field, codec::Is<ProofRequest> auto& request) {
-  field.in_order(request.incarnation, request.range, request.asker);
-};
-constexpr auto kMembersRequestFields = [](auto& field, codec::Is<MembersRequest> auto& request) {
-  field.in_order(request.incarnation, request.heartbeat, request.range, request.number);
-};
 
-constexpr Match kKeySpaceMessageFields{
-    kNodeHeartbeatFields,
-    [](auto& /*field*/, codec::Is<ResyncRequest> auto& /*request*/) {},
-    [](auto& field, codec::Is<ExecuteStep> auto& one) {
-      field(3, one.step, kStepFields);
-      field.require_field(3);
-    },
-    [](auto& field, codec::Is<AdoptStep> auto& one) {
-      field(3, one.step, kStepFields);
-      field.require_field(3);
-    },
-    [](auto& field, codec::Is<RoutedRequest> auto& one) { field.in_order(one.incarnation, one.number, one.request); },
-    [](auto& field, codec::Is<RoutedReply> auto& one) { field.in_order(one.incarnation, one.number, one.reply); },
-    [](auto& field, codec::Is<CopiesRequest> auto& one) {
-      field(1, one.incarnation);
-      field(4, one.number);
-      field(3, one.start);
-      field(5, one.end);
-    },
-    [](auto& field, codec::Is<CopiesResponse> auto& one) {
-      field(1, one.incarnation);
-      field(4, one.number);
-      field.nested(3, one.copies, encode_copies, decode_copies);
-    },
-    [](auto& field, codec::Is<ExtensionMessage> auto& one) { field(3, one.bytes); },
-    kProofRequestFields,
-    [](auto& field, codec::Is<ProofResponse> auto& one) {
-      kProofRequestFields(field, one.request);
-      field(4, one.history);
-    },
-    kMembersRequestFields,
-    [](auto& field, codec::Is<MembersResponse> auto& one) {
-      kMembersRequestFields(field, one.request);
-      field(5, one.term);
-      field(6, one.members);
-    }};
+constexpr Match kKeySpaceMessageFields{kNodeHeartbeatFields,
+                                       [](auto& /*field*/, codec::Is<ResyncRequest> auto& /*request*/) {},
+                                       [](auto& field, codec::Is<ExecuteStep> auto& one) {
+                                         field(3, one.step, kStepFields);
+                                         field.require_field(3);
+                                       },
+                                       [](auto& field, codec::Is<AdoptStep> auto& one) {
+                                         field(3, one.step, kStepFields);
+                                         field.require_field(3);
+                                       },
+                                       [](auto& field, codec::Is<ExtensionMessage> auto& one) { field(3, one.bytes); }};
 
 }  // namespace
 

@@ -1,6 +1,6 @@
 #pragma once
-// The messages between the key spaces of two nodes. They use the service channel of the range table's group. Any of
-// them may be lost, delayed or duplicated. Layout: docs/internals/formats/ranges.md.
+// The messages and calls between the key spaces of two nodes. They use the service channel of the range table's group.
+// Any message may be lost, delayed or duplicated. Layout: docs/internals/formats/ranges.md.
 
 #include <cstdint>
 #include <optional>
@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/version.h"
 #include "ranges/placement/placement.h"
 #include "ranges/service/policy/newest_copy.h"
 #include "ranges/store/request.h"
@@ -56,64 +57,79 @@ struct ExecuteStep {
 struct AdoptStep {
   Step step{};
 };
-/// A request for a range that the receiver may lead.
-struct RoutedRequest {
-  Incarnation incarnation{};  ///< the caller's
-  std::uint64_t number = 0;
-  Buffer request{};
-};
-struct RoutedReply {
-  Incarnation incarnation{};  ///< as in the request
-  std::uint64_t number = 0;
-  Buffer reply{};
-};
-/// For unsafe recovery: asks a node for its local copies of the keys in [start, end), whose range has lost its
-/// majority. The node responds only once its list of copies is complete.
-struct CopiesRequest {
-  Incarnation incarnation{};  ///< the sender's
-  std::uint64_t number = 0;
-  std::string start{};
-  std::string end{};
-};
-struct CopiesResponse {
-  Incarnation incarnation{};  ///< as in the request
-  std::uint64_t number = 0;
-  std::vector<Copy> copies{};
-};
 /// An opaque message between the key space extensions on two nodes (key_space_extension.h).
 struct ExtensionMessage {
   Buffer bytes{};
 };
-/// Asks the leader of `range` which entries it has committed. The sender wants to erase its replica of `asker`.
-struct ProofRequest {
-  Incarnation incarnation{};  ///< the sender's
-  RangeId range{};
-  RangeId asker{};
-};
-struct ProofResponse {
-  ProofRequest request{};
-  std::string history{};  ///< an encoded node::HeldHistory
-};
-/// A range's leader asks the membership group's leader for the members, before it changes the range's voters.
-struct MembersRequest {
-  Incarnation incarnation{};    ///< the sender's
-  std::uint64_t heartbeat = 0;  ///< the NodeHeartbeat::sequence that has announced the change
-  RangeId range{};
-  std::uint64_t number = 0;  ///< identifies the announcement
-};
-struct MembersResponse {
-  MembersRequest request{};
-  Term term{};  ///< in which the sender leads the membership group
-  std::vector<NodeId> members{};
-};
-using Message =
-    std::variant<NodeHeartbeat, ResyncRequest, ExecuteStep, AdoptStep, RoutedRequest, RoutedReply, CopiesRequest,
-                 CopiesResponse, ExtensionMessage, ProofRequest, ProofResponse, MembersRequest, MembersResponse>;
+using Message = std::variant<NodeHeartbeat, ResyncRequest, ExecuteStep, AdoptStep, ExtensionMessage>;
 
-/// True for a key space message; false for a message of the request engine, which uses the same channel.
+/// True for a key space message or a call; false for a message of the request engine, which uses the same channel.
 [[nodiscard]] bool is_key_space_message(ByteView bytes);
 [[nodiscard]] Buffer encode_key_space_message(const Message& message);
 /// Decodes a message; nullopt if it is malformed or of an unknown kind.
 [[nodiscard]] std::optional<Message> decode_key_space_message(const Buffer& bytes);
+
+// ---- calls (service/calls/member_calls.h)
+
+/// A request for a range that the receiver may lead.
+struct RouteCall {
+  static constexpr std::uint32_t kId = 3;
+  static constexpr Version kFirstVersion = 6;
+  using Request = Buffer;   ///< an encoded ranges::Request
+  using Response = Buffer;  ///< an encoded Reply
+  static constexpr auto kRequestFields = [](auto& field, auto& request) { field(3, request); };
+  static constexpr auto kResponseFields = [](auto& field, auto& reply) { field(3, reply); };
+};
+
+/// For unsafe recovery: asks a node for its local copies of the keys in [start, end), whose range has lost its
+/// majority. The node responds only once its list of copies is complete.
+struct CopiesCall {
+  static constexpr std::uint32_t kId = 4;
+  static constexpr Version kFirstVersion = 6;
+  struct Request {
+    std::string start{};
+    std::string end{};
+  };
+  using Response = std::vector<Copy>;
+  static constexpr auto kRequestFields = [](auto& field, auto& request) {
+    field(3, request.start);
+    field(5, request.end);
+  };
+  static constexpr auto kResponseFields = [](auto& field, auto& copies) {
+    field.nested(3, copies, encode_copies, decode_copies);
+  };
+};
+
+/// Asks the leader of a range which entries it has committed. The caller wants to erase a replica.
+struct ProofCall {
+  static constexpr std::uint32_t kId = 5;
+  static constexpr Version kFirstVersion = 6;
+  using Request = RangeId;
+  using Response = std::string;  ///< an encoded node::HeldHistory
+  static constexpr auto kRequestFields = [](auto& field, auto& range) { field(2, range); };
+  static constexpr auto kResponseFields = [](auto& field, auto& history) { field(4, history); };
+};
+
+/// A range's leader asks the membership group's leader for the members, before it changes the range's voters.
+struct MembersCall {
+  static constexpr std::uint32_t kId = 6;
+  static constexpr Version kFirstVersion = 6;
+  struct Request {
+    std::uint64_t heartbeat = 0;  ///< the NodeHeartbeat::sequence that has announced the change
+    RangeId range{};
+  };
+  struct Response {
+    Term term{};  ///< in which the sender leads the membership group
+    std::vector<NodeId> members{};
+  };
+  static constexpr auto kRequestFields = [](auto& field, auto& request) {
+    field(2, request.heartbeat);
+    field(3, request.range);
+  };
+  static constexpr auto kResponseFields = [](auto& field, auto& response) {
+    field(5, response.term);
+    field(6, response.members);
+  };
+};
 
 }  // namespace quorate::ranges

@@ -1,6 +1,6 @@
 #pragma once
 // A LocalNode (local/node_for_test.h) that leads the range table, and has the components that talk to other nodes.
-// The test plays nodes 2 to 5: it sets what they report, and sees what they are sent.
+// The test plays nodes 2 to 5: it sets what they report, and serves the calls to them.
 
 #include <cstdint>
 #include <map>
@@ -26,8 +26,18 @@ class ServiceNode : public LocalNode, private RangeTableEvents {
     for (const NodeId id : nodes_of("12345")) {
       commit(RegisterNode{{.id = id, .name = "node"}});
     }
+    for (const NodeId id : nodes_of("2345")) {
+      const auto send = [this, id](NodeId, Buffer message) {
+        range_table.events().on_service_message(id, std::move(message));
+        return true;
+      };
+      others_.try_emplace(id, service::CallChannel{id, Incarnation(1), context.clock, context.loop, {}, send});
+    }
     cluster.set_serving(true);
   }
+
+  /// The calls of one of the five nodes. The responses of other nodes arrive at once.
+  service::MemberCalls& calls_of(NodeId id) { return id == context.self ? range_table.calls() : others_.at(id); }
 
   /// Applies a command of another node to `range_table`.
   void commit(const RangeTableCommand& command) {
@@ -50,8 +60,8 @@ class ServiceNode : public LocalNode, private RangeTableEvents {
       receive_heartbeats();
       process.loop.pass({});
       for (const auto& [to, bytes] : std::exchange(table_replica.sent, {})) {
-        if (is_key_space_message(bytes.view())) {
-          on_sent(to, decode_key_space_message(bytes).value());
+        if (others_.contains(to)) {
+          calls_of(to).on_message(context.self, bytes);
         }
       }
       if (table_commits) {
@@ -70,9 +80,6 @@ class ServiceNode : public LocalNode, private RangeTableEvents {
   ClusterView cluster{context, range_table, ranges};
 
  private:
-  /// Receives the messages that this node has sent, also those to itself.
-  virtual void on_sent(NodeId to, const Message& message) = 0;
-
   void receive_heartbeats() {
     for (std::uint64_t from = 2; from <= 5; ++from) {
       NodeHeartbeat heartbeat{.sequence = ++heartbeats_, .is_resync = true, .is_serving = !starting.contains(from)};
@@ -88,8 +95,9 @@ class ServiceNode : public LocalNode, private RangeTableEvents {
   // RangeTableEvents
   void on_entry_changed(RangeId) override {}
   void on_range_table_changed() override {}
-  void on_message(NodeId self, Message message) override { on_sent(self, message); }
+  void on_message(NodeId, Message) override {}
 
+  std::map<NodeId, service::MemberCalls> others_;
   std::uint64_t heartbeats_ = 0;
 };
 

@@ -23,7 +23,16 @@ RangeTableService::RangeTableService(Context& context, const service::GroupConte
       events_(events),
       engine_context_(group.config, group.group, group.self, group.incarnation, group.clock, group.loop, group.traces,
                       *this),
-      state_machine_(group.group, ids_of(context.options.kind), group.records, *this) {}
+      state_machine_(group.group, ids_of(context.options.kind), group.records, *this),
+      calls_({.self = context.self,
+              .incarnation = context.incarnation,
+              .clock = context.clock,
+              .loop = context.loop,
+              .cluster_version = [this] { return cluster_version(); },
+              .send =
+                  [this](NodeId to, Buffer message) {
+                    return engine_context_.replica->send_service_message(to, std::move(message));
+                  }}) {}
 
 Ticket RangeTableService::propose(const RangeTableCommand& command, service::ResponseCallback to) {
   return propose(encode_range_table_command(command), Instant::max(), to);
@@ -94,8 +103,10 @@ bool RangeTableService::send(NodeId to, const Message& message) {
 void RangeTableService::on_service_message(NodeId from, Buffer message) {
   if (!is_key_space_message(message.view())) {
     engine_.on_service_message(from, std::move(message));
-  } else if (std::optional<Message> decoded = decode_key_space_message(message); decoded && !context_.is_closed) {
-    events_.on_message(from, std::move(*decoded));
+  } else if (!context_.is_closed && !calls_.on_message(from, message)) {
+    if (std::optional<Message> decoded = decode_key_space_message(message)) {
+      events_.on_message(from, std::move(*decoded));
+    }
   }
 }
 

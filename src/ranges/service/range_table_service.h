@@ -1,6 +1,6 @@
 #pragma once
 // This node's replica of the range table, on the request engine. Every node is a member of its group, so the group also
-// carries the messages between key spaces (messages.h).
+// carries the messages and calls between key spaces (messages.h).
 //
 // Owned by the key space, on the loop. It outlives its replica.
 
@@ -12,6 +12,7 @@
 #include "ranges/service/key_space.h"
 #include "ranges/service/local/key_space_context.h"
 #include "ranges/service/messages.h"
+#include "service/calls/member_calls.h"
 #include "service/engine/request_engine.h"
 #include "service/replicated_service.h"
 
@@ -46,6 +47,7 @@ class RangeTableService final : public service::ReplicatedService,
     return engine_context_.replica->linked_since(node);
   }
   /// The cluster's version as this node knows it.
+  [[nodiscard]] Version cluster_version() const { return engine_context_.replica->cluster_version(); }
   /// Proposes `command` from any node. On success this node has applied the command; result_of() gives its result.
   Ticket propose(const RangeTableCommand& command, service::ResponseCallback to);
   [[nodiscard]] static RangeId result_of(const service::Response& response);
@@ -55,6 +57,7 @@ class RangeTableService final : public service::ReplicatedService,
                                                  service::ResponseCallback to);
   /// Sends `message`; returns false if it was definitely not sent. A message to this node is handled synchronously.
   bool send(NodeId to, const Message& message);
+  [[nodiscard]] service::MemberCalls& calls() { return calls_; }
 
   Ticket propose(Buffer command, Instant deadline, service::ResponseCallback to);
   Ticket read(Buffer query, Instant deadline, service::ResponseCallback to);
@@ -102,6 +105,7 @@ class RangeTableService final : public service::ReplicatedService,
   service::EngineContext engine_context_;
   service::RequestEngine engine_{engine_context_};
   RangeTableStateMachine state_machine_;
+  service::MemberCalls calls_;
 };
 
 }  // namespace quorate::ranges

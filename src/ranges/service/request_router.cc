@@ -1,6 +1,7 @@
 #include "ranges/service/request_router.h"
 
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -65,16 +66,17 @@ void RequestRouter::send(Table::Call& call) {
   call.sent_at = context_.now();
   call.known_leader = cluster_.leader_of(call.range);
   const NodeId leader = call.hint.is_none() ? call.known_leader : std::exchange(call.hint, NodeId());
-  const bool is_sent = range_table_.send(leader, RoutedRequest{context_.incarnation, call.ticket, call.request});
+  const bool is_sent = range_table_.calls().call<RouteCall>(
+      attempts_, leader, call.request, call.deadline, std::bind_front(&RequestRouter::on_reply, this, call.ticket));
   call.sent_to = is_sent ? leader : NodeId();
   call.send_at = context_.now() + (is_sent ? kElectionTimeoutsPerCall * context_.election_timeout
                                            : context_.election_timeout / kCallsPerElectionTimeout);
 }
 
-void RequestRouter::on_reply(const RoutedReply& response) {
-  Outgoing* const found = outgoing_.find(response.number);
-  const std::optional<Reply> reply = decode_reply(response.reply);
-  if (response.incarnation != context_.incarnation || found == nullptr || !reply) {
+void RequestRouter::on_reply(Ticket ticket, const std::optional<Buffer>& encoded) {
+  Outgoing* const found = outgoing_.find(ticket);
+  const std::optional<Reply> reply = encoded ? decode_reply(*encoded) : std::nullopt;
+  if (found == nullptr || !reply) {
     return;
   }
   Outgoing& call = *found;
@@ -88,14 +90,14 @@ void RequestRouter::on_reply(const RoutedReply& response) {
       call.send_at = context_.now() + context_.election_timeout / kCallsPerElectionTimeout;
       outgoing_.sweep_at(call.send_at);
       break;
-    default: outgoing_.pass(response.number, *reply);
+    default: outgoing_.pass(ticket, *reply);
   }
 }
 
-void RequestRouter::on_routed_request(NodeId from, const RoutedRequest& call) {
-  if (std::optional<Request> request = decode_request(call.request)) {
+void RequestRouter::on_routed_request(const service::Caller<RouteCall>& caller, const Buffer& encoded) {
+  if (std::optional<Request> request = decode_request(encoded)) {
     const std::uint64_t key = context_.new_ticket();
-    incoming_[key] = {from, call.incarnation, call.number};
+    incoming_[key] = caller;
     const ReplyCallback to = ReplyCallback::to<&RequestRouter::on_served>(this, key);
     if (context_.extension != nullptr) {
       context_.extension->submit(std::move(*request), Instant::max(), to);
@@ -106,8 +108,7 @@ void RequestRouter::on_routed_request(NodeId from, const RoutedRequest& call) {
 }
 
 void RequestRouter::on_served(std::uint64_t key, const Reply& reply) {
-  const Incoming call = incoming_.extract(key).mapped();
-  range_table_.send(call.from, RoutedReply{call.incarnation, call.number, encode_reply(reply)});
+  range_table_.calls().respond(incoming_.extract(key).mapped(), encode_reply(reply));
 }
 
 }  // namespace quorate::ranges

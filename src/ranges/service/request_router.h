@@ -20,8 +20,7 @@ class RequestRouter {
   /// See KeySpace::route().
   Ticket route(const Request& request, Instant deadline, ReplyCallback to);
 
-  void on_routed_request(NodeId from, const RoutedRequest& call);
-  void on_reply(const RoutedReply& reply);
+  void on_routed_request(const service::Caller<RouteCall>& caller, const Buffer& encoded);
 
  private:
   struct Outgoing {
@@ -35,16 +34,12 @@ class RequestRouter {
     bool is_write = false;
     bool may_be_applied = false;
   };
-  struct Incoming {
-    NodeId from;
-    Incarnation incarnation;
-    std::uint64_t number = 0;
-  };
   using Table = service::PendingCalls<Outgoing, Reply>;
 
   void on_sweep(std::uint64_t, Table::Call& call, CallStatus status);
   [[nodiscard]] bool is_on_its_way(const Outgoing& call) const;
   void send(Table::Call& call);
+  void on_reply(Ticket ticket, const std::optional<Buffer>& encoded);
   void on_served(std::uint64_t key, const Reply& reply);
 
   Context& context_;
@@ -52,7 +47,8 @@ class RequestRouter {
   const ClusterView& cluster_;
   RequestHandler& requests_;
   Table outgoing_;
-  std::map<std::uint64_t, Incoming> incoming_;
+  service::CallScope attempts_;
+  std::map<std::uint64_t, service::Caller<RouteCall>> incoming_;
 };
 
 }  // namespace quorate::ranges

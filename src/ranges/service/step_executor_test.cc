@@ -15,6 +15,10 @@ class Leader final : public ServiceNode {
       : ServiceNode(disk), range(*ranges.find(disk.replicas.at(0).id)), log(replica(range.id.value())) {
     range.is_leader = true;
     led = {range.id == kLeft.id ? 2U : 1U};
+    calls_of(NodeId(4)).serve<RouteCall>([this](const service::Caller<RouteCall>& caller, const Buffer& request) {
+      routed_.push_back(request);
+      last_caller_ = caller;
+    });
   }
 
   void move_to(ByteView voters) { steps.begin(range, {.voters = nodes_of(voters)}); }
@@ -24,9 +28,7 @@ class Leader final : public ServiceNode {
     if (!log.changes.empty() || next == Instant::max()) {
       return next;
     }
-    const Ticket later = context.new_ticket();
-    const Ticket announcement = later - (context.new_ticket() - later);
-    approvals.on_response({{context.incarnation, 0, range.id, announcement}, Term(9), nodes_of(members)});
+    approvals.on_response(range.id, MembersCall::Response{Term(9), nodes_of(members)});
     return steps.advance_move(range);
   }
   void begin_merge() { steps.begin(range, {.kind = Step::Kind::merge, .source = kRight.id}); }
@@ -45,7 +47,7 @@ class Leader final : public ServiceNode {
   /// Responds to the last routed request.
   Leader& respond(ReplyCode code, ByteView next = "") {
     const Reply reply{.code = code, .records = records::encode_exported({}), .next = Buffer::copy_of(next)};
-    router_.on_reply({context.incarnation, last_number_, encode_reply(reply)});
+    calls_of(NodeId(4)).respond(last_caller_, encode_reply(reply));
     process.loop.end_iteration();
     return *this;
   }
@@ -66,12 +68,6 @@ class Leader final : public ServiceNode {
     }
     return "release";
   }
-  void on_sent(NodeId, const Message& message) override {
-    if (const auto* call = std::get_if<RoutedRequest>(&message)) {
-      routed_.push_back(call->request);
-      last_number_ = call->number;
-    }
-  }
   void on_command_applied(LocalRange&, const group::RequestOrigin& origin, Reply reply) override {
     handler_.on_command_applied(origin, std::move(reply));
   }
@@ -81,7 +77,7 @@ class Leader final : public ServiceNode {
   RequestHandler handler_{context, range_table.table(), ranges, cluster, reader_};
   RequestRouter router_{context, range_table, cluster, handler_};
   std::vector<Buffer> routed_;
-  std::uint64_t last_number_ = 0;
+  service::Caller<RouteCall> last_caller_;
 
  public:
   LocalRange& range;

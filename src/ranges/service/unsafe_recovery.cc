@@ -208,8 +208,7 @@ Status UnsafeRecovery::check_silent_nodes(const RecoverCommand& command, const D
 std::optional<UnsafeRecovery::Surveyed> UnsafeRecovery::survey(Running& running, const Subject& subject) {
   const Surveying* const earlier = std::get_if<Surveying>(&running.state);
   if (earlier == nullptr || earlier->keys != subject.keys()) {
-    running.state =
-        Surveying{subject.keys(), context_.new_ticket(), earlier == nullptr ? Left::settled : earlier->left};
+    running.state = Surveying{subject.keys(), earlier == nullptr ? Left::settled : earlier->left};
   }
   Surveying& surveying = std::get<Surveying>(running.state);
   if (!running.is_plan && !subject.is_gap) {
@@ -227,7 +226,7 @@ std::optional<UnsafeRecovery::Surveyed> UnsafeRecovery::survey(Running& running,
 }
 
 /// Also asks the nodes that have not responded, if that is due.
-bool UnsafeRecovery::has_all_responses(Running& running, const Surveying& surveying) {
+bool UnsafeRecovery::has_all_responses(Running& running, Surveying& surveying) {
   const Descriptor& keys = surveying.keys;
   const bool asks = context_.now() >= running.query_at;
   if (asks) {
@@ -242,19 +241,16 @@ bool UnsafeRecovery::has_all_responses(Running& running, const Surveying& survey
     running.waits_for =
         node.name + " has not listed its copies of " + subject_text(keys) + ": it is still applying its log";
     if (asks) {
-      range_table_.send(node.id, CopiesRequest{context_.incarnation, surveying.number, keys.start, end_of(keys)});
+      const auto record = [&surveying, from = node.id](std::optional<std::vector<Copy>> copies) {
+        if (copies) {
+          surveying.responses[from] = std::move(*copies);
+        }
+      };
+      range_table_.calls().call<CopiesCall>(surveying.calls, node.id, {keys.start, end_of(keys)},
+                                            context_.now() + context_.request_timeout, record);
     }
   }
   return has_all;
-}
-
-void UnsafeRecovery::on_copies(NodeId from, CopiesResponse reported) {
-  running_.for_each([&](Running& running) {
-    Surveying* const surveying = std::get_if<Surveying>(&running.state);
-    if (surveying != nullptr && reported.incarnation == context_.incarnation && reported.number == surveying->number) {
-      surveying->responses[from] = std::exchange(reported.copies, {});
-    }
-  });
 }
 
 // ---- the change ---------------------------------------------------------------------------------------------

@@ -34,7 +34,6 @@ class UnsafeRecovery {
   // Run a recovery, or only plan it. They implement KeySpace::run_admin_command() and KeySpace::plan_recovery().
   Ticket add_command(RecoverCommand command, Instant deadline, Callback<const Status&> to);
   Ticket add_plan(RecoverCommand command, Instant deadline, Callback<const Result<RecoveryPlan>&> to);
-  void on_copies(NodeId from, CopiesResponse reported);
 
  private:
   /// The keys that a command recovers.
@@ -62,9 +61,9 @@ class UnsafeRecovery {
   /// Asks every node which parts of `keys` it still has data for (see Copy).
   struct Surveying {
     Descriptor keys;
-    std::uint64_t number;  ///< identifies the responses
-    Left left;             ///< the worst state since the command was idle
+    Left left;  ///< the worst state since the command was idle
     std::map<NodeId, std::vector<Copy>> responses{};
+    service::CallScope calls{};
   };
   /// A proposal to the range table is pending.
   struct Writing {};
@@ -99,7 +98,7 @@ class UnsafeRecovery {
   [[nodiscard]] bool has_lost_majority(const RecoverCommand& command, const Descriptor& range) const;
   [[nodiscard]] Status check_silent_nodes(const RecoverCommand& command, const Descriptor* voters_of) const;
   [[nodiscard]] std::optional<Surveyed> survey(Running& running, const Subject& subject);
-  [[nodiscard]] bool has_all_responses(Running& running, const Surveying& surveying);
+  [[nodiscard]] bool has_all_responses(Running& running, Surveying& surveying);
 
   [[nodiscard]] bool may_replace(Running& running, const Subject& subject, const Surveyed& surveyed);
   [[nodiscard]] Left judge_left(Running& running, const Descriptor& range) const;

@@ -22,6 +22,9 @@ class Recoverer final : public ServiceNode {
     list({kLeft, kLost, make_range(3, "p-", 2)});
     led = {1, 3};
     lose("23");
+    for (const NodeId id : nodes_of("12345")) {
+      calls_of(id).serve<CopiesCall>([this, id](const auto& caller, const auto&) { list_copies(id, caller); });
+    }
   }
 
   /// Sets the nodes that are down and declared lost.
@@ -59,7 +62,7 @@ class Recoverer final : public ServiceNode {
   Duration timeout = 1h;
   std::vector<Copy> copies{copy_at(1)};
   NodeId mute;  ///< does not list its copies
-  void (*alter)(CopiesResponse&) = [](CopiesResponse&) {};
+  void (*alter)(service::CallMessage&) = [](service::CallMessage&) {};
 
  private:
   static std::string text_of(const RangeTableCommand& proposal) {
@@ -78,12 +81,12 @@ class Recoverer final : public ServiceNode {
     const Descriptor& range = std::get<ReportDescriptors>(proposal).ranges.at(0);
     return "report " + range.start + "-" + range.end;
   }
-  void on_sent(NodeId to, const Message& message) override {
-    if (const auto* request = std::get_if<CopiesRequest>(&message); request != nullptr && to != mute) {
-      CopiesResponse response{request->incarnation, request->number, copies};
-      std::erase_if(response.copies, [to](const Copy& copy) { return copy.node != to; });
-      alter(response);
-      recovery_.on_copies(to, response);
+  void list_copies(NodeId id, service::Caller<CopiesCall> caller) {
+    if (id != mute) {
+      std::vector<Copy> own = copies;
+      std::erase_if(own, [id](const Copy& copy) { return copy.node != id; });
+      alter(caller.message);
+      calls_of(id).respond(caller, own);
     }
   }
   void on_done(std::uint64_t, const Status& done) {
@@ -156,9 +159,9 @@ TEST(UnsafeRecovery, WaitsForACurrentResponseOfEachNode) {
   kRecovery.check({
       {"a node does not respond", "waits", [](Recoverer& n) { n.mute = NodeId(5); }},
       {"the responses are for another query", "waits",
-       [](Recoverer& n) { n.alter = [](CopiesResponse& one) { --one.number; }; }},
+       [](Recoverer& n) { n.alter = [](service::CallMessage& one) { --one.number; }; }},
       {"they are for another incarnation", "waits",
-       [](Recoverer& n) { n.alter = [](CopiesResponse& one) { one.incarnation = one.incarnation.next(); }; }},
+       [](Recoverer& n) { n.alter = [](service::CallMessage& one) { one.incarnation = one.incarnation.next(); }; }},
       {"one is for an earlier descriptor", "waits",
        [](Recoverer& n) {
          n.mute = NodeId(5);

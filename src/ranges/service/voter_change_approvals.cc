@@ -1,5 +1,7 @@
 #include "ranges/service/voter_change_approvals.h"
 
+#include <functional>
+
 #include "node/member_group.h"
 #include "node/replicas/erasure_proof.h"
 
@@ -13,10 +15,12 @@ std::optional<std::vector<NodeId>> VoterChangeApprovals::confirm(RangeId range, 
   }
   Announcement& announcement = announcements_[range];
   if (announcement.voters != voters) {
-    announcement = {voters, context_.new_ticket()};
+    announcement = {.voters = voters};
   } else if (const std::optional<std::uint64_t> heartbeat = cluster_.heartbeat_about(range, cluster.leader);
              heartbeat && !announcement.members) {
-    range_table_.send(cluster.leader, MembersRequest{context_.incarnation, *heartbeat, range, announcement.number});
+    range_table_.calls().call<MembersCall>(announcement.calls, cluster.leader, {*heartbeat, range},
+                                           context_.now() + context_.request_timeout,
+                                           std::bind_front(&VoterChangeApprovals::on_response, this, range));
   }
   return announcement.members;
 }
@@ -32,23 +36,22 @@ std::vector<NodeId> VoterChangeApprovals::next_voters_of(const LocalRange& range
 
 /// A response from an earlier term does not count. The present leader may have had a heartbeat from this node before
 /// the announcement, and then removes members without waiting for another.
-void VoterChangeApprovals::on_response(const MembersResponse& response) {
-  const auto announced = announcements_.find(response.request.range);
-  if (announced != announcements_.end() && response.request.incarnation == context_.incarnation &&
-      response.request.number == announced->second.number && response.term >= membership_group().term) {
-    announced->second.members = response.members;
+void VoterChangeApprovals::on_response(RangeId range, const std::optional<MembersCall::Response>& response) {
+  const auto announced = announcements_.find(range);
+  if (announced != announcements_.end() && response && response->term >= membership_group().term) {
+    announced->second.members = response->members;
   }
 }
 
 /// Until a leader has committed an entry, a removal that only an earlier leader has may still be committed.
-void VoterChangeApprovals::on_request(NodeId from, const MembersRequest& request) {
+void VoterChangeApprovals::on_request(const service::Caller<MembersCall>& caller, const MembersCall::Request& request) {
   const GroupId group = context_.node.member_group() != nullptr ? node::MemberGroup::kGroup : node::kFirstGroup;
   group::Replica& replica = context_.node.host().replica(group);
   const consensus::CoreStatus cluster = replica.status();
   const bool is_changing = cluster.is_changing_members || cluster.membership.is_joint();
-  if (!is_changing && cluster_.has_received(from, request.incarnation, request.heartbeat) &&
+  if (!is_changing && cluster_.has_received(caller.node, caller.message.incarnation, request.heartbeat) &&
       node::knows_all_commits(cluster, group::LogReader::of(replica).history())) {
-    range_table_.send(from, MembersResponse{request, cluster.term, cluster.membership.all_nodes()});
+    range_table_.calls().respond(caller, {cluster.term, cluster.membership.all_nodes()});
   }
 }
 

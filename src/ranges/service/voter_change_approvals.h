@@ -33,16 +33,17 @@ class VoterChangeApprovals {
   void withdraw(RangeId range) { announcements_.erase(range); }
   /// The value for RangeHeartbeat::next_voters.
   [[nodiscard]] std::vector<NodeId> next_voters_of(const LocalRange& range) const;
-  void on_response(const MembersResponse& response);
+  /// Receives the result of a call that confirm() has made for the range's current announcement.
+  void on_response(RangeId range, const std::optional<MembersCall::Response>& response);
 
   // ---- on the membership group's leader
 
-  void on_request(NodeId from, const MembersRequest& request);
+  void on_request(const service::Caller<MembersCall>& caller, const MembersCall::Request& request);
 
  private:
   struct Announcement {
     std::vector<NodeId> voters;
-    std::uint64_t number = 0;
+    service::CallScope calls{};
     std::optional<std::vector<NodeId>> members{};  ///< from the response
   };
 

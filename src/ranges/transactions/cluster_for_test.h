@@ -2,7 +2,7 @@
 // The test cluster (simulator/fakes/cluster_for_test.h) with a transactional key space on each node.
 //
 // A test sets the options, and calls start(). Node 1 then leads the range table and the only range. The test sees the
-// messages and routed requests that a node receives, and can drop, refuse or inject them.
+// messages, calls and routed requests that a node receives, and can drop, refuse or inject them.
 
 #include <chrono>
 #include <cstdint>
@@ -45,6 +45,29 @@ class Member final : public node::Service, private KeySpaceExtension {
   void inject(std::uint64_t from, const TransactionMessage& message) {
     inner_->on_message(NodeId(from), encode_transaction_message(message));
   }
+  template <class Kind>
+  void inject_request(std::uint64_t from, const typename Kind::Request& request) {
+    const Buffer body = service::encode_request_body<Kind>(request);
+    inner_->on_message(NodeId(from), service::encode_call_request({.call = Kind::kId, .body = body}));
+  }
+  /// Without `transactions`, the response goes to the components that the test has constructed.
+  template <class Kind>
+  void inject_response(std::uint64_t from, const service::CallMessage& request,
+                       const typename Kind::Response& response) {
+    const Buffer bytes = service::encode_call_response(request, service::encode_response_body<Kind>(response));
+    if (inner_ != nullptr) {
+      inner_->on_message(NodeId(from), bytes);
+    } else {
+      shared.member_calls.on_message(NodeId(from), bytes);
+    }
+  }
+  /// The requests of one call that have arrived, including dropped ones.
+  template <class Kind>
+  [[nodiscard]] std::vector<service::CallMessage> requested() const {
+    std::vector<service::CallMessage> found = requests;
+    std::erase_if(found, [](const service::CallMessage& one) { return one.call != Kind::kId; });
+    return found;
+  }
   /// The messages of one kind that have arrived, including dropped ones.
   template <class Kind>
   [[nodiscard]] std::vector<Kind> received() const {
@@ -70,6 +93,8 @@ class Member final : public node::Service, private KeySpaceExtension {
   TransactionContext shared;  ///< for components that the test constructs; `transactions` has its own
   std::optional<Transactions> transactions;
   std::vector<TransactionMessage> messages;
+  std::vector<service::CallMessage> requests;
+  std::vector<service::CallMessage> responses;
   std::vector<Request> routed;    ///< the requests that KeySpace::route() has delivered here
   std::vector<RangeId> proposed;  ///< the range of each write that this node has proposed
   bool drops_messages = false;
@@ -96,7 +121,11 @@ class Member final : public node::Service, private KeySpaceExtension {
     return inner_ != nullptr ? inner_->submit(request, deadline, to) : key_space.submit(request, deadline, to);
   }
   void on_message(NodeId from, const Buffer& message) override {
-    messages.push_back(decode_transaction_message(message).value());
+    if (const std::optional<service::CallMessage> call = service::decode_call_message(message)) {
+      (call->is_response ? responses : requests).push_back(*call);
+    } else {
+      messages.push_back(decode_transaction_message(message).value());
+    }
     if (!drops_messages) {
       forward(&KeySpaceExtension::on_message, from, message);
     }

@@ -29,7 +29,7 @@ class OnePhaseCommits : public LockingTest {
     const Call<Reply>& before = send(write({.commit = 11}));
     change();
     send(write({.keys = "b", .commit = 11}));
-    oracle->on_response({member(2).received<TimestampRequest>().at(0).call, 100});
+    member().inject_response<OracleCall>(2, member(2).requested<OracleCall>().at(0), 100);
     EXPECT_EQ(await(before).code, refusal);
     EXPECT_EQ(commit("c"), "commit=201");
   }

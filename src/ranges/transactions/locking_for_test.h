@@ -45,8 +45,8 @@ class LockingTest : public ClusterTest {
   }
   /// Responds to all requests for a timestamp.
   void issue(Timestamp ts) {
-    for (const TimestampRequest& request : member(2).received<TimestampRequest>()) {
-      oracle->on_response({request.call, ts});
+    for (const service::CallMessage& request : member(2).requested<OracleCall>()) {
+      member().inject_response<OracleCall>(2, request, ts);
     }
     run(1ms);
   }

@@ -6,6 +6,10 @@
 namespace quorate::ranges {
 namespace {
 
+/// The kind of the first alternative of TransactionMessage. Kinds 1, 2, 8 and 9 are calls at cluster version 6.
+constexpr std::size_t kFirstTransactionKind = 3;
+constexpr auto kTransactionKindField = [](auto& field, auto& kind) { field(1, kind); };
+
 /// Gives the values the numbers 1, 2, 3 and so on, and omits those that are zero or empty.
 void in_order_if_set(auto& field, auto&... values) {
   std::uint32_t number = 0;
@@ -19,16 +23,6 @@ void describe_call(auto& field, auto& call) {
 }
 
 constexpr Match kTransactionMessageFields{
-    [](auto& field, codec::Is<TransactionMessage> auto& message) { field.tagged(1, message); },
-    [](auto& field, codec::Is<TimestampRequest> auto& one) {
-      describe_call(field, one.call);
-      field(4, one.count);
-      field.if_set(5, one.floor);
-    },
-    [](auto& field, codec::Is<TimestampResponse> auto& one) {
-      describe_call(field, one.call);
-      field(5, one.last);
-    },
     [](auto& field, codec::Is<BeginWait> auto& one) {
       describe_call(field, one.call);
       field(4, one.lasts_ms);
@@ -49,38 +43,31 @@ constexpr Match kTransactionMessageFields{
       describe_call(field, one.call);
       field(7, one.reads);
     },
-    [](auto& field, codec::Is<SafeTimestampRequest> auto& one) {
-      describe_call(field, one.call);
-      field.if_set(5, one.ts);
-      field(8, one.last_response);
-    },
-    [](auto& field, codec::Is<SafeTimestampResponse> auto& one) {
-      describe_call(field, one.call);
-      field.if_set(4, one.is_complete);
-      field.if_set(5, one.ts);
-      field(7, one.ranges);
-      field(8, one.id);
-    },
     // The parts of these messages:
     [](auto& field, codec::Is<mvcc::Wait> auto& one) { field.in_order(one.start_ts, one.holder_ts, one.key); },
-    [](auto& field, codec::Is<CallId> auto& one) { in_order_if_set(field, one.incarnation, one.ticket); },
     [](auto& field, codec::Is<ReplicaReadRequest::Read> auto& one) { in_order_if_set(field, one.ticket, one.request); },
-    [](auto& field, codec::Is<ReplicaReadResponse::Read> auto& one) { in_order_if_set(field, one.ticket, one.term); },
-    [](auto& field, codec::Is<SafeTimestampResponse::Range> auto& one) {
-      in_order_if_set(field, one.id, one.term, one.last);
-    }};
+    [](auto& field, codec::Is<ReplicaReadResponse::Read> auto& one) { in_order_if_set(field, one.ticket, one.term); }};
 
 }  // namespace
 
 Buffer encode_transaction_message(const TransactionMessage& message) {
-  return codec::encode_to_buffer(message, kTransactionMessageFields);
+  const std::string kind = codec::encode_message(kFirstTransactionKind + message.index(), kTransactionKindField);
+  return std::visit([&kind](const auto& one) { return codec::encode_to_buffer(one, kTransactionMessageFields, kind); },
+                    message);
 }
 
 std::optional<TransactionMessage> decode_transaction_message(const Buffer& bytes) {
-  std::optional<TransactionMessage> message =
-      codec::decode_message<TransactionMessage>(bytes.view(), kTransactionMessageFields, &bytes);
+  const std::size_t kind = codec::decode_message<std::size_t>(bytes.view(), kTransactionKindField).value_or(0);
+  const auto decode = [&bytes](auto& one) {
+    return codec::decode_into(bytes.view(), one, kTransactionMessageFields, &bytes);
+  };
+  TransactionMessage message;
+  if (kind < kFirstTransactionKind || !codec::select_alternative(message, kind - kFirstTransactionKind) ||
+      !std::visit(decode, message)) {
+    return std::nullopt;
+  }
   // A wait is kept for seconds, and must not hold on to the block in which it was received.
-  if (auto* const begin = message ? std::get_if<BeginWait>(&*message) : nullptr) {
+  if (auto* const begin = std::get_if<BeginWait>(&message)) {
     begin->wait.key = Buffer::copy_of(begin->wait.key.view());
   }
   return message;

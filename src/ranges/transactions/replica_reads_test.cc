@@ -71,7 +71,7 @@ TEST_F(ReplicaReadsTest, OnlyAStaleReadStartsTheSafeTimestamps) {
   for (const ReadFrom from : {ReadFrom::any_replica, ReadFrom::applied_state}) {
     begin(read_at(timestamp(), {from}), 2);
     run(5ms);
-    EXPECT_EQ(member(1).received<SafeTimestampRequest>().empty(), from == ReadFrom::any_replica);
+    EXPECT_EQ(member(1).requested<PromiseCall>().empty(), from == ReadFrom::any_replica);
   }
 }
 

@@ -1,6 +1,7 @@
 #include "ranges/transactions/safe_timestamps.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 namespace quorate::ranges {
@@ -38,7 +39,7 @@ void SafeTimestamps::on_range_changed(const LocalRange& range) {
 
 // ---- as a leader --------------------------------------------------------------------------------------------
 
-void SafeTimestamps::on_request(NodeId from, const SafeTimestampRequest& request) {
+PromiseCall::Response SafeTimestamps::promise_to(NodeId from, const PromiseCall::Request& request) {
   oracle_.observe(request.ts);
   Requester& requester = requesters_[from];
   for (auto& [node, one] : requesters_) {
@@ -48,22 +49,20 @@ void SafeTimestamps::on_request(NodeId from, const SafeTimestampRequest& request
   std::erase_if(changed_, [this](RangeId id) { return !shared_.ranges.find(id)->replica->has_pending_proposals(); });
 
   const mvcc::Timestamp in_progress = commits_.lowest_commit_ts();
-  SafeTimestampResponse response{
-      .call = request.call,
+  PromiseCall::Response response{
       .ts = in_progress == 0 ? request.ts : std::min(request.ts, in_progress - 1),
       .id = {context_.incarnation, context_.new_ticket()},
       .is_complete = requester.last_response.ticket == 0 || requester.last_response != request.last_response};
   for (const RangeId id : response.is_complete ? led_ : requester.unsent) {
-    if (const SafeTimestampResponse::Range report = report_on(id, from);
-        !report.term.is_none() || !response.is_complete) {
+    if (const PromiseCall::Range report = report_on(id, from); !report.term.is_none() || !response.is_complete) {
       response.ranges.push_back(report);
     }
   }
   requester = {.last_response = response.id};
-  shared_.send(from, response);
+  return response;
 }
 
-SafeTimestampResponse::Range SafeTimestamps::report_on(RangeId id, NodeId requester) const {
+PromiseCall::Range SafeTimestamps::report_on(RangeId id, NodeId requester) const {
   const LocalRange* range = shared_.led(id);
   if (range == nullptr || !range->descriptor().has_voter(requester)) {
     return {id};
@@ -96,27 +95,28 @@ void SafeTimestamps::on_timestamp(std::uint64_t, const Result<mvcc::Timestamp>& 
     return;
   }
   round_ts_ = *ts;
-  ++round_;
+  round_ = {};
   for (const auto& [node, entry] : shared_.range_table.table().nodes) {
     if (node != context_.self && shared_.range_table.is_linked(node)) {
-      shared_.send(node, SafeTimestampRequest{{context_.incarnation, round_}, *ts, leaders_[node].last_response});
+      shared_.member_calls.call<PromiseCall>(round_, node, {*ts, leaders_[node].last_response},
+                                             context_.now() + context_.request_timeout,
+                                             std::bind_front(&SafeTimestamps::on_response, this, node));
     }
   }
 }
 
-void SafeTimestamps::on_response(NodeId from, const SafeTimestampResponse& response) {
-  Leader& leader = leaders_[from];
-  if (response.call != CallId{context_.incarnation, round_} || leader.round == round_) {
+void SafeTimestamps::on_response(NodeId from, const std::optional<PromiseCall::Response>& response) {
+  if (!response) {
     return;
   }
-  if (response.is_complete) {
+  if (response->is_complete) {
     for (auto one = promises_.begin(); one != promises_.end();) {
       if (const auto& [id, promise] = *one++; promise.leader == from) {
         end_promise(id);
       }
     }
   }
-  for (const SafeTimestampResponse::Range& report : response.ranges) {
+  for (const PromiseCall::Range& report : response->ranges) {
     if (const auto known = promises_.find(report.id); known != promises_.end()) {
       if (known->second.leader != from && known->second.term > report.term) {
         continue;  // a later leader has already reported
@@ -129,7 +129,7 @@ void SafeTimestamps::on_response(NodeId from, const SafeTimestampResponse& respo
                  follows(shared_.ranges.find(report.id), from, report.term)};
     }
   }
-  leader = {round_, response.id, response.ts};
+  leaders_[from] = {response->id, response->ts};
 }
 
 void SafeTimestamps::end_promise(RangeId id) {

@@ -34,8 +34,8 @@ class SafeTimestamps {
   /// The lowest timestamp that a connected node has promised. Each follower that is caught up has reached it.
   [[nodiscard]] mvcc::Timestamp lowest() const;
 
-  void on_request(NodeId from, const SafeTimestampRequest& request);
-  void on_response(NodeId from, const SafeTimestampResponse& response);
+  /// Serves the call of node `from`.
+  [[nodiscard]] PromiseCall::Response promise_to(NodeId from, const PromiseCall::Request& request);
   // ---- see KeySpaceExtension
   void on_proposed(const LocalRange& range) { changed_.insert(range.id); }
   void on_range_changed(const LocalRange& range);
@@ -48,7 +48,6 @@ class SafeTimestamps {
   };
   /// A node that has responded to this one.
   struct Leader {
-    std::uint64_t round = 0;
     CallId last_response{};
     mvcc::Timestamp ts = 0;
   };
@@ -61,9 +60,10 @@ class SafeTimestamps {
     bool is_followed = false;     ///< at its last event, the replica followed `leader` in `term`
   };
 
-  [[nodiscard]] SafeTimestampResponse::Range report_on(RangeId id, NodeId requester) const;
+  [[nodiscard]] PromiseCall::Range report_on(RangeId id, NodeId requester) const;
   void tick(std::uint64_t);
   void on_timestamp(std::uint64_t, const Result<mvcc::Timestamp>& ts);
+  void on_response(NodeId from, const std::optional<PromiseCall::Response>& response);
   /// Keeps what the replica has reached, but takes no later timestamps from the range's promise.
   void end_promise(RangeId id);
 
@@ -80,7 +80,7 @@ class SafeTimestamps {
   // ---- as a follower
   Instant needed_until_;
   bool is_taking_timestamp_ = false;
-  std::uint64_t round_ = 0;
+  service::CallScope round_;  ///< only the responses to the latest round count
   mvcc::Timestamp round_ts_ = 0;
   std::map<NodeId, Leader> leaders_;
   std::map<RangeId, Promise> promises_;

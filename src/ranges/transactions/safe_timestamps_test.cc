@@ -7,7 +7,7 @@ namespace {
 
 /// The component runs on node 1. The test supplies its events, and the other nodes' messages.
 struct SafeTimestampsTest : ClusterTest {
-  using Report = SafeTimestampResponse::Range;
+  using Report = PromiseCall::Range;
 
   SafeTimestampsTest() {
     has_transactions = false;
@@ -21,15 +21,15 @@ struct SafeTimestampsTest : ClusterTest {
   Report current() { return {kFirst, range().replica->status().term, range().replica->status().last}; }
   void follow(std::uint64_t n) { lead(group_of(kFirst), n); }
 
-  CallId next_round() {
-    member(2).messages.clear();
+  void next_round() {
+    member(2).requests.clear();
     safe->keep_advancing();
-    until([&] { return !member(2).messages.empty(); });
-    return round = member(2).received<SafeTimestampRequest>().at(0).call;
+    until([&] { return !member(2).requests.empty(); });
   }
   /// Node `from` responds in the current round. Returns the range's safe timestamp.
   Timestamp respond(std::uint64_t from, Timestamp ts, const std::vector<Report>& reports, bool is_complete = false) {
-    safe->on_response(NodeId(from), {.call = round, .ts = ts, .is_complete = is_complete, .ranges = reports});
+    member().inject_response<PromiseCall>(from, member(from).requests.back(),
+                                          {.ts = ts, .is_complete = is_complete, .ranges = reports});
     return safe->of(range());
   }
   /// Begins anew with node 2's promise of timestamp 10.
@@ -40,16 +40,13 @@ struct SafeTimestampsTest : ClusterTest {
     EXPECT_EQ(respond(2, 10, {current()}), 10U);
   }
   /// Node 2 asks for a promise.
-  SafeTimestampResponse ask(CallId last_response, Timestamp ts = 10) {
-    safe->on_request(NodeId(2), {.ts = ts, .last_response = last_response});
-    run(1ms);
-    return member(2).received<SafeTimestampResponse>().back();
+  PromiseCall::Response ask(CallId last_response, Timestamp ts = 10) {
+    return safe->promise_to(NodeId(2), {.ts = ts, .last_response = last_response});
   }
 
   std::optional<TimestampOracle> oracle;
   std::optional<ConcurrencyManager> commits;
   std::optional<SafeTimestamps> safe;
-  CallId round;
 };
 
 /// A range at log index 1 with any descriptor, outside of a key space.
@@ -144,10 +141,13 @@ TEST_F(SafeTimestampsTest, APromiseCountsOnlyFromTheCurrentLeaderAndOnceItsEntri
 TEST_F(SafeTimestampsTest, OnlyTheFirstResponseInTheCurrentRoundCounts) {
   reach_ten();
   EXPECT_EQ(respond(2, 20, {}), 10U);
-  const CallId earlier = round;
   next_round();
-  for (const CallId call : {earlier, CallId{Incarnation(99), round.ticket}}) {
-    safe->on_response(NodeId(2), {.call = call, .ts = 20});
+  const service::CallMessage earlier = member(2).requests.back();
+  next_round();
+  service::CallMessage of_another_incarnation = member(2).requests.back();
+  of_another_incarnation.incarnation = Incarnation(99);
+  for (const service::CallMessage& request : {earlier, of_another_incarnation}) {
+    member().inject_response<PromiseCall>(2, request, {.ts = 20});
     EXPECT_EQ(safe->of(range()), 10U);
   }
 }
@@ -214,35 +214,34 @@ TEST_F(SafeTimestampsTest, RoundsArePeriodicAndEndWithoutDemand) {
   next_round();
   safe->keep_advancing();
   run(5ms);
-  EXPECT_EQ(member(2).messages.size(), 1U);
+  EXPECT_EQ(member(2).requests.size(), 1U);
   run(options.safe_timestamps_last + kElectionTimeout);
-  EXPECT_EQ(member(2).messages.size(), 1U + 8);
+  EXPECT_EQ(member(2).requests.size(), 1U + 8);
   member().shared.context.is_stopping = true;
   safe->keep_advancing();
   run(5ms);
-  EXPECT_EQ(member(2).messages.size(), 1U + 8);
+  EXPECT_EQ(member(2).requests.size(), 1U + 8);
 }
 
 TEST_F(SafeTimestampsTest, ThereIsNoRoundWithoutATimestamp) {
   lead(kTable, 3);  // which has no oracle
   safe->keep_advancing();
   run(kRequestTimeout - 10ms);
-  const auto requests = member(3).received<TimestampRequest>();
-  EXPECT_EQ(std::ranges::count(requests, requests.at(0).call, &TimestampRequest::call), std::ssize(requests));
+  EXPECT_EQ(std::ssize(member(3).requests), kRequestTimeout / (kElectionTimeout / 4)) << "the attempts of one call";
   run(20ms);
-  EXPECT_TRUE(member(2).messages.empty());
+  EXPECT_TRUE(member(2).requests.empty());
 }
 
 // ---- as a leader
 
 TEST_F(SafeTimestampsTest, ALeaderReportsOnlyChangesUnlessAResponseWasLost) {
   safe->on_range_changed(range());
-  const SafeTimestampResponse first = ask({});
+  const PromiseCall::Response first = ask({});
   EXPECT_TRUE(first.is_complete);
   EXPECT_EQ(first.ts, 10U);
   EXPECT_EQ(first.ranges.at(0).last, current().last);
   safe->on_range_changed(DetachedRange({.id = kUnknown, .version = 1}, nullptr).range);
-  const SafeTimestampResponse lost = ask(first.id);
+  const PromiseCall::Response lost = ask(first.id);
   EXPECT_TRUE(!lost.is_complete && lost.ranges.empty());
   EXPECT_EQ(ask(first.id).ranges.size(), 1U);
 }
@@ -252,10 +251,10 @@ TEST_F(SafeTimestampsTest, AFormerLeaderWithdrawsItsPromise) {
   const CallId first = ask({}).id;
   safe->on_proposed(range());
   follow(3);
-  const SafeTimestampResponse before_event = ask(first);
+  const PromiseCall::Response before_event = ask(first);
   EXPECT_TRUE(before_event.ranges.at(0).term.is_none());
   safe->on_range_changed(range());
-  const SafeTimestampResponse after_event = ask(before_event.id);
+  const PromiseCall::Response after_event = ask(before_event.id);
   EXPECT_TRUE(after_event.is_complete && after_event.ranges.empty());
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -37,21 +38,21 @@ Ticket TimestampOracle::request_timestamps(std::uint32_t count, mvcc::Timestamp 
   return ticket;
 }
 
-void TimestampOracle::on_request(NodeId from, const TimestampRequest& message) {
-  if (!shared_.range_table.is_leader() || message.count == 0 || message.count > kMaxTimestamps) {
+void TimestampOracle::on_request(const service::Caller<OracleCall>& caller, const OracleCall::Request& request) {
+  if (!shared_.range_table.is_leader() || request.count == 0 || request.count > kMaxTimestamps) {
     return;
   }
-  const PendingRequest requested{.count = message.count, .floor = message.floor, .from = from, .call = message.call};
+  const PendingRequest requested{.count = request.count, .floor = request.floor, .caller = caller};
   if (Calls::Call* call = calls_.add(requested, Instant::max(), {}).call; call != nullptr) {
     place(*call);
   }
 }
 
-void TimestampOracle::on_response(const TimestampResponse& give) {
-  if (give.call.incarnation == context_.incarnation) {
-    observe(give.last);
-    if (Calls::Call* call = calls_.find(give.call.ticket); call != nullptr) {
-      calls_.finish(*call, give.last);
+void TimestampOracle::on_response(Ticket ticket, std::optional<mvcc::Timestamp> last) {
+  if (last) {
+    observe(*last);
+    if (Calls::Call* call = calls_.find(ticket); call != nullptr) {
+      calls_.finish(*call, *last);
     }
   }
 }
@@ -64,12 +65,15 @@ void TimestampOracle::place(Calls::Call& requested) {
       context_.loop.defer(Callback<>::to<&TimestampOracle::begin_round>(this));
     }
     next_round_.push_back(requested.ticket);
-  } else if (!requested.from.is_none()) {
+  } else if (requested.caller) {
     calls_.erase(requested.ticket);  // the requester retries with the next leader
   } else if (leader != requested.sent_to ||
              context_.now() >= requested.sent_at + context_.election_timeout / kOracleRequestsPerElectionTimeout) {
-    const TimestampRequest message{{context_.incarnation, requested.ticket}, requested.count, requested.floor};
-    requested.sent_to = leader != context_.self && shared_.send(leader, message) ? leader : NodeId();
+    const auto done = std::bind_front(&TimestampOracle::on_response, this, requested.ticket);
+    const bool is_sent =
+        leader != context_.self && shared_.member_calls.call<OracleCall>(
+                                       attempts_, leader, {requested.count, requested.floor}, requested.deadline, done);
+    requested.sent_to = is_sent ? leader : NodeId();
     requested.sent_at = context_.now();
   }
 }
@@ -121,8 +125,8 @@ void TimestampOracle::serve(bool has_waited_for_window) {
     }
     needed_until_ = context_.now() + kWindowsKeptReady * shared_.options.timestamp_window;
     if (const std::optional<mvcc::Timestamp> last = take(*requested, has_waited_for_window)) {
-      if (!requested->from.is_none()) {
-        shared_.send(requested->from, TimestampResponse{requested->call, *last});
+      if (requested->caller) {
+        shared_.member_calls.respond(*requested->caller, *last);
       }
       calls_.finish(*requested, *last);
     } else if (shared_.range_table.is_leader()) {

@@ -41,8 +41,7 @@ class TimestampOracle {
   /// Raises highest() to a timestamp that another node has received.
   void observe(mvcc::Timestamp issued) { highest_ = std::max(highest_, issued); }
 
-  void on_request(NodeId from, const TimestampRequest& request_timestamps);
-  void on_response(const TimestampResponse& give);
+  void on_request(const service::Caller<OracleCall>& caller, const OracleCall::Request& request);
   // ---- see KeySpaceExtension
   void on_registered() { is_registered_ = true; }
   void on_range_table_changed();
@@ -51,8 +50,7 @@ class TimestampOracle {
   struct PendingRequest {
     std::uint32_t count = 0;
     mvcc::Timestamp floor = 0;
-    NodeId from{};  ///< the requesting node; none for a local call
-    CallId call{};
+    std::optional<service::Caller<OracleCall>> caller{};  ///< unset for a local call
     bool is_served_here = false;  ///< this node serves the call; it awaits a ReadIndex round or reserved timestamps
     NodeId sent_to{};
     Instant sent_at{};
@@ -60,6 +58,7 @@ class TimestampOracle {
   using Calls = service::PendingCalls<PendingRequest, Result<mvcc::Timestamp>>;
 
   void place(Calls::Call& requested);
+  void on_response(Ticket ticket, std::optional<mvcc::Timestamp> last);
   void on_sweep(std::uint64_t, Calls::Call& call, CallStatus status);
   void begin_round(std::uint64_t);
   void on_round(std::uint64_t round, const service::Response& response);
@@ -77,6 +76,7 @@ class TimestampOracle {
   TransactionContext& shared_;
   Context& context_;
   Calls calls_{shared_.call_options(), Calls::OnSweep::to<&TimestampOracle::on_sweep>(this)};
+  service::CallScope attempts_;
   std::vector<Ticket> next_round_;
   std::map<std::uint64_t, std::vector<Ticket>> rounds_;
   std::deque<Ticket> confirmed_;  ///< calls whose ReadIndex round is done; may include calls that have since ended

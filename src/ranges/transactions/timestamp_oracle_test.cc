@@ -21,11 +21,11 @@ TEST_F(TimestampOracleTest, RefusesCountsAndFloorsBeyondTheLimits) {
   start(2);
   for (const auto& [count, is_valid] :
        {std::pair(0U, false), {1U, true}, {kMaxTimestamps, true}, {kMaxTimestamps + 1, false}}) {
-    member(2).messages.clear();
-    member(1).inject(2, TimestampRequest{.count = count});
+    member(2).responses.clear();
+    member(1).inject_request<OracleCall>(2, {.count = count});
     EXPECT_EQ(await(ask(1, count)).has_value(), is_valid) << count;
     timestamp();
-    EXPECT_EQ(member(2).received<TimestampResponse>().size(), is_valid ? 1U : 0U) << count;
+    EXPECT_EQ(member(2).responses.size(), is_valid ? 1U : 0U) << count;
   }
   EXPECT_EQ(above(timestamp_at(kLastTimeMs)).error().code, ErrorCode::invalid);
 }
@@ -127,9 +127,9 @@ TEST_F(TimestampOracleTest, AFailedRoundIsRepeated) {
 TEST_F(TimestampOracleTest, AFormerLeaderPassesOnOnlyItsOwnCalls) {
   start(2);
   replica(kTable).transfer_leadership(NodeId(2));
-  member(1).inject(2, TimestampRequest{.count = 1});
+  member(1).inject_request<OracleCall>(2, {.count = 1});
   EXPECT_TRUE(await(ask()));
-  EXPECT_EQ(member(2).received<TimestampRequest>().size(), 1U);
+  EXPECT_EQ(member(2).requested<OracleCall>().size(), 1U);
 }
 
 TEST_F(TimestampOracleTest, AFollowerRepeatsItsRequestAndAsksANewLeaderAtOnce) {
@@ -137,18 +137,21 @@ TEST_F(TimestampOracleTest, AFollowerRepeatsItsRequestAndAsksANewLeaderAtOnce) {
   member(1).drops_messages = true;
   const TimestampCall& call = ask(3);
   run(kElectionTimeout / 4);
-  EXPECT_EQ(member(1).received<TimestampRequest>().size(), 2U);
+  EXPECT_EQ(member(1).requested<OracleCall>().size(), 2U);
   lead(kTable, 2);
-  EXPECT_EQ(member(2).received<TimestampRequest>().size(), 1U);
+  EXPECT_EQ(member(2).requested<OracleCall>().size(), 1U);
   EXPECT_TRUE(await(call));
 }
 
 TEST_F(TimestampOracleTest, IgnoresAResponseForAnotherIncarnationAndADuplicate) {
   start(2);
   const Timestamp old = timestamp(2);
+  service::CallMessage request = member(1).requested<OracleCall>().at(0);
   const TimestampCall& call = ask(2);
-  member(2).inject(1, member(2).received<TimestampResponse>().at(0));
-  member(2).inject(1, TimestampResponse{{Incarnation(99), call.ticket}, old});
+  member(2).inject_response<OracleCall>(1, request, old);
+  ++request.number;
+  request.incarnation = Incarnation(99);
+  member(2).inject_response<OracleCall>(1, request, old);
   EXPECT_GT(await(call).value(), old);
 }
 
@@ -198,7 +201,7 @@ TEST_F(TimestampOracleTest, DoesNothingAfterAShutdown) {
   start();
   timestamp();
   member().shut_down();
-  member().inject(2, TimestampRequest{.count = 1});
+  member().inject_request<OracleCall>(2, {.count = 1});
   EXPECT_EQ(await(ask()).error().code, ErrorCode::busy);
   run(20ms);
   EXPECT_EQ(counts().windows, 1U);

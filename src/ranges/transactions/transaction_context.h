@@ -34,6 +34,13 @@ struct TransactionContext : ExtensionContext {
   const TransactionOptions options;
   TransactionCounts counts{};
   mvcc::Timestamp read_safe_point = 0;  ///< the safe point as of TransactionOptions::gc_delay ago; set by the GcWorker
+  service::MemberCalls member_calls{
+      {.self = context.self,
+       .incarnation = context.incarnation,
+       .clock = context.clock,
+       .loop = context.loop,
+       .cluster_version = [this] { return range_table.cluster_version(); },
+       .send = [this](NodeId to, const Buffer& bytes) { return range_table.send(to, ExtensionMessage{bytes}); }}};
 };
 
 /// The reply to a request that a component's call table has not accepted.

@@ -1,5 +1,6 @@
 #include "ranges/transactions/transactions.h"
 
+#include <functional>
 #include <utility>
 
 #include "base/assert.h"
@@ -13,7 +14,12 @@ namespace quorate::ranges {
 
 /// Owns the components of Transactions and connects them; README.md describes them.
 struct Transactions::Parts final : KeySpaceExtension {
-  Parts(KeySpace& key_space, const TransactionOptions& options) : shared{key_space.extend(*this), key_space, options} {}
+  Parts(KeySpace& key_space, const TransactionOptions& options) : shared{key_space.extend(*this), key_space, options} {
+    shared.member_calls.serve<OracleCall>(std::bind_front(&TimestampOracle::on_request, &oracle));
+    shared.member_calls.serve<PromiseCall>([this](const auto& caller, const PromiseCall::Request& request) {
+      shared.member_calls.respond(caller, safe_timestamps.promise_to(caller.node, request));
+    });
+  }
   ~Parts() override { shared.context.extension = nullptr; }
   Parts(const Parts&) = delete;
   Parts& operator=(const Parts&) = delete;
@@ -32,16 +38,15 @@ struct Transactions::Parts final : KeySpaceExtension {
     return submit(std::move(request), deadline, to, Duration());
   }
   void on_message(NodeId from, const Buffer& bytes) override {
+    if (shared.member_calls.on_message(from, bytes)) {
+      return;
+    }
     if (std::optional<TransactionMessage> message = decode_transaction_message(bytes)) {
-      std::visit(Match{[&](TimestampRequest& one) { oracle.on_request(from, one); },
-                       [&](TimestampResponse& one) { oracle.on_response(one); },
-                       [&](BeginWait& one) { lock_waits.on_begin(from, std::move(one)); },
+      std::visit(Match{[&](BeginWait& one) { lock_waits.on_begin(from, std::move(one)); },
                        [&](EndWait& one) { lock_waits.on_end(from, one); },
                        [&](DeadlockDetected& one) { lock_waits.on_deadlock(std::move(one)); },
                        [&](ReplicaReadRequest& one) { replica_reads.on_request(from, one); },
-                       [&](ReplicaReadResponse& one) { replica_reads.on_response(one); },
-                       [&](SafeTimestampRequest& one) { safe_timestamps.on_request(from, one); },
-                       [&](SafeTimestampResponse& one) { safe_timestamps.on_response(from, one); }},
+                       [&](ReplicaReadResponse& one) { replica_reads.on_response(one); }},
                  *message);
     }
   }

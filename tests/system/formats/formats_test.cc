@@ -50,6 +50,7 @@
 #include "ranges/mvcc/records.h"
 #include "ranges/store/request.h"
 #include "ranges/transactions/messages.h"
+#include "service/calls/call_message.h"
 #include "service/change_request.h"
 #include "service/service_message.h"
 #include "simulator/fakes/loop.h"
@@ -693,9 +694,26 @@ void add_transactions(std::vector<Format>& formats) {
   const CallId call{Incarnation(7), 300};
   add_message("replica_read_request", ReplicaReadRequest{call, {{9, key}}});
   add_message("replica_read_response", ReplicaReadResponse{call, {{9, Term(2)}}});
-  add_message("safe_timestamp_request", SafeTimestampRequest{call, 400, call});
-  add_message("safe_timestamp_response",
-              SafeTimestampResponse{call, 400, call, true, {{RangeId(4), Term(2), LogIndex(6)}}});
+
+  const auto request_of = [](service::CallMessage message, const PromiseCall::Request& request) {
+    message.body = service::encode_request_body<PromiseCall>(request);
+    return text(service::encode_call_request(message));
+  };
+  const auto response_to = [](const service::CallMessage& message, const PromiseCall::Response& response) {
+    return text(service::encode_call_response(message, service::encode_response_body<PromiseCall>(response)));
+  };
+  const auto call_again = again(service::decode_call_message, [=](const service::CallMessage& one) {
+    return one.is_response ? response_to(one, service::decode_response_body<PromiseCall>(one.body).value())
+                           : request_of(one, service::decode_request_body<PromiseCall>(one.body).value());
+  });
+  for (const bool is_old : {true, false}) {
+    const service::CallMessage head{
+        .call = PromiseCall::kId, .incarnation = call.incarnation, .number = call.ticket, .has_old_encoding = is_old};
+    const std::string name = is_old ? "txn.safe_timestamp" : "call.safe_timestamp";
+    formats.push_back({name + "_request", request_of(head, {400, call}), call_again});
+    formats.push_back(
+        {name + "_response", response_to(head, {400, call, true, {{RangeId(4), Term(2), LogIndex(6)}}}), call_again});
+  }
 }
 
 std::vector<Format> all_formats() {

@@ -14,6 +14,7 @@
 #include "cluster/member_table/group_placement.h"
 #include "group/conditions/node_condition.h"
 #include "net/peer/gossip.h"
+#include "node/can_stop/can_stop_check.h"
 #include "node/health/report.h"
 #include "ranges/admin/messages.h"
 #include "ranges/range_table/commands.h"
@@ -21,6 +22,7 @@
 #include "ranges/store/record_format.h"
 #include "ranges/store/request.h"
 #include "ranges/transactions/messages.h"
+#include "service/calls/call_message.h"
 #include "service/operator_call.h"
 
 namespace quorate::ranges {
@@ -92,13 +94,7 @@ TEST(PinnedMessages, BetweenKeySpaces) {
   check(ResyncRequest{}, "81");
   check(ExecuteStep{full_step()}, "821a1108031007180220082a0377687930013002");
   check(AdoptStep{}, "831a0408011000");
-  check(RoutedRequest{Incarnation(1), 2, Buffer::copy_of("r")}, "84080110021a0172");
-  check(RoutedReply{}, "85080010001a00");
-  check(CopiesRequest{Incarnation(1), 2, "a", ""}, "86080120021a01612a00");
-  check(CopiesResponse{Incarnation(1), 2, {}}, "87080120021a00");
   check(ExtensionMessage{Buffer::copy_of("e")}, "881a0165");
-  check(ProofResponse{{Incarnation(1), RangeId(2), RangeId(3)}, "h"}, "8a080110021803220168");
-  check(MembersResponse{{Incarnation(1), 2, RangeId(3), 4}, Term(5), {NodeId(6)}}, "8d080110021803200428053006");
 }
 
 TEST(PinnedMessages, RequestsAndRepliesOfARange) {
@@ -125,13 +121,54 @@ TEST(PinnedMessages, OfTransactions) {
   const auto check = pinned<TransactionMessage>(encode_transaction_message, decode_transaction_message);
   const CallId call{Incarnation(1), 2};
   const mvcc::Wait wait{3, 4, Buffer::copy_of("k")};
-  check(TimestampRequest{call, 3, 4}, "08011001180220032804");
-  check(TimestampResponse{}, "0802100018002800");
   check(BeginWait{call, wait, 5}, "08031001180220053207080310041a016b");
   check(EndWait{call}, "080410011802");
   check(DeadlockDetected{call, {wait, {}}}, "0805100118023207080310041a016b3206080010001a00");
-  check(SafeTimestampRequest{}, "0808100018004200");
-  check(SafeTimestampResponse{.ranges = {{}}}, "0809100018003a004200");
+  for (const std::string_view of_another_kind : {"", "080210011802", "080810011802"}) {
+    EXPECT_FALSE(decode_transaction_message(Buffer::adopt(bytes_from_hex(of_another_kind))));
+  }
+}
+
+/// Checks both directions of a call of incarnation 1, with the number 2, at cluster version 6.
+template <class Call>
+void check_old_call(const typename Call::Request& request, std::string_view request_hex,
+                    const typename Call::Response& response, std::string_view response_hex) {
+  const Buffer request_body = service::encode_request_body<Call>(request);
+  const Buffer response_body = service::encode_response_body<Call>(response);
+  const Buffer sent = service::encode_call_request(
+      {.call = Call::kId, .incarnation = Incarnation(1), .number = 2, .body = request_body, .has_old_encoding = true});
+  EXPECT_EQ(hex_of(sent), request_hex);
+
+  const service::CallMessage received = service::decode_call_message(sent).value();
+  EXPECT_TRUE(received.call == Call::kId && !received.is_response);
+  EXPECT_EQ(hex_of(service::encode_request_body<Call>(service::decode_request_body<Call>(received.body).value())),
+            hex_of(request_body));
+  const Buffer returned = service::encode_call_response(received, response_body);
+  EXPECT_EQ(hex_of(returned), response_hex);
+
+  const service::CallMessage ended = service::decode_call_message(returned).value();
+  EXPECT_TRUE(ended.call == Call::kId && ended.is_response && ended.incarnation == Incarnation(1) && ended.number == 2);
+  EXPECT_EQ(hex_of(service::encode_response_body<Call>(service::decode_response_body<Call>(ended.body).value())),
+            hex_of(response_body));
+}
+
+TEST(PinnedMessages, OfCallsAtClusterVersion6) {
+  const node::StopCheckCall::Defects defects{{{NodeId(1), NodeId(2)}}, {{NodeId(1), GroupId(3)}}};
+  check_old_call<node::StopCheckCall>({NodeId(3), {NodeId(1)}, defects}, "c010011802200330014a0408011002520408011003",
+                                      {"b", {GroupId(4)}, {GroupId(5)}, defects},
+                                      "c00801100118022a0162380440054a0408011002520408011003");
+  check_old_call<RouteCall>(Buffer::copy_of("r"), "84080110021a0172", {}, "85080110021a00");
+  check_old_call<CopiesCall>({"a", ""}, "86080120021a01612a00", {}, "87080120021a00");
+  check_old_call<ProofCall>(RangeId(3), "89080110031802", "h", "8a080110031802220168");
+  check_old_call<MembersCall>({4, RangeId(3)}, "8c0801100418032002", {Term(5), {NodeId(6)}},
+                              "8d080110041803200228053006");
+  check_old_call<OracleCall>({3, 4}, "08011001180220032804", 0, "0802100118022800");
+  check_old_call<PromiseCall>({}, "0808100118024200", {.ranges = {{}}}, "0809100118023a004200");
+
+  const Buffer comparison = service::encode_call_request(
+      {.call = 2, .incarnation = Incarnation(1), .body = Buffer::copy_of("\x08\x01"), .has_old_encoding = true});
+  EXPECT_EQ(hex_of(comparison), "c10801");
+  EXPECT_EQ(hex_of(service::decode_call_message(comparison).value().body), "0801");
 }
 
 TEST(PinnedMessages, OfOperators) {

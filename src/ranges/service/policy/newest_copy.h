@@ -27,7 +27,7 @@ struct Copy {
   EntryId last{};           ///< the last entry of the replica's log
   LogIndex until{};         ///< the last log index at which the replica has these keys
   bool is_damaged = false;  ///< the replica may lack entries that it has acknowledged, so its vote may not count
-  std::string history{};    ///< the replica's log as an encoded node::HeldHistory; set only in a CopiesResponse
+  std::string history{};    ///< the replica's log as an encoded node::HeldHistory; set only by a CopiesCall
 
   [[nodiscard]] bool contains(ByteView key) const { return key >= start && (end.empty() || key < end); }
   [[nodiscard]] bool overlaps(ByteView from, ByteView to) const {
