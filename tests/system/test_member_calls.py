@@ -12,7 +12,7 @@ from test_range_command import STILL
 def check_calls(cluster: RangeCluster, version: int) -> None:
     wait_for(lambda: all(node.cluster_version() == version for node in cluster.nodes), 60, f"cluster version {version}")
     TxnClient(cluster).put(b"k", b"%d" % version)
-    cluster.range("split", "--hex", f"{version}0")  # a routed request
+    cluster.range("split", "--key-space=raw", "--hex", f"{version}0")  # a routed request
     assert cluster.member("can-stop", "n1", "--wait", 60).stdout == "n1 is safe to stop\n"
     assert " 0 different, 0 incomplete" in wait_until_equal(cluster)
 
