@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "admin/member_command.h"
+#include "admin/reload_command.h"
 #include "admin/replica_command.h"
 #include "admin/status_command.h"
 #include "admin/top_command.h"
@@ -99,6 +100,7 @@ constexpr MainCommand kMainCommands[] = {
     {kForNewUsers, "dev", dev::dev_main, "run a local three-node cluster and inject faults (start here)"},
     {kForOperators, "serve", [](std::span<const std::string> args) { return serve_command(args, ".quorate"); },
      "run a cluster member; accepts etcd flags or a zoo.cfg"},
+    {kForOperators, "reload", reload_command, "make a running member reload its log level and allowed names"},
     {kForOperators, "status", status_command, "show the health of all members and services"},
     {kForOperators, "doctor", doctor_command, "diagnose a running cluster or the data directories of stopped members"},
     {kForOperators, "top", top_command, "show the clients, users and key prefixes that cause the most load"},

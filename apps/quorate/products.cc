@@ -1,6 +1,7 @@
 #include "products.h"
 
 #include <cstdio>
+#include <utility>
 
 #include "base/quoting.h"
 #include "base/text.h"
@@ -16,6 +17,17 @@
 
 namespace quorate {
 namespace {
+
+server::OwnedProducts make_products() {
+  ranges::RangesProducts ranges = ranges::make_ranges_products();
+  server::OwnedProducts products;
+  products.push_back(etcd::make_etcd_product(make_web_ui));
+  products.push_back(zookeeper::make_zookeeper_product());
+  products.push_back(std::move(ranges.raw));
+  products.push_back(std::move(ranges.transactional));
+  products.push_back(write_once::make_register_product());
+  return products;
+}
 
 std::string value_of_server_flag(const server::Flag& flag) {
   if (flag.type == server::FlagType::duration || flag.type == server::FlagType::boolean) {
@@ -80,12 +92,10 @@ std::string serve_command_for_file(const std::string& word) {
 }
 
 int serve_command(std::span<const std::string> arguments, std::string_view data_suffix) {
-  const auto etcd = etcd::make_etcd_product(make_web_ui);
-  const auto zookeeper = zookeeper::make_zookeeper_product();
-  const auto ranges = ranges::make_ranges_products();
-  const auto write_once = write_once::make_register_product();
+  const server::OwnedProducts products = make_products();
   const server::Program program{
-      .products = {etcd.get(), zookeeper.get(), ranges.raw.get(), ranges.transactional.get(), write_once.get()},
+      .products = server::pointers_to(products),
+      .make_products = make_products,
       .variable_prefix = "ETCD_",
       .data_suffix = data_suffix,
       .help_head =

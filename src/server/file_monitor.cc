@@ -1,12 +1,14 @@
 #include "server/file_monitor.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <utility>
 
+#include "base/text.h"
+#include "net/tls/allowed_names.h"
 #include "net/tls/certificate_files.h"
 #include "node/health/file_findings.h"
 #include "server/check_files.h"
+#include "server/settings_source.h"
 
 namespace quorate::server {
 namespace {
@@ -23,11 +25,7 @@ FileMonitor::FileMonitor(const ServerOptions& options, std::vector<TlsPort> port
   for (const TlsPort& port : ports_) {
     std::ranges::copy(tls::files_of(port.settings), std::back_inserter(paths_));
   }
-  if (std::error_code ignored; std::filesystem::is_regular_file(options.config_file, ignored)) {
-    config_file_ = options.config_file;
-    paths_.push_back(config_file_);
-  }
-  if (!paths_.empty()) {
+  if (!paths_.empty() || !options.source->files().empty()) {
     thread_.emplace("file checks");
     on_tick(0);
   }
@@ -52,9 +50,19 @@ void FileMonitor::on_tick(std::uint64_t) {
   timer_.arm(loop_.now() + kFilePollInterval);
 }
 
+/// Includes the allowed names, because a reload may drop the member's own.
+std::string FileMonitor::take_fingerprint() const {
+  std::string fingerprint = tls::fingerprint_of_files(paths_) + tls::fingerprint_of_files(options_.source->files());
+  for (const TlsPort& port : ports_) {
+    const tls::AllowedNames names = tls::allowed_names_of(port.settings);
+    fingerprint += join(names.common_names, ",") + "\n" + join(names.hostnames, ",") + "\n";
+  }
+  return fingerprint;
+}
+
 void FileMonitor::check_if_due() {
   const auto now = std::chrono::steady_clock::now();
-  const std::string before = std::exchange(fingerprint_, tls::fingerprint_of_files(paths_));
+  const std::string before = std::exchange(fingerprint_, take_fingerprint());
   if (fingerprint_ == before && (!retry_at_ || now < *retry_at_)) {
     return;
   }
@@ -62,9 +70,8 @@ void FileMonitor::check_if_due() {
   for (const TlsPort& port : ports_) {
     check_port(port, results);
   }
-  // Every user may read the report, and the parser's error may quote a secret.
-  if (results.start_refusal.empty() && !config_file_.empty() && !options_.check_config_file()) {
-    results.start_refusal = "the configuration file '" + config_file_ + "' is invalid, or names an unusable file";
+  if (results.start_refusal.empty()) {
+    results.start_refusal = options_.source->find_start_refusal();
   }
   const auto is_rejected = [](const health::CertificateReport& one) { return !one.rejection.empty(); };
   const bool has_defect = !results.start_refusal.empty() || std::ranges::any_of(results.certificates, is_rejected);

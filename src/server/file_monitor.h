@@ -1,6 +1,6 @@
 #pragma once
 // Watches the files that the member's next start and its next handshakes depend on: the TLS files of all ports, and the
-// configuration file. It checks them again when one changes. The rules are in node/health/file_findings.h.
+// files with its settings. It checks them again when one changes. The rules are in node/health/file_findings.h.
 //
 // Invariant: the loop never waits for a file, because a thread reads them. A pipe is never read a second time.
 // Owned by the daemon, on the loop, while its node runs.
@@ -38,15 +38,15 @@ class FileMonitor {
   };
 
   void on_tick(std::uint64_t);
-  // These two run on the thread.
+  // These three run on the thread.
+  [[nodiscard]] std::string take_fingerprint() const;
   void check_if_due();
   void check_port(const TlsPort& port, Results& results);
 
   const ServerOptions& options_;
   posix::EventLoop& loop_;
   std::vector<TlsPort> ports_;
-  std::string config_file_;  ///< empty if there is none to watch
-  std::vector<std::string> paths_;
+  std::vector<std::string> paths_;  ///< of the ports
 
   // Only the thread uses these.
   std::string fingerprint_;

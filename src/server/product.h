@@ -42,6 +42,12 @@ class Product {
   [[nodiscard]] virtual std::vector<TlsPort> tls_ports(const ServerOptions& /*server*/) const { return {}; }
   /// For --check: reads the other files that the product's service would read. Changes nothing, and may block.
   [[nodiscard]] virtual Status check_files(const ServerOptions& /*server*/) const { return {}; }
+  /// For a reload, on another thread: fails if the running product would not be safe with the allowed names of `ports`.
+  /// They are the client port, and the ports of tls_ports() that have reloadable names of their own.
+  [[nodiscard]] virtual Status check_client_names(const ServerOptions& /*server*/,
+                                                  std::span<const TlsPort> /*ports*/) const {
+    return {};
+  }
   /// The peer URLs of `member` in the product's records; empty if there are none. The log has only recent changes.
   [[nodiscard]] virtual std::string stored_peer_urls(const StoppedMember& /*stopped*/, NodeId /*member*/) const {
     return {};

@@ -15,7 +15,7 @@
 #include "base/text.h"
 #include "env/posix/data_directory.h"
 #include "env/posix/process_limits.h"
-#include "net/tls/certificate_files.h"
+#include "net/tls/allowed_names.h"
 #include "server/check_files.h"
 #include "server/config/flag_parser.h"
 #include "server/config/server_flags.h"
@@ -25,6 +25,8 @@
 #include "server/members/other_data.h"
 #include "server/process/log_signals.h"
 #include "server/process/systemd_notifier.h"
+#include "server/reloader.h"
+#include "server/settings_source.h"
 #include "server/starter.h"
 
 namespace quorate::server {
@@ -51,20 +53,19 @@ int end_with(const Error& error, EventLog& log) {
   return print_error(error, 1);
 }
 
+void warn_of_settings(std::string_view message, std::string_view what, const std::vector<std::string>& names,
+                      EventLog& log) {
+  if (!names.empty()) {
+    log.warn(message, {{what, join(names, ", ")}});
+  }
+}
+
 void log_flag_warnings(ParsedFlags parsed, const Program& program, const ClientOptions& clients, EventLog& log) {
-  const auto warn = [&log](std::string_view message, std::string_view what, const std::vector<std::string>& names) {
-    if (!names.empty()) {
-      log.warn(message, {{what, join(names, ", ")}});
-    }
-  };
   for (const Product* product : program.products) {
     std::ranges::copy(product->without_effect(), std::back_inserter(parsed.without_effect));
   }
-  warn("some flags have no effect in Quorate", "flags", parsed.without_effect);
-  warn("unknown " + std::string(program.variable_prefix) + "* variables are ignored", "variables",
-       parsed.unknown_variables);
-  warn("unknown keys in the configuration file are ignored", "keys", parsed.unknown_keys);
-  warn("flags are ignored because a configuration file is given", "flags", parsed.overridden);
+  warn_of_settings("some flags have no effect in Quorate", "flags", parsed.without_effect, log);
+  log_ignored_settings(parsed, program, log);
   for (const Url& url : clients.advertise_urls) {
     if (url.is_wildcard()) {
       log.warn(
@@ -78,21 +79,12 @@ void log_flag_warnings(ParsedFlags parsed, const Program& program, const ClientO
 /// because in a container a node may start before its name is in DNS.
 Status complete_with_retries(const Program& program, ServerOptions& options, EventLog& log) {
   constexpr int kMaxAttempts = 30;
-  if (options.member.data_dir.empty()) {
-    set_default_data_dir(options.member, program.data_suffix);
-  }
-  const auto complete = [&]() -> Status {
-    for (Product* product : program.products) {
-      QUORATE_TRY(product->complete(options, log));
-    }
-    return complete_options(options);
-  };
-  Status completed = complete();
+  Status completed = complete_settings(program, options, log);
   for (int i = 1;
        i < kMaxAttempts && !options.is_dry_run && !completed && completed.error().code == ErrorCode::not_found; ++i) {
     log.warn("waiting for a host name to resolve", {{"why", completed.error().text}});
     ::sleep(1);
-    completed = complete();
+    completed = complete_settings(program, options, log);
   }
   return completed;
 }
@@ -150,25 +142,6 @@ Result<std::string> try_start(const Program& program, const ServerOptions& optio
   return describe_start(options, program.products);
 }
 
-/// Parses the settings again, with the configuration file as it is now, and loads the TLS files that they name. The
-/// values of the products' flags are not checked, because their setters would change the running services.
-Status parse_again(Flags flags, std::span<const std::string> arguments, const EnvironmentVariables& variables) {
-  ServerOptions options;
-  Flags of_server = server_flags(options);
-  for (Flag& flag : flags) {
-    flag.set = [](std::string_view, std::string_view) { return Status(); };
-    flag.get = nullptr;
-  }
-  std::ranges::move(of_server, flags.begin());  // flags_of_program() puts them first
-  QUORATE_TRY(parse_flags(flags, arguments, variables));
-  for (const TlsPort& port : tls_ports_of(options, {})) {
-    if (!tls::has_pipe(port.settings)) {
-      QUORATE_TRY(check_tls_port(port));
-    }
-  }
-  return {};
-}
-
 /// Runs --check. Warnings go to stderr, because the log's own files may belong to a running member.
 int check(const Program& program, const Flags& flags, const ParsedFlags& parsed, ServerOptions& options) {
   options.is_dry_run = true;
@@ -193,12 +166,35 @@ int check(const Program& program, const Flags& flags, const ParsedFlags& parsed,
 std::string version_text() { return "quorate " QUORATE_VERSION; }
 std::string version_number() { return QUORATE_VERSION; }
 
+std::vector<Product*> pointers_to(const OwnedProducts& products) {
+  std::vector<Product*> pointers;
+  std::ranges::transform(products, std::back_inserter(pointers), &std::unique_ptr<Product>::get);
+  return pointers;
+}
+
 Flags flags_of_program(const Program& program, ServerOptions& options) {
   Flags flags = server_flags(options);
   for (Product* product : program.products) {
     std::ranges::move(product->flags(options), std::back_inserter(flags));
   }
   return flags;
+}
+
+Status complete_settings(const Program& program, ServerOptions& options, EventLog& log) {
+  if (options.member.data_dir.empty()) {
+    set_default_data_dir(options.member, program.data_suffix);
+  }
+  for (Product* product : program.products) {
+    QUORATE_TRY(product->complete(options, log));
+  }
+  return complete_options(options);
+}
+
+void log_ignored_settings(const ParsedFlags& parsed, const Program& program, EventLog& log) {
+  warn_of_settings("unknown " + std::string(program.variable_prefix) + "* variables are ignored", "variables",
+                   parsed.unknown_variables, log);
+  warn_of_settings("unknown keys in the configuration file are ignored", "keys", parsed.unknown_keys, log);
+  warn_of_settings("flags are ignored because a configuration file is given", "flags", parsed.overridden, log);
 }
 
 int serve_main(const Program& program, std::span<const std::string> arguments) {
@@ -209,8 +205,8 @@ int serve_main(const Program& program, std::span<const std::string> arguments) {
   }
   ServerOptions options;
   const Flags flags = flags_of_program(program, options);
-  const EnvironmentVariables variables = read_environment(program.variable_prefix, environ);
-  const Result<ParsedFlags> parsed = parse_flags(flags, arguments, variables);
+  SettingsSource source(program, arguments, environ);
+  const Result<ParsedFlags> parsed = parse_flags(flags, arguments, source.variables_at_start());
   if (!parsed) {
     return print_error(parsed.error(), 2);
   }
@@ -225,8 +221,10 @@ int serve_main(const Program& program, std::span<const std::string> arguments) {
   if (parsed->check) {
     return check(program, flags, *parsed, options);
   }
-  options.config_file = parsed->config_file;
-  options.check_config_file = [&] { return parse_again(flags, arguments, variables); };
+  source.note_start(flags, *parsed);
+  options.source = &source;
+  tls::make_names_reloadable(options.clients.tls.settings);
+  tls::make_names_reloadable(options.peers.tls.settings);
   SystemdNotifier systemd([](const char* name) { return std::getenv(name); });
   const LogOptions& wanted = options.log;
   Result<LogSinks> outputs =
@@ -235,10 +233,12 @@ int serve_main(const Program& program, std::span<const std::string> arguments) {
     return print_error(outputs.error(), 1);
   }
   EventLog log(wanted.format, wanted.level, std::move(*outputs));
-  const LogSignals signals(wanted, log.outputs());
+  Reloader reloader(source, program, options, effective_settings(flags, *parsed), log);
+  const LogSignals signals(wanted.format, log, [&reloader] { return reloader.reload(); });
   if (const Status completed = complete_with_retries(program, options, log); !completed) {
     return print_error(completed.error(), 2);
   }
+  reloader.enable();
   log.info("starting Quorate", {{"release", version_number()},
                                 {"commit", std::string(program.commit)},
                                 {"settings", changed_settings(flags, *parsed, settings_of_products(program))}});

@@ -117,6 +117,20 @@ def test_a_member_keeps_trying_until_its_address_appears(machine):
     machine.run("etcdctl --endpoints=10.0.0.1:2379 --command-timeout=60s put key value")
 
 
+def test_a_reload_reads_the_environment_file_and_fails_if_that_is_bad(machine):
+    start(machine)
+    process = wait_until(machine, serves, "the first start")[-1]["MainPID"]
+    machine.run("echo \"ETCD_LOG_LEVEL = 'debug'\" >>/etc/default/quorate && systemctl reload quorate")
+    assert "log-level=debug, was info" in machine.run("cat /var/log/quorate")
+    machine.run("echo ETCD_LOG_LEVEL=loud >>/etc/default/quorate && if systemctl reload quorate; then false; fi")
+    wait_for(lambda: "would not start again" in machine.run("quorate doctor || true"), 60, "doctor reports the file")
+    machine.run("sed -i /^ETCD_LOG_LEVEL/d /etc/default/quorate && chmod 600 /etc/default/quorate && if systemctl reload quorate; then false; fi")
+    wait_for(lambda: "would not start again" not in machine.run("quorate doctor || true"), 60, "systemd reads the file as root")
+    machine.run(f"chmod 644 /etc/default/quorate && quorate reload {process}")
+    assert "log-level=info, was debug" in machine.run("cat /var/log/quorate")
+    assert machine.show("quorate")["MainPID"] == process
+
+
 def test_a_seccomp_profile_may_refuse_newer_system_calls(machine):
     start(machine, "SystemCallFilter=~epoll_pwait2", "SystemCallErrorNumber=EPERM")
     states = wait_until(machine, lambda state: serves(state) or restarts(state) > 0, "the start")

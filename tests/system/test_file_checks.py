@@ -47,6 +47,7 @@ def test_peer_certificates_are_judged_as_they_are_on_disk(tmp_path):
         n3.extra_flags.append(f"--peer-trusted-ca-file={trusted}")
         cluster.start().wait_linked()
         flags = [f"--endpoints=https://{n1.endpoint}", f"--cacert={ours.path('ca')}", f"--cert={ours.path('root')}", f"--key={ours.path('root-key')}"]
+        logged = {node: len(node.log()) for node in cluster.nodes}  # of two members that dial each other, one may give up its handshake
         wait_until_well()
 
         ours.issue("n3", "n3", days=5)
@@ -77,7 +78,7 @@ def test_peer_certificates_are_judged_as_they_are_on_disk(tmp_path):
         trusted.write_text(ours.text)
         wait_until_well()
         assert n3.metric("quorate_restart_blocked") == 0
-        assert not [node.name for node in cluster.nodes if "rejected connection" in node.log()], "our commands cause no warnings"
+        assert not [node.name for node in cluster.nodes if "rejected connection" in node.log()[logged[node]:]], "our commands cause no warnings"
 
 
 def test_auto_tls_is_probed_without_a_warning_in_the_log(tmp_path):
@@ -117,7 +118,8 @@ def test_a_configuration_file_that_a_start_would_refuse(tmp_path):
         node.extra_flags = [f"--config-file={file}"]
         cluster.start()
         flags = [f"--endpoints={node.endpoint}"]
-        for mistake in ("election-timeout: s3cret\n", "peer-transport-security: {cert-file: s3cret, key-file: s3cret}\n"):
+        for mistake in ("election-timeout: s3cret\n", "peer-transport-security: {cert-file: s3cret, key-file: s3cret}\n",
+                        "quota-backend-bytes: s3cret\n", "heartbeat-interval: 900\n"):
             file.write_text(valid + mistake)
             headline = wait_for_finding("status", flags, "start_refused")["headline"]
             assert str(file) in headline and "s3cret" not in headline

@@ -55,10 +55,13 @@ class ClientThread::Sockets final : private env::Transport {
     const auto expired = [this, &port](std::string_view file) {
       side.post([&port, path = std::string(file)] { port.reports.expired(path); });
     };
+    const auto disallowed = [this, &port](std::string_view remote, std::string_view reason) {
+      side.post([&port, from = std::string(remote), why = std::string(reason)] { port.reports.disallowed(from, why); });
+    };
     return port.credentials == nullptr
                ? nullptr
                : std::make_unique<tls::TlsTransport>(loop_, static_cast<env::Transport&>(*this), port.credentials,
-                                                     tls::Reports{rejected, bad_files, expired});
+                                                     tls::Reports{rejected, bad_files, expired, disallowed});
   }
 
   std::unique_ptr<env::Stream> connect(std::string_view /*address*/, env::StreamEvents& /*events*/) override {

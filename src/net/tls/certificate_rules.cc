@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "env/posix/address.h"
 #include "env/posix/input/text_file.h"
+#include "net/tls/allowed_names.h"
 #include "net/tls/certificate_files.h"
 #include "net/tls/reverse_dns.h"
 
@@ -155,16 +156,17 @@ bool is_valid_for(X509& certificate, const std::string& host, bool common_name_i
 
 Status check_allowed(X509& certificate, const Settings& settings) {
   const std::string name = common_name_of(certificate);
-  if (!settings.allowed_cns.empty() && std::ranges::find(settings.allowed_cns, name) == settings.allowed_cns.end()) {
+  const AllowedNames allowed = allowed_names_of(settings);
+  if (!allowed.common_names.empty() && !std::ranges::contains(allowed.common_names, name)) {
     return fail(ErrorCode::invalid, "the certificate's common name `" + name + "` is not allowed");
   }
-  const bool has_host = settings.allowed_hostnames.empty() ||
-                        std::ranges::any_of(settings.allowed_hostnames, [&](const std::string& host) {
-                          return is_valid_for(certificate, host, /*common_name_is_host=*/false);
-                        });
+  const bool has_host =
+      allowed.hostnames.empty() || std::ranges::any_of(allowed.hostnames, [&](const std::string& host) {
+        return is_valid_for(certificate, host, /*common_name_is_host=*/false);
+      });
   return has_host ? Status()
                   : fail(ErrorCode::invalid, "the certificate of `" + name + "` has none of the allowed host names " +
-                                                 join(settings.allowed_hostnames, ", "));
+                                                 join(allowed.hostnames, ", "));
 }
 
 Status check_address(X509& certificate, const std::string& remote_host, const Settings& settings) {
@@ -188,7 +190,7 @@ std::unique_ptr<env::MemberCertificate> member_certificate_of(X509& certificate,
   shown->common_name = common_name_of(certificate);
   shown->has_hosts = names.has_addresses || !names.hosts.empty();
   shown->is_only_for_clients = !can_serve && settings.client_cert_file.empty();
-  shown->allowed_names = settings.allowed_cns.size() + settings.allowed_hostnames.size();
+  shown->allowed_names = allowed_names_of(settings).size();
   shown->exceptions = settings.member_exceptions;
   return shown;
 }

@@ -27,6 +27,9 @@ struct Reports {
   std::function<void(std::string_view reason)> bad_files;
   /// This node's own certificate has expired. Checked at the start, and before each handshake.
   std::function<void(std::string_view file)> expired = [](std::string_view) {};
+  /// An open connection is closed, because the allowed names have changed. The arguments are those of `rejected`.
+  std::function<void(std::string_view remote, std::string_view reason)> disallowed = [](std::string_view,
+                                                                                        std::string_view) {};
 };
 
 class Handshake;

@@ -10,6 +10,7 @@
 #include <openssl/x509v3.h>
 
 #include "base/text.h"
+#include "net/tls/allowed_names.h"
 #include "net/tls/certificate_chain.h"
 #include "net/tls/certificate_rules.h"
 #include "net/tls/credentials.h"
@@ -143,9 +144,7 @@ class FileChecker {
   /// The contexts check no names, so that a failed handshake is a defect whatever the peers' settings are.
   [[nodiscard]] Status load(bool for_client_too) {
     QUORATE_TRY(check_settings(settings_));
-    Settings nameless = settings_;
-    nameless.allowed_cns.clear();
-    nameless.allowed_hostnames.clear();
+    Settings nameless = with_fixed_names(settings_, {});
     nameless.check_client_address = false;
     nameless.verify_server_name = false;
     const Result<std::unique_ptr<Credentials>> credentials = Credentials::load(std::move(nameless));

@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "env/address.h"
+#include "net/tls/allowed_names.h"
 #include "net/tls/certificate_chain.h"
 #include "net/tls/certificate_rules.h"
 #include "net/tls/encoded_chain.h"
@@ -187,13 +188,32 @@ Status Session::verify_peer(X509_STORE_CTX& chain) const {
              : fail(ErrorCode::invalid, "the server's certificate is not valid for " + peer_host_);
 }
 
-/// For a resumed session, checks only that the client's certificate has not expired. The other checks would give the
-/// same result as before, because a change of the TLS files invalidates all session tickets.
+/// For a resumed session, checks only the expiry and the names of the client's certificate. The other checks would give
+/// the same result as before, because a change of the TLS files invalidates all session tickets.
 Status Session::check_resumed() const {
   const X509* const certificate = SSL_get0_peer_certificate(ssl_.get());
-  const bool has_expired = is_server_ && is_resumed() && certificate != nullptr &&
-                           X509_cmp_current_time(X509_get0_notAfter(certificate)) <= 0;
-  return has_expired ? fail(ErrorCode::invalid, "certificate has expired") : Status();
+  if (!is_server_ || !is_resumed() || certificate == nullptr) {
+    return {};
+  }
+  const bool has_expired = X509_cmp_current_time(X509_get0_notAfter(certificate)) <= 0;
+  return has_expired ? fail(ErrorCode::invalid, "certificate has expired") : check_names();
+}
+
+Status Session::check_names() const {
+  const Settings& settings = files_->settings;
+  X509* const certificate = SSL_get0_peer_certificate(ssl_.get());
+  const bool is_verified = is_server_ ? settings.needs_client_certificate() : settings.verify_server;
+  if (certificate == nullptr || !is_verified) {
+    return {};
+  }
+  QUORATE_TRY(check_allowed(*certificate, settings));
+  // Which members a certificate stands for depends on whether no name, one name or several are allowed.
+  const auto rule_for = [](std::size_t allowed_names) { return std::min<std::size_t>(allowed_names, 2); };
+  if (member_certificate_ != nullptr && settings.check_client_address &&
+      rule_for(member_certificate_->allowed_names) != rule_for(allowed_names_of(settings).size())) {
+    return fail(ErrorCode::invalid, "`" + common_name_of(*certificate) + "` must prove again which member it is");
+  }
+  return {};
 }
 
 void Session::fail_with(std::string reason) {

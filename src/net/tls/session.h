@@ -47,6 +47,8 @@ class Session {
   /// The peer's certificate, if this port checks which member it is for; else null.
   [[nodiscard]] const env::MemberCertificate* member_certificate() const { return member_certificate_.get(); }
   [[nodiscard]] bool is_resumed() const { return SSL_session_reused(ssl_.get()) == 1; }
+  /// Fails if the allowed names have changed so that the handshake's verdict no longer holds.
+  [[nodiscard]] Status check_names() const;
 
   // ---- application data
   // Returns any pending output, followed by the records for `chunks`. Empty if the connection is broken.

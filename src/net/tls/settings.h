@@ -2,10 +2,13 @@
 // The operator's settings for TLS on one side of a node: the client port or the links to peers. Names and meanings are
 // those of etcd's flags.
 
+#include <memory>
 #include <string>
 #include <vector>
 
 namespace quorate::tls {
+
+class ReloadableNames;
 
 struct Settings {
   /// A PEM file with the server's certificate followed by the intermediate certificates, or a PKCS12 or JKS key store,
@@ -26,6 +29,8 @@ struct Settings {
   /// Allow lists for the names in the peer's certificate. An empty list allows any name. At most one may be set.
   std::vector<std::string> allowed_cns;
   std::vector<std::string> allowed_hostnames;
+  /// If set, it replaces both lists. Read them with allowed_names_of().
+  std::shared_ptr<ReloadableNames> reloadable_names;
   /// The addresses or names in a client's certificate must include the address that it connects from.
   bool check_client_address = false;
   bool allows_reverse_dns = true;  ///< for that check; whoever owns an address can choose its name

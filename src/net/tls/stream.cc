@@ -35,6 +35,7 @@ TlsStream::TlsStream(const StreamContext& context, env::StreamEvents& events, en
 
 TlsStream::~TlsStream() {
   keepalive_.reset();
+  leave_open_streams();
   if (destroyed_ != nullptr) {
     *destroyed_ = true;
   }
@@ -88,6 +89,13 @@ void TlsStream::on_step(Session::Progress progress, std::string output) {
     case Session::Progress::done:
       session_ = handshake_->take_session();
       handshake_.reset();
+      if (const Status allowed = session_->check_names(); !allowed) {
+        end(env::CloseReason::unreachable, allowed.error().text);
+        break;
+      }
+      if (context_.open_streams != nullptr) {
+        context_.open_streams->insert(this);
+      }
       if (become_open(State::open)) {
         receive(take_received());  // application data may have arrived with the last bytes of the handshake
       }
@@ -281,6 +289,22 @@ void TlsStream::on_drained() {
 
 // ---- closing
 
+void TlsStream::end_unless_allowed() {
+  std::unique_lock lock(session_mutex_);
+  const Status allowed = session_->check_names();
+  lock.unlock();
+  if (!allowed) {
+    context_.handshakes.reports().disallowed(env::host_of(remote_), allowed.error().text);
+    end(env::CloseReason::reset, allowed.error().text);
+  }
+}
+
+void TlsStream::leave_open_streams() {
+  if (context_.open_streams != nullptr) {
+    context_.open_streams->erase(this);
+  }
+}
+
 void TlsStream::on_closed(env::CloseReason reason, std::string_view detail) {
   const bool was_quiet = handshake_ == nullptr && received_.empty();
   const char* const handshake_detail = was_quiet ? "" : "closed by the client during the handshake";
@@ -289,6 +313,7 @@ void TlsStream::on_closed(env::CloseReason reason, std::string_view detail) {
 
 void TlsStream::end(env::CloseReason reason, std::string description) {
   keepalive_.reset();
+  leave_open_streams();
   state_ = State::closed;
   timer_.cancel();
   if (handshake_ != nullptr) {

@@ -10,10 +10,12 @@
 // 2. Event handlers may destroy the stream. on_closed is the last one.
 // 3. An open stream without traffic holds no buffer.
 // 4. As with TCP, the peer's graceful close is not reported while reading is paused.
+// 5. A stream opens only with the names that are allowed at that moment, even if its handshake saw others.
 // Owned by its user, on the loop. An accepted stream is owned by its listener until it is open.
 
 #include <memory>
 #include <mutex>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -29,6 +31,8 @@
 
 namespace quorate::tls {
 
+class TlsStream;
+
 /// The dependencies that all streams of a transport share.
 struct StreamContext {
   env::Loop& loop;
@@ -38,9 +42,8 @@ struct StreamContext {
   posix::Watchdog& watchdog;
   std::size_t& early_bytes;  ///< total bytes buffered until handshakes complete
   std::size_t shares = 1;    ///< the number of transports that divide the limits of one port among themselves
+  std::set<TlsStream*>* open_streams = nullptr;  ///< those with TLS; null if the allowed names never change
 };
-
-class TlsStream;
 
 /// Owns accepted streams until their handshakes end.
 class AcceptingOwner {
@@ -86,6 +89,9 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
   [[nodiscard]] std::string local_ip() const override { return inner_ == nullptr ? "" : inner_->local_ip(); }
   [[nodiscard]] bool is_encrypted() const override { return session_ != nullptr; }
 
+  /// Ends an open stream whose peer is no longer allowed, and reports that. The event handler may destroy any stream.
+  void end_unless_allowed();
+
   [[nodiscard]] const std::string& remote() const { return remote_; }
   /// True while the handshake is waiting for the peer rather than for the handshake worker.
   [[nodiscard]] bool waits_for_client() const { return handshake_ == nullptr || !handshake_->is_running(); }
@@ -110,6 +116,7 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
   void send_to_inner(std::string bytes);
   void on_timer(std::uint64_t token);
   void end_unless_paused();
+  void leave_open_streams();
   /// Closes the inner stream, and notifies the owner.
   void end(env::CloseReason reason, std::string description);
 

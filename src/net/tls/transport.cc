@@ -91,11 +91,30 @@ class TlsTransport::Listener final : public env::AcceptEvents, public AcceptingO
   std::vector<std::unique_ptr<TlsStream>> streams_;  ///< the oldest first
 };
 
-TlsTransport::TlsTransport(posix::EventLoop& loop, env::Transport& below, std::shared_ptr<Credentials> credentials,
-                           Reports reports)
+TlsTransport::TlsTransport(posix::EventLoop& loop, env::Transport& below,
+                           const std::shared_ptr<Credentials>& credentials, Reports reports)
     : inner_(below),
-      handshakes_(std::move(credentials), loop.shared_task_runner(), std::move(reports)),
-      context_{loop, loop, handshakes_, blocks_, loop.watchdog(), early_bytes_} {}
+      handshakes_(credentials, loop.shared_task_runner(), std::move(reports)),
+      context_{loop, loop, handshakes_, blocks_, loop.watchdog(), early_bytes_} {
+  if (const std::shared_ptr<ReloadableNames> names = credentials->for_server()->settings.reloadable_names) {
+    follow_names(loop, *names);
+  }
+}
+
+void TlsTransport::follow_names(posix::EventLoop& loop, ReloadableNames& names) {
+  context_.open_streams = open_streams_.get();
+  const auto check_all = [weak = std::weak_ptr(open_streams_)] {
+    const std::shared_ptr<std::set<TlsStream*>> streams = weak.lock();
+    for (TlsStream* const stream : streams == nullptr ? std::set<TlsStream*>() : *streams) {
+      if (streams->contains(stream)) {  // the handler of an earlier one may have destroyed it
+        stream->end_unless_allowed();
+      }
+    }
+  };
+  subscriber_ = std::make_shared<const ReloadableNames::Subscriber>(
+      [runner = loop.shared_task_runner(), check_all] { runner->post(check_all); });
+  names.subscribe(subscriber_);
+}
 
 TlsTransport::~TlsTransport() = default;
 

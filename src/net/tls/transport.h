@@ -6,16 +6,19 @@
 //   1. A listener passes a connection on only after its handshake. So users never see a client that failed the checks.
 //   2. At most kMaxHandshakes clients are in their handshake. A further one replaces the oldest handshake that is
 //      waiting for its client.
+//   3. When the allowed names change, the open connections of other names are closed, in both directions.
 // Owned by `server`, on the loop; the inner transport outlives it, and it outlives all its streams.
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "env/posix/loop.h"
 #include "env/transport.h"
+#include "net/tls/allowed_names.h"
 #include "net/tls/stream.h"
 
 namespace quorate::tls {
@@ -24,7 +27,7 @@ class TlsTransport final : public env::Transport {
  public:
   static constexpr std::size_t kMaxHandshakes = 512;
 
-  TlsTransport(posix::EventLoop& loop, env::Transport& below, std::shared_ptr<Credentials> credentials,
+  TlsTransport(posix::EventLoop& loop, env::Transport& below, const std::shared_ptr<Credentials>& credentials,
                Reports reports);
   ~TlsTransport() override;
   TlsTransport(const TlsTransport&) = delete;
@@ -59,11 +62,15 @@ class TlsTransport final : public env::Transport {
  private:
   class Listener;
 
+  void follow_names(posix::EventLoop& loop, ReloadableNames& names);
+
   env::Transport& inner_;
   PlainAddresses plain_addresses_;
   posix::ReceiveBlocks blocks_;
   HandshakeWorker handshakes_;
   std::size_t early_bytes_ = 0;
+  const std::shared_ptr<std::set<TlsStream*>> open_streams_ = std::make_shared<std::set<TlsStream*>>();
+  std::shared_ptr<const ReloadableNames::Subscriber> subscriber_;
   StreamContext context_;
   std::vector<std::unique_ptr<Listener>> listeners_;
 };

@@ -104,6 +104,29 @@ TEST_F(TlsTransportTest, CarriesLargeContentBothWays) {
   EXPECT_EQ(echo.ends.front().closed, env::CloseReason::remote);
 }
 
+TEST_F(TlsTransportTest, NewNamesCloseOnlyTheConnectionsOfOtherNames) {
+  for (const bool of_server : {true, false}) {
+    Settings settings = of_server ? files.strict_server() : files.client();
+    make_names_reloadable(settings);
+    const std::unique_ptr<TlsTransport> reloading = make(settings);
+    EchoServer own_echo;
+    ASSERT_TRUE((of_server ? reloading : server)->listen("tls:127.0.0.1:0", own_echo));
+    StreamEnd open;
+    open.stream = (of_server ? client : reloading)->connect("tls:" + address(), open);
+    open.send("a");
+    ASSERT_TRUE(run_until([&] { return open.received == "a"; }));
+
+    settings.reloadable_names->replace(of_server ? AllowedNames{.common_names = {"other", "root"}}
+                                                 : AllowedNames{.hostnames = {"127.0.0.1"}});
+    open.send("b");
+    ASSERT_TRUE(run_until([&] { return open.received == "ab"; })) << open.detail;
+
+    settings.reloadable_names->replace({.common_names = {"other"}});
+    ASSERT_TRUE(run_until([&] { return open.closed && own_echo.ends.front().closed; }));
+    EXPECT_TRUE((of_server ? own_echo.ends.front() : open).detail.ends_with("is not allowed"));
+  }
+}
+
 TEST_F(TlsTransportTest, KeepalivesComeBetweenWholeSends) {
   ASSERT_TRUE(server->listen_for_both("127.0.0.1:0", echo));
   for (const std::string& to : {"tls:" + address(), address()}) {

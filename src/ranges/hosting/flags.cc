@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "consensus/protocols/protocols.h"
+#include "net/tls/allowed_names.h"
 
 namespace quorate::ranges {
 namespace {
@@ -250,6 +251,7 @@ Status complete_ranges_settings(KeySpacesSettings& settings, server::ServerOptio
     std::uint32_t& hot_load = raw.key_space.placement.hot_load;
     hot_load = std::min(hot_load, split_load - split_load / 3);  // the parts of a split must count as hot
   }
+  tls::make_names_reloadable(raw.tls);
   transactional.tls = raw.tls;
   transactional.trusts_client_urls = raw.trusts_client_urls;
   transactional.serves_etcd_api = raw.serves_etcd_api;
@@ -259,6 +261,19 @@ Status complete_ranges_settings(KeySpacesSettings& settings, server::ServerOptio
   server.replication.has_scattered_writes = raw.listen || transactional.listen;
   QUORATE_TRY(complete_key_space(raw, server));
   return complete_key_space(transactional, server);
+}
+
+Status check_new_names(const RangesSettings& settings, server::ClientOptions clients, const tls::Settings& tikv,
+                       const tls::Settings& etcd) {
+  if (settings.serves_etcd_api && admits_more_than(tikv, etcd)) {
+    return fail(ErrorCode::invalid, "--tikv-serve-etcd-api would admit clients that the client URLs reject");
+  }
+  clients.tls.settings = etcd;
+  const std::string weakness = weakness_of(clients, tikv);
+  const bool serves_operators = settings.operators_refusal.empty() && !settings.trusts_client_urls;
+  return weakness.empty() || !serves_operators
+             ? Status()
+             : fail(ErrorCode::invalid, weakness + ", and `quorate range` reaches the keys through the client URLs");
 }
 
 }  // namespace quorate::ranges

@@ -43,4 +43,9 @@ struct KeySpacesSettings {
 /// Checks that the flags are consistent, and fills in derived settings, including in `server`.
 [[nodiscard]] Status complete_ranges_settings(KeySpacesSettings& settings, server::ServerOptions& server);
 
+/// Fails if a key space that runs with `settings` would be less protected with the TLS settings `tikv` and `etcd`, of
+/// its own port and of the client URLs.
+[[nodiscard]] Status check_new_names(const RangesSettings& settings, server::ClientOptions clients,
+                                     const tls::Settings& tikv, const tls::Settings& etcd);
+
 }  // namespace quorate::ranges

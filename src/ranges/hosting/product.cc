@@ -1,15 +1,19 @@
 #include "ranges/hosting/product.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "node/health/file_findings.h"
 #include "ranges/hosting/flags.h"
 #include "ranges/hosting/service.h"
 
 namespace quorate::ranges {
 namespace {
+
+constexpr const char* kTikvPort = "tikv";
 
 class RangesProduct final : public server::Product {
  public:
@@ -27,10 +31,21 @@ class RangesProduct final : public server::Product {
   [[nodiscard]] std::vector<server::TlsPort> tls_ports(const server::ServerOptions& /*server*/) const override {
     for (const RangesSettings* const space : {&both_->raw, &both_->transactional}) {
       if (is_raw() && space->listen && space->listen->is_secure()) {
-        return {{.name = "tikv", .settings = space->tls}};
+        return {{.name = kTikvPort, .settings = space->tls}};
       }
     }
     return {};
+  }
+
+  [[nodiscard]] Status check_client_names(const server::ServerOptions& server,
+                                          std::span<const server::TlsPort> ports) const override {
+    const auto settings_of = [ports](std::string_view name) {
+      const auto port = std::ranges::find(ports, name, &server::TlsPort::name);
+      return port == ports.end() ? tls::Settings() : port->settings;
+    };
+    return is_wanted()
+               ? check_new_names(settings(), server.clients, settings_of(kTikvPort), settings_of(health::kClientPort))
+               : Status();
   }
 
   [[nodiscard]] Result<std::unique_ptr<server::HostedService>> make_service(

@@ -19,6 +19,8 @@
 
 namespace quorate::server {
 
+class SettingsSource;
+
 /// The peer URL of a member that advertises none.
 inline constexpr std::string_view kDefaultPeerUrl = "http://localhost:2380";
 
@@ -162,12 +164,10 @@ struct ServerOptions {
   ClientOptions clients;
   ReplicationOptions replication;
   LogOptions log;
-  std::uint64_t memory_limit_bytes = 0;  ///< complete_options() replaces 0 with the cgroup's limit, if there is one
-  std::string host_label;                ///< see node::NodeOptions
-  bool is_dry_run = false;               ///< --check: nothing may be changed, on this machine or on another
-  std::string config_file;               ///< --config-file
-  /// Fails if a start would refuse `config_file` as it is now. Blocking; any thread may call it.
-  std::function<Status()> check_config_file;
+  std::uint64_t memory_limit_bytes = 0;    ///< complete_options() replaces 0 with the cgroup's limit, if there is one
+  std::string host_label;                  ///< see node::NodeOptions
+  bool is_dry_run = false;                 ///< --check: nothing may be changed, on this machine or on another
+  const SettingsSource* source = nullptr;  ///< where these options came from; null with --check
 };
 
 /// These functions fill in values that depend on other flags, and check that the flags are consistent. An error names

@@ -82,7 +82,11 @@ tls::Reports logged_tls_reports(EventLog& log, std::string_view rejection, std::
               {"means", "clients and members reject new connections that use it"},
               {"do", "renew the file and its key; no restart is needed"}});
   };
-  return {.rejected = on_rejected, .bad_files = on_bad_files, .expired = on_expired};
+  const auto on_disallowed = [&log](std::string_view remote, std::string_view reason) {
+    log.warn("closed a connection, because the allowed names have changed",
+             {{"remote-addr", std::string(remote)}, {"why", std::string(reason)}});
+  };
+  return {.rejected = on_rejected, .bad_files = on_bad_files, .expired = on_expired, .disallowed = on_disallowed};
 }
 
 Result<tls::Settings> client_tls_settings(const ClientOptions& options, const std::string& data_dir, EventLog& log) {

@@ -89,8 +89,7 @@ struct EventLog::Lines {
 EventLog::EventLog(LogFormat format, std::string_view level, LogSinks outputs) : lines_(std::make_unique<Lines>()) {
   lines_->logger = std::make_unique<spdlog::logger>("quorate", outputs.begin(), outputs.end());
   lines_->logger->set_pattern("%v");
-  const bool is_highest = level == "panic" || level == "fatal";
-  lines_->logger->set_level(is_highest ? spdlog::level::critical : spdlog::level::from_str(std::string(level)));
+  set_level(level);
   lines_->logger->flush_on(spdlog::level::debug);
   const bool is_for_people = format == LogFormat::automatic && isatty(STDERR_FILENO) != 0;
   if (is_for_people) {
@@ -105,6 +104,16 @@ EventLog::EventLog(LogFormat format, std::string_view level, LogSinks outputs) :
 EventLog::~EventLog() = default;
 
 const LogSinks& EventLog::outputs() const { return lines_->logger->sinks(); }
+
+std::string EventLog::level() const {
+  const auto name = spdlog::level::to_string_view(lines_->logger->level());
+  return {name.data(), name.size()};
+}
+
+void EventLog::set_level(std::string_view level) {
+  const bool is_highest = level == "panic" || level == "fatal";
+  lines_->logger->set_level(is_highest ? spdlog::level::critical : spdlog::level::from_str(std::string(level)));
+}
 
 void EventLog::write_line(Level level, std::string_view message, std::span<const Field> fields,
                           std::source_location where) {

@@ -35,6 +35,9 @@ class EventLog {
   EventLog& operator=(const EventLog&) = delete;
 
   [[nodiscard]] const LogSinks& outputs() const;
+  // Any thread may call these two, and outputs().
+  [[nodiscard]] std::string level() const;
+  void set_level(std::string_view level);
 
   /// Like write(), for a set of fields that is built at run time.
   void write_line(Level level, std::string_view message, std::span<const Field> fields,

@@ -152,6 +152,9 @@ Status ZookeeperProduct::complete(server::ServerOptions& server, server::EventLo
     clients.private_socket = server::Url{"unix", settings_.data_dir + "/etcd.sock"};
     clients.advertise_urls = clients.listen_urls = {*clients.private_socket};
   }
+  if (server.is_dry_run && server.source != nullptr) {
+    return {};  // the settings are read again, beside the running member
+  }
   // setenv() is safe here, because no other thread reads the environment yet.
   if (!settings_.kerberos_config.empty()) {
     ::setenv("KRB5_CONFIG", settings_.kerberos_config.c_str(), 1);
