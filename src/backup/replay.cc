@@ -107,9 +107,7 @@ Status Replay::apply(const Entry& entry, const Buffer& segment, std::optional<st
   if (entry.kind != consensus::EntryKind::command) {
     return apply_entry(state_, id, entry.kind, Buffer::copy_of(entry.payload));
   }
-  Result<std::string> author = state_.author_of(entry.payload);
-  QUORATE_TRY(author);
-  author_ = std::move(*author);
+  QUORATE_TRY(state_.author_of(entry.payload));  // fails for a command of a newer version
   time_ms_ = time_of(entry);
   const Buffer whole = segment.slice_of(entry.payload);
   const Buffer command = version ? state_.cut(id, whole, *version) : whole;

@@ -4,7 +4,6 @@
 // Invariant: after each call that succeeds, the record store has the state at position(). Blocking.
 
 #include <optional>
-#include <string>
 
 #include "backup/catalog.h"
 #include "group/state_machine/offline_state.h"
@@ -26,9 +25,8 @@ class Replay {
   [[nodiscard]] Status run(const Window& window, LogIndex last, std::optional<std::int64_t> version = {});
 
   [[nodiscard]] const LogPoint& position() const { return position_; }
-  // These describe the current or last command.
+  /// The time of the current or last command.
   [[nodiscard]] std::int64_t time_ms() const { return time_ms_; }
-  [[nodiscard]] const std::string& author() const { return author_; }
   /// Equal to that of a replica at the same position. Not stable between versions.
   [[nodiscard]] std::uint64_t state_hash() const;
 
@@ -39,7 +37,6 @@ class Replay {
   group::OfflineState& state_;
   LogPoint position_;
   std::int64_t time_ms_ = 0;
-  std::string author_;
 };
 
 }  // namespace quorate::backup

@@ -368,6 +368,14 @@ def test_history_and_diff_name_the_user_of_each_change(tmp_path, repository):
     assert "specify a KEY" in repository.run("history", "--znode=lock", code=2)
 
 
+def test_history_and_diff_say_that_no_backup_has_a_tree(tmp_path, repository):
+    with Cluster(tmp_path / "cluster", 1) as cluster:
+        repository.create(cluster.start())
+    for words in (["history", "--znode=/app"], ["diff", "--path=/app", "--since=1h"]):
+        output = repository.run(*words, code=1)
+        assert "no backup has zookeeper" in output and "1970" not in output
+
+
 def test_check_does_not_create_a_mistyped_directory(repository):
     assert f"'{repository.location}' does not exist" in repository.run("check", code=1)
     assert not repository.location.exists()

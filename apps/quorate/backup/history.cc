@@ -91,7 +91,7 @@ void print_gap(const Options& options, const std::string& service, std::int64_t 
 Status show_changes(backup::ObjectStore& store, const Options& options) {
   const KeyService keys = key_service_of(options);
   const std::string name(keys.service.name);
-  const Result<backup::Catalog> catalog = catalog_since(store, options.selection());
+  const Result<backup::Catalog> catalog = catalog_since(store, name, options.selection());
   QUORATE_TRY(catalog);
   const Result<backup::Period> period =
       backup::find_period(store, *catalog, name, options.target, options.until.value_or(Target()));
@@ -123,7 +123,7 @@ Status show_history(backup::ObjectStore& store, const Options& options) {
   if (!wanted.target.time_ms && wanted.target.backup.empty()) {
     wanted.target.time_ms = 0;  // before the oldest backup
   }
-  const Result<backup::Catalog> catalog = catalog_since(store, wanted);
+  const Result<backup::Catalog> catalog = catalog_since(store, name, wanted);
   QUORATE_TRY(catalog);
   const Result<backup::Period> period = backup::find_period_within(store, *catalog, name, wanted.target, until);
   QUORATE_TRY(period);

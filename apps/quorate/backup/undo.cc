@@ -20,7 +20,7 @@ Status for_each_change(backup::ObjectStore& store, const Options& options, const
   const std::string name(keys.service.name);
   backup::Selection wanted = options.selection();
   wanted.timeline = timeline;
-  const Result<backup::Catalog> catalog = catalog_since(store, wanted);
+  const Result<backup::Catalog> catalog = catalog_since(store, name, wanted);
   QUORATE_TRY(catalog);
   const Result<backup::Period> period =
       backup::find_period(store, *catalog, name, options.target, options.until.value_or(options.target));
