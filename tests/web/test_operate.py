@@ -498,6 +498,22 @@ def test_the_map_shows_ranges_over_nodes(tmp_path, page):
         assert findings_of_axe(page.tab) == []
 
 
+def test_the_map_of_a_partitioned_member_agrees_with_the_member_table(tmp_path, page):
+    with RangeCluster(tmp_path / "c") as cluster:
+        faults = tmp_path / "faults"
+        cluster.nodes[0].environment["QUORATE_DEV_FAULT_FILE"] = str(faults)
+        cluster.start()
+        page.open(f"http://{cluster.nodes[0].endpoint}/ui")
+        page.waits_for("range-map", r"n3\s+1 replica")
+        faults.write_text("link")
+        page.waits_for("members", r"n1\s+partitioned")
+        page.waits_for("range-map", r"n1 \(partitioned\)")
+        assert "down" not in page.text("range-map")
+        assert "n1 is partitioned" in page.text("range-count")
+        faults.write_text("none")
+        page.waits_for("range-map", r"n1\s+1 replica")
+
+
 def test_a_double_click_does_not_confirm_a_deletion(changeable, page):
     client = Client(changeable.nodes[0].endpoint)
     client.put(b"precious", b"v")

@@ -17,6 +17,7 @@ export const leaderCounts = new Map();
 let spaces = []; // the keyspaces that the member serves, or null if not yet known
 let part = { first: 0, count: 0 }; // the visible ranges; a count of 0 means all
 let map = null;
+let cutOff = null; // while the member that serves this page is partitioned: its name, and the states of all members by ID
 
 const chosen = () => Math.min(Number($("range-column").value), map.columns.length - 1);
 
@@ -43,10 +44,11 @@ function row(title, facts, isSilent, ...layers) {
 
 function rowOfNode(node, index) {
   const share = (kind) => (column) => column.cells[index][kind] / column.ranges;
-  const notes = [node.state !== "up" && node.state, node.is_draining && "draining", node.zone, node.host].filter(Boolean);
+  const state = cutOff?.states.get(node.id) ?? node.state;
+  const notes = [state !== "up" && state, node.is_draining && "draining", node.zone, node.host].filter(Boolean);
   const title = [make("b", {}, node.name), notes.length ? ` (${notes.join(", ")})` : ""];
   const facts = `${count(node.replicas, "replica")}, ${count(node.leaders, "leader")}, ${bytes(node.size_bytes)}`;
-  return row(title, facts, node.state !== "up", bars("replica", share(0)), bars("leader", share(1)), bars("arriving", (column) => (share(2)(column) ? 0.3 : 0), true));
+  return row(title, facts, state !== "up", bars("replica", share(0)), bars("leader", share(1)), bars("arriving", (column) => (share(2)(column) ? 0.3 : 0), true));
 }
 
 function rowOfHeat() {
@@ -66,7 +68,8 @@ function describe(column) {
 function show() {
   const isPart = map.count < map.total;
   const steps = map.step_count ? `${count(map.step_count, "operation")} in progress.` : "No rebalancing in progress.";
-  $("range-count").textContent = `${count(map.total, "range")} on ${count(map.nodes.length, "node")}. ${steps}${isPart ? ` The map shows ${whole(map.count)} of the ranges.` : ""}`;
+  const outdated = cutOff && `${cutOff.name} is partitioned, so the replicas, leaders and states of ranges here may be wrong. Open the web UI of another member.`;
+  $("range-count").textContent = `${count(map.total, "range")} on ${count(map.nodes.length, "node")}. ${outdated ?? steps}${isPart ? ` The map shows ${whole(map.count)} of the ranges.` : ""}`;
   if (!map.columns.length) return;
   $("range-column").max = map.columns.length - 1;
   const rows = map.nodes.map((node, i) => [node.name, rowOfNode(node, i)]).sort(([a], [b]) => a.localeCompare(b, "en", { numeric: true }));
@@ -76,6 +79,14 @@ function show() {
   $("range-all").disabled = !isPart;
   const more = map.step_count - map.steps.length;
   $("range-steps").replaceChildren(...[...map.steps, ...(more ? [`and ${whole(more)} more`] : [])].map((text) => make("li", {}, text)));
+}
+
+/// The map is one member's own view. A partitioned member takes all others for down, so the member table knows better.
+export function noteMembers(cluster) {
+  const self = cluster.members.find((member) => member.id === cluster.asked);
+  const stateOf = (member) => (/^(leader|follower|voter|learner)/.test(member.state) ? "up" : member.state);
+  cutOff = self?.state === "partitioned" ? { name: self.name, states: new Map(cluster.members.map((member) => [member.id, stateOf(member)])) } : null;
+  if (cutOff) leaderCounts.clear();
 }
 
 /// Makes the next followRanges() check which keyspaces the member serves.
@@ -96,7 +107,7 @@ async function askForSpace(space, query) {
   try {
     return (answer = await ask("ranges", { ...query, space }));
   } finally {
-    leaderCounts.set(SERVICES[space], answer?.nodes.toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true })));
+    leaderCounts.set(SERVICES[space], cutOff ? undefined : answer?.nodes.toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true })));
   }
 }
 

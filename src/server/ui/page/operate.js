@@ -14,7 +14,7 @@ import { noteLeader, showEvents } from "./events.js";
 import { followMessages, forgetMembers, showMembers } from "./traffic.js";
 import { followTop } from "./top.js";
 import { allowChanges, showKeys } from "./keys.js";
-import { followRanges, lookForRanges } from "./ranges.js";
+import { followRanges, lookForRanges, noteMembers } from "./ranges.js";
 import { followZnode, showZnode } from "./znodes.js";
 
 const LOGIN_NOTE = "quorate-login-note"; // survives the reload after a logout
@@ -41,6 +41,7 @@ async function askCluster() {
   const cluster = { ...(await ask("cluster")), at: Date.now() };
   showCluster(cluster);
   showVerdict();
+  noteMembers(cluster);
   showServices(cluster);
   showMembers(cluster);
   noteLeader(cluster.leader);
