@@ -1,12 +1,12 @@
 #pragma once
-// Turns the observations of a cluster into its diagnosis (diagnosis.h). `quorate status`, `quorate doctor`
+// Turns the observations of a cluster into its diagnosis (diagnosis/diagnosis.h). `quorate status`, `quorate doctor`
 // and the web UI only format the result. Pure functions.
 
 #include <cstdint>
 #include <string>
 #include <string_view>
 
-#include "doctor/diagnosis.h"
+#include "doctor/diagnosis/diagnosis.h"
 #include "doctor/observations.h"
 
 namespace quorate::doctor {

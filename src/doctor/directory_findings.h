@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "doctor/health_rules.h"
+#include "doctor/diagnosis/health_rules.h"
 #include "server/data/stopped_directory.h"
 
 namespace quorate::doctor {

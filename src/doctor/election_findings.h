@@ -6,7 +6,7 @@
 
 #include <vector>
 
-#include "doctor/health_rules.h"
+#include "doctor/diagnosis/health_rules.h"
 
 namespace quorate::doctor {
 

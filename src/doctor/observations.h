@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "doctor/diagnosis.h"
+#include "doctor/diagnosis/diagnosis.h"
 #include "doctor/node_response.h"
 
 namespace quorate::doctor {

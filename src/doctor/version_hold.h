@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "doctor/health_rules.h"
+#include "doctor/diagnosis/health_rules.h"
 
 namespace quorate::doctor {
 

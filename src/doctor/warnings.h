@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "doctor/health_rules.h"
+#include "doctor/diagnosis/health_rules.h"
 #include "doctor/observations.h"
 
 namespace quorate::doctor {

@@ -57,25 +57,6 @@ std::optional<peer::Divergence> fork_to_give_up(const group::Host& host) {
   return std::nullopt;
 }
 
-/// How an operator makes this member's data the cluster's, when a rollback or a fork has left it without a leader.
-std::string advice_to_continue(const MemberOptions& member, const ClusterIdentity& identity) {
-  const std::string guide = ": docs/operating/disaster-recovery.md#if-no-leader-is-elected";
-  if (!identity.quorum_sizes.are_majorities()) {
-    return "stop all members, back up " + member.name + " with `quorate backup create DIR --data-dir " +
-           shell_word(member.data_dir) + " --accept lost-writes`, and restore that" + guide;
-  }
-  if (member.members_file.empty()) {
-    return "stop all members, keep their directories, and start " + member.name + " with --force-new-cluster" + guide;
-  }
-  const std::string value = member.name + "/" + std::string(cluster::kOrderIdPlaceholder);
-  return "add the line `force-new-cluster " + value +
-         "` to its members file, restart it, and then stop the others. If the cluster heals first, remove the line. "
-         "With "
-         "the Helm chart: " +
-         "helm upgrade RELEASE CHART --reuse-values --set forceNewCluster=" + value + " && kubectl delete pod " +
-         member.name + guide;
-}
-
 Result<std::size_t> count_set_aside(env::FileSystem& files) {
   const Result<std::vector<std::string>> names = files.list("");
   QUORATE_TRY(names);
@@ -225,7 +206,7 @@ Result<node::NodeOptions> Daemon::node_options() {
   options.cores = protocol_.cores;
   options.host.mesh.instance = resources_.instance;
   options.host.force_new_cluster = opening_.forces_new_cluster;
-  options.advice_to_continue = advice_to_continue(options_.member, identity_);
+  options.advice_to_continue = advice_to_continue(options_.member, identity_.quorum_sizes);
   const auto can_commit_alone = [&] {
     return protocol_.keeps_log() && !protocol_.cores.uses_members_before_commit && identity_.quorum_sizes.fit(1);
   };

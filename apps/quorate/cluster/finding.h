@@ -1,11 +1,11 @@
 #pragma once
-// Formats the problems of a diagnosis (doctor/diagnosis.h). No I/O.
+// Formats the problems of a diagnosis (doctor/diagnosis/diagnosis.h). No I/O.
 
 #include <string>
 #include <vector>
 
 #include "codec/json.h"
-#include "doctor/diagnosis.h"
+#include "doctor/diagnosis/diagnosis.h"
 
 namespace quorate {
 

@@ -86,7 +86,11 @@ bool refuses_data(const NodeReport* node) {
 /// False if the member runs, but could not take the place of a failed one in a quorum.
 bool can_stand_in(const NodeReport* node, const ServiceReport& service) {
   const ServiceReport* const its = node == nullptr ? nullptr : node->find_service(service);
-  return its == nullptr || (!its->is_in_repair && !refuses_data(node));
+  const auto withholds_vote = [node](const Finding& one) {
+    return one.member == node->self && (one.kind == kRollbackFinding || one.kind == kRejoinFinding);
+  };
+  return its == nullptr ||
+         (!its->is_in_repair && !refuses_data(node) && std::ranges::none_of(node->history, withholds_vote));
 }
 
 bool reports_unavailable_groups(const NodeReport& node, const ServiceReport& service) {

@@ -93,9 +93,19 @@ std::optional<Finding> find_newest_disk(const ClusterSummary& summary) {
                 (newer.empty() ? "" : ". No disk has all writes, so back up the newer data before you continue"),
       .advice =
           "start all members. Only if that is impossible, or no leader is elected within a minute, "
-          "continue without the writes that this disk lacks: " +
-          command,
+          "continue without the writes that " +
+          summary.name_of(newest->self) + " lacks: " + command,
       .member = newest->self};
+}
+
+/// True if enough voters run, but one of them may withhold its vote because its log is damaged.
+bool may_wait_for_repair(const ClusterSummary& summary) {
+  const ServiceSummary& service = summary.services().front();
+  const auto is_in_repair = [&service](const NodeReport& node) {
+    const ServiceReport* const its = node.find_service(*service.report);
+    return its != nullptr && its->is_in_repair;
+  };
+  return service.has_quorum && !service.is_available() && std::ranges::any_of(summary.reports(), is_in_repair);
 }
 
 /// Puts the reported rollbacks, forks and quarantines first, each once. They replace the findings that they cause.
@@ -119,7 +129,8 @@ void add_history_findings(const ClusterSummary& summary, std::vector<Finding>& f
     const bool is_symptom = is_absence || finding.kind == "not_ready" || finding.kind == "link_missing";
     return is_symptom && std::ranges::count(causes, finding.member, &Finding::member) != 0;
   });
-  if (std::optional<Finding> newest = causes.empty() ? std::nullopt : find_newest_disk(summary)) {
+  const bool may_be_stuck = !causes.empty() || may_wait_for_repair(summary);
+  if (std::optional<Finding> newest = may_be_stuck ? find_newest_disk(summary) : std::nullopt) {
     std::erase_if(findings, [](const Finding& finding) { return finding.kind == "no_leader"; });
     causes.push_back(std::move(*newest));
   }

@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "base/quoting.h"
+#include "cluster/discovery/forcing_order.h"
 #include "node/memory_plan.h"
 
 namespace quorate::server {
@@ -15,6 +16,22 @@ constexpr Duration kCommitNoticeDelay = std::chrono::milliseconds(2);
 constexpr std::size_t kRoomBesideRequest = 524'288;  // added to the request size limit for gRPC overhead, as in etcd
 
 }  // namespace
+
+std::string advice_to_continue(const MemberOptions& member, const quorum::PhaseSizes& sizes) {
+  const std::string guide = ": docs/operating/disaster-recovery.md#if-no-leader-is-elected";
+  if (!sizes.are_majorities()) {
+    return "stop all members, back up " + member.name + " with `quorate backup create DIR --data-dir " +
+           shell_word(member.data_dir) + " --accept lost-writes`, and restore that" + guide;
+  }
+  if (member.members_file.empty()) {
+    return "stop all members, keep their directories, and start " + member.name + " with --force-new-cluster" + guide;
+  }
+  const std::string value = member.name + "/" + std::string(cluster::kOrderIdPlaceholder);
+  return "add the line `force-new-cluster " + value +
+         "` to its members file, restart it, and then stop the others. If the cluster heals first, remove the line. "
+         "With the Helm chart: helm upgrade RELEASE CHART --reuse-values --set forceNewCluster=" +
+         value + " && kubectl delete pod " + member.name + guide;
+}
 
 rpc::ServerLimits client_limits_of(const ClientOptions& options) {
   rpc::ServerLimits limits;

@@ -5,6 +5,7 @@
 //   1. A finding that follows from another is listed under that cause, and the action is that of the cause.
 //   2. A cause is as urgent as its most urgent consequence, and the most urgent problem comes first.
 //   3. Members that are absent for the same cause are one problem, and so are services with the same outage.
+//   4. An action needs no action of a later problem. tests/model/advice checks that after each pair of faults.
 // A pure function.
 
 #include <cstddef>
@@ -14,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "doctor/health_rules.h"
+#include "doctor/diagnosis/health_rules.h"
 #include "node/health/absence.h"
 
 namespace quorate::doctor {
@@ -49,7 +50,7 @@ struct Diagnosis {
   std::map<NodeId, Absence> absences{};
   /// All services keep their quorums if any so many more members fail. None if a quorum is lost already.
   std::optional<std::size_t> tolerated_failures{};
-  /// What fails already, although all services have their quorums. Empty if nothing does.
+  /// The requests that fail already, although all services have enough voters. Empty if none do.
   std::string partial_outage{};
 
   [[nodiscard]] bool is_healthy() const;

@@ -1,6 +1,6 @@
 // Each test breaks a healthy cluster, and checks the cause, its consequences and the action.
 
-#include "doctor/diagnosis.h"
+#include "doctor/diagnosis/diagnosis.h"
 
 #include <gtest/gtest.h>
 
@@ -178,7 +178,7 @@ TEST_F(DiagnosisTest, no_disaster_recovery_is_proposed_while_a_frozen_member_can
   lose(2, Reply::no_listener);
   lose(3, Reply::silence);
   lose_leaders();
-  ASSERT_EQ(kinds(), "member_silent, member_frozen (no_majority)");
+  ASSERT_EQ(kinds(), "member_frozen (no_majority), member_silent") << "replacing n2 needs the quorum";
   for (const Problem& problem : result().problems) {
     EXPECT_EQ(problem.cause.urgency, Urgency::now);
     EXPECT_FALSE(problem.cause.advice.contains("disaster-recovery")) << problem.cause.advice;
@@ -283,6 +283,40 @@ TEST_F(DiagnosisTest, writes_fail_if_one_member_is_down_and_another_is_full) {
   lose(3, Reply::no_listener);
   EXPECT_EQ(result().tolerance_text(), "writes that add data are refused");
   EXPECT_TRUE(first().impact.ends_with("writes that add data are refused")) << first().impact;
+}
+
+TEST_F(DiagnosisTest, writes_may_fail_if_one_log_is_damaged_and_another_disk_is_full) {
+  node(2).services[0].is_in_repair = true;
+  EXPECT_EQ(result().tolerance_text(), "one more failure can stop writes");
+  node(3).resources = {{.resource = Resource::disk, .is_full = true}};
+  EXPECT_EQ(result().tolerance_text(), "writes may fail until the damaged log is repaired");
+}
+
+TEST_F(DiagnosisTest, a_rolled_back_member_is_no_reserve_and_comes_after_the_voter_for_which_it_waits) {
+  reports_ = healthy_reports(5);
+  node(2).history = {
+      {Urgency::now, std::string(kRollbackFinding), "headline", "impact", "start n5", "", "", NodeId(2)}};
+  lose(5, Reply::silence);
+  EXPECT_EQ(kinds(), "member_frozen, disk_rolled_back");
+  EXPECT_EQ(result().tolerated_failures, 0U);
+}
+
+TEST_F(DiagnosisTest, a_lost_member_is_not_to_be_removed_while_a_damaged_log_prevents_an_election) {
+  node(2).services[0].is_in_repair = true;
+  refuse(3, peer::RefusalCode::other_data_dir);
+  node(1).services[0].leader = node(2).services[0].leader = NodeId();
+  ASSERT_EQ(kinds(), "member_lost_data (newest_disk), log_in_repair");
+  EXPECT_FALSE(first().advice.contains("member remove")) << first().advice;
+  EXPECT_TRUE(first().advice.contains("Only if it is permanently lost: continue without the writes that n1 lacks"));
+  EXPECT_EQ(result().tolerance_text(), "keys has no leader");
+}
+
+TEST_F(DiagnosisTest, no_failure_is_tolerated_while_an_alarm_refuses_writes) {
+  add_alarm(Urgency::now, "alarm_no_space");
+  EXPECT_EQ(result().tolerance_text(), "tree refuses writes that add data");
+  EXPECT_EQ(result().tolerated_failures, 0U);
+  add_alarm(Urgency::now, "alarm_corrupt");
+  EXPECT_EQ(result().tolerance_text(), "tree refuses all writes");
 }
 
 TEST_F(DiagnosisTest, a_service_with_groups_without_a_majority_is_not_available) {

@@ -1,7 +1,8 @@
-#include "doctor/diagnosis.h"
+#include "doctor/diagnosis/diagnosis.h"
 
 #include <algorithm>
 #include <array>
+#include <cstdint>
 #include <functional>
 #include <iterator>
 #include <limits>
@@ -27,8 +28,17 @@ constexpr std::array kHistoryKinds{kRollbackFinding, kForkFinding, kQuarantineFi
                                    kNewestDiskFinding};
 constexpr std::array kWarningKinds{"member_restarts"sv, "settings_differ"sv, kBackupFinding, kBackupFailureFinding,
                                    kStandbyFinding};
+/// The kinds of the alarms during which a service refuses requests on all members, and those requests.
+constexpr std::array kRefusingAlarms{std::pair{"alarm_corrupt"sv, "all writes"sv},
+                                     std::pair{"alarm_no_space"sv, "writes that add data"sv}};
+/// The members of these findings may wait for all voters.
+constexpr std::array kWaitingKinds{kRollbackFinding, kRejoinFinding, kNewestDiskFinding, "log_in_repair"sv};
 /// In the advice of a finding, the last resort follows these words.
 constexpr std::string_view kIfLost = "permanently lost: ";
+/// In the advice of a kNewestDiskFinding, the last resort begins with these words.
+constexpr std::string_view kContinueWithout = "continue without";
+/// In the advice for a refused member, these words begin the sentence on replacing it.
+constexpr std::string_view kIfReplaced = ". If ";
 
 bool has_kind(const Finding& finding, const auto& kinds) { return std::ranges::count(kinds, finding.kind) != 0; }
 
@@ -66,13 +76,50 @@ std::vector<Finding> merge_outages(const ClusterSummary& summary, const std::vec
   return merged;
 }
 
+/// The finding's advice for members that never return; empty if it has none.
+std::string last_resort_of(const Finding& finding) {
+  const bool is_newest_disk = finding.kind == kNewestDiskFinding;
+  const std::size_t at = finding.advice.find(is_newest_disk ? kContinueWithout : kIfLost);
+  return at == std::string::npos ? "" : finding.advice.substr(at + (is_newest_disk ? 0 : kIfLost.size()));
+}
+
+/// True if the quorum needs a voter whose log is in repair. Such a voter may withhold its acknowledgments.
+bool depends_on_damaged_log(const ClusterSummary& summary, const ServiceSummary& service) {
+  const bool has_damage = std::ranges::any_of(summary.reports(), [&service](const NodeReport& node) {
+    const ServiceReport* const its = node.find_service(*service.report);
+    return its != nullptr && its->is_in_repair;
+  });
+  std::vector<NodeId> unreliable = service.report->membership.all_nodes();
+  for (const NodeId voter : summary.reliable_among(service.working, *service.report)) {
+    std::erase(unreliable, voter);
+  }
+  return has_damage && service.depends_on(unreliable);
+}
+
 std::string describe_partial_outage(const ClusterSummary& summary) {
+  if (const ServiceSummary& first = summary.services().front(); !first.is_available()) {
+    return first.report->name + " has no leader";
+  }
   if (std::string groups = describe_unavailable_groups(summary); !groups.empty()) {
     return groups;
   }
-  return std::ranges::any_of(summary.services(), &ServiceSummary::lacks_space) ? "writes that add data are refused"
-                                                                               : "";
+  if (std::ranges::any_of(summary.services(), &ServiceSummary::lacks_space)) {
+    return "writes that add data are refused";
+  }
+  for (const auto& [kind, refused] : kRefusingAlarms) {
+    for (const ServiceSummary& service : summary.services()) {
+      if (std::ranges::contains(service.report->alarms, kind, &Finding::kind)) {
+        return service.report->name + " refuses " + std::string(refused);
+      }
+    }
+  }
+  return depends_on_damaged_log(summary, summary.services().front())
+             ? "writes may fail until the damaged log is repaired"
+             : "";
 }
+
+/// How likely it is that an absent member returns with its data, from the best case to the worst.
+enum class Prospect : std::uint8_t { runs, may_be_lost, refused };
 
 /// Members that take no part in the cluster for one cause.
 struct AbsentMembers {
@@ -82,6 +129,12 @@ struct AbsentMembers {
   /// The absent members that the consequences follow from, also those of other causes.
   std::set<NodeId> jointly_missing{};
 
+  [[nodiscard]] Prospect prospect() const {
+    if (!absence) {
+      return Prospect::refused;
+    }
+    return may_be_lost(*absence) ? Prospect::may_be_lost : Prospect::runs;
+  }
   [[nodiscard]] bool includes_any(const auto& others) const {
     return std::ranges::find_first_of(members, others) != members.end();
   }
@@ -94,10 +147,9 @@ class Diagnoser {
 
   [[nodiscard]] Diagnosis run() {
     std::ranges::copy(evaluate_query_results(summary_, evidence_.query_results), std::back_inserter(findings_));
-    add_problems(take_findings(findings_, [](const Finding& one) { return has_kind(one, kHistoryKinds); }));
-
     find_absent_members();
     attach_outages();
+    attach_waiting_members();
     attach_symptoms_of_placed_groups();
     attach_faults_of_client();
     for (AbsentMembers& absent : absent_) {
@@ -105,6 +157,8 @@ class Diagnoser {
       result_.problems.push_back(std::move(absent.problem));
     }
 
+    // Their actions may wait for the absent members, so they come after those.
+    add_problems(take_findings(findings_, [](const Finding& one) { return has_kind(one, kHistoryKinds); }));
     add_other_findings();
     for (const Finding& warning : evidence_.warnings) {
       result_.problems.push_back({.cause = warning, .is_warning = true});
@@ -131,6 +185,7 @@ class Diagnoser {
   void group_absent_members(const std::vector<NodeId>& members);
   [[nodiscard]] std::vector<NodeId> decisive_voters(const ServiceSummary& service) const;
   void attach_outages();
+  void attach_waiting_members();
   void attach_symptoms_of_placed_groups();
   void attach_faults_of_client();
   void add_last_resort(AbsentMembers& absent) const;
@@ -185,10 +240,11 @@ void Diagnoser::find_absent_members() {
     }
   }
   group_absent_members(members);
-  // The action for a refused member may be to replace it. That needs the quorum, which the other members may restore.
-  const bool has_quorum = summary_.services().front().has_quorum;
-  std::ranges::stable_sort(absent_, {}, [has_quorum](const AbsentMembers& one) {
-    return std::pair(!has_quorum && !one.absence, one.problem.cause.urgency);
+  // The action may be to replace a member. That needs a leader, so the members that are likeliest to return come first.
+  const ServiceSummary& first = summary_.services().front();
+  const bool can_replace = first.has_quorum && first.is_available();
+  std::ranges::stable_sort(absent_, {}, [can_replace](const AbsentMembers& one) {
+    return std::pair(can_replace ? Prospect::runs : one.prospect(), one.problem.cause.urgency);
   });
 }
 
@@ -277,6 +333,29 @@ void Diagnoser::attach_outages() {
   }
 }
 
+/// A member that has lost writes may withhold its vote until it has heard from all voters. An absent voter is then
+/// urgent, and it is the cause if there is no leader although enough voters run.
+void Diagnoser::attach_waiting_members() {
+  const ServiceSummary& service = summary_.services().front();
+  AbsentMembers* const cause = cause_among(service.down);
+  if (cause == nullptr || std::ranges::find_first_of(findings_, kWaitingKinds, {}, &Finding::kind) == findings_.end()) {
+    return;
+  }
+  for (AbsentMembers& absent : absent_) {
+    if (absent.includes_any(service.down)) {
+      absent.problem.cause.urgency = Urgency::now;
+    }
+  }
+  if (!service.has_quorum || service.is_available()) {
+    return;
+  }
+  for (Finding& newest : take_findings(findings_, [](const Finding& one) { return one.kind == kNewestDiskFinding; })) {
+    cause->problem.cause.impact = "clients cannot write or make linearizable reads; " + newest.impact;
+    cause->problem.consequences.push_back(std::move(newest));
+    cause->jointly_missing.insert(service.down.begin(), service.down.end());
+  }
+}
+
 void Diagnoser::attach_symptoms_of_placed_groups() {
   for (const PlacedGroups& groups : evidence_.placed) {
     if (AbsentMembers* const cause = cause_among(groups.holders)) {
@@ -300,7 +379,7 @@ void Diagnoser::attach_faults_of_client() {
 /// Says what to do if the members never return. The most urgent consequence knows that best. Its last resort may lose
 /// writes, so the condition also names the members of other causes, whose return may make it unnecessary.
 void Diagnoser::add_last_resort(AbsentMembers& absent) const {
-  if (absent.absence && !may_be_lost(*absent.absence)) {
+  if (absent.prospect() == Prospect::runs) {
     return;
   }
   const std::string these = absent.members.size() == 1 ? "it is " : "they are ";
@@ -311,8 +390,11 @@ void Diagnoser::add_last_resort(AbsentMembers& absent) const {
   const std::string subject = all.size() == absent.members.size() ? these : summary_.names_of(all) + " are all ";
   std::string& advice = absent.problem.cause.advice;
   for (const Finding& consequence : absent.problem.consequences) {
-    if (const std::size_t at = consequence.advice.find(kIfLost); at != std::string::npos) {
-      advice += ". Only if " + subject + consequence.advice.substr(at);
+    if (const std::string resort = last_resort_of(consequence); !resort.empty()) {
+      if (absent.prospect() == Prospect::refused && !summary_.services().front().is_available()) {
+        advice = advice.substr(0, advice.find(kIfReplaced));  // that needs a leader
+      }
+      advice += ". Only if " + subject + std::string(kIfLost) + resort;
       return;
     }
   }
