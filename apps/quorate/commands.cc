@@ -34,6 +34,7 @@
 #include "server/command_line/help.h"
 #include "server/command_line/output.h"
 #include "server/serve.h"
+#include "space/command.h"
 #include "ui/command.h"
 
 namespace quorate {
@@ -104,6 +105,7 @@ constexpr MainCommand kMainCommands[] = {
     {kForOperators, "status", status_command, "show the health of all members and services"},
     {kForOperators, "doctor", doctor_command, "diagnose a running cluster or the data directories of stopped members"},
     {kForOperators, "top", top_command, "show the clients, users and key prefixes that cause the most load"},
+    {kForOperators, "usage", usage_command, "show what takes the space: keys, live bytes and history by prefix"},
     {kForOperators, "ui", ui_command, "serve the web UI locally, using your credentials"},
     {kForOperators, "member", member_command, "list, add, remove and promote members"},
     {kForOperators, "replica", replica_command, "check that the members have the same data"},

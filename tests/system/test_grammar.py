@@ -14,7 +14,7 @@ WORDS = {
     "verb": """abort acknowledge add apply bootstrap break can check compare create cutover delete diff drain explore export gc generate heal import learn list
                merge migrate move play promote propose prune put read recover rejoin release reload remove reset restore run save serve set show
                shrink split start stop undo undrain update verify wait
-               completion doctor down env history logs status top up version""",  # the last line: established by other tools
+               completion doctor down env history logs status top up usage version""",  # the last line: established by other tools
     "target": "etcd zookeeper leader link disk",
 }
 KINDS = {word: kind for kind, words in WORDS.items() for word in words.split()}

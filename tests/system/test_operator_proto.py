@@ -98,6 +98,12 @@ def test_the_calls_of_a_node(call):
     assert call("replicas/report", **comparison).group == comparison["group"]
 
 
+def test_the_calls_of_usage(call):
+    for service in ("etcd", "zookeeper", "ranges", "transactions"):
+        assert call(f"usage/{service}", prefix=b"/nothing/").is_last
+    assert call.send("usage/etcd", tally={"forks": [{"length": 1}]}).code == Code.Value("INVALID")
+
+
 def test_the_calls_of_backups_and_standbys(call):
     for name in ("backup/etcd", "backup/zookeeper"):
         assert call(name, kind="OPEN", backup="b").timeline

@@ -1,127 +1,161 @@
-"""Help, manual pages, completion in real shells, and the same word for the same thing in all commands."""
+"""`quorate usage` on each service, with the caller's rights, and the prefix that `quorate doctor` names for NOSPACE."""
 
+import contextlib
 import json
-import os
-import pty
-import re
-import select
 import subprocess
-import urllib.request
 
+import grpc
 import pytest
-from processes import BINARY, wait_for
-from references import helps_of, output_of
+
+from etcd_client import Client, pb
+from processes import BINARY, Cluster, wait_for
+from ranges import RangeCluster, RawAndTxnNode
+from raw_client import RawClient, TxnClient, encode
+from test_auth import PASSWORD, add_user, enable, login, permit
+from zookeeper_tree import Tree
 
 FOR_EVERY_PROTOCOL = False
 
 
-@pytest.fixture(scope="module")
-def helps():
-    return {" ".join(["quorate", *command]): text for command, text in helps_of([])}
+def run(cluster, *words):
+    return subprocess.run([BINARY, *words, f"--endpoints={cluster.endpoints}"], capture_output=True, text=True, timeout=120)
 
 
-def test_help_has_no_types_of_the_parser_and_no_old_words(helps):
-    assert {"quorate dev break link", "quorate sim", "quorate range split"} <= helps.keys()
-    for name, text in helps.items():
-        assert text.startswith(f"{name}: ")
-        assert not re.search(r"\b(TEXT|U?INT|FLOAT)\b|--\S+ VALUE|default: [)[]|--protocol|--json", text), text
-        assert name == "quorate serve" or max(map(len, text.splitlines())) <= 100, text
-    assert output_of("help", "member", "add") == helps["quorate member add"]
-    assert "--endpoints" in helps["quorate member add"] and "--nodes" not in helps["quorate dev down"]
+def usage(cluster, service, *words):
+    """The rows by name. The total has the name ""."""
+    done = run(cluster, "usage", "--json", f"--service={service}", *words)
+    assert done.returncode == 0, done.stderr
+    [report] = json.loads(done.stdout)["services"]
+    return {"": report["total"], **{row.get("key") or row["prefix"]: row for row in report["rows"]}}
 
 
-def test_each_command_has_a_manual_page_with_its_flags(helps, tmp_path):
-    output_of("man", "generate", tmp_path)
-    assert {path.stem for path in tmp_path.iterdir()} == {name.replace(" ", "-") for name in helps}
-    for name, text in helps.items():
-        page = subprocess.run(["groff", "-man", "-ww", "-Tascii", "-P-cbu", tmp_path / f"{name.replace(' ', '-')}.1"],
-                              capture_output=True, text=True, check=True)
-        assert page.stderr == ""
-        assert set(re.findall(r"--\w[\w-]+", text)) <= set(re.findall(r"--\w[\w-]+", page.stdout)), name
+def put_many(client, prefix, count, size):
+    for first in range(0, count, 100):
+        puts = [pb.PutRequest(key=prefix + b"%d" % i, value=bytes(size)) for i in range(first, min(count, first + 100))]
+        client.txn(pb.TxnRequest(success=[pb.RequestOp(request_put=put) for put in puts]), timeout=60)
 
 
-#: The typed words, and the line after Tab.
-COMPLETIONS = {
-    "mem": "member",
-    "dev --data-dir up br": "dev --data-dir up break",
-    "dev break li": "dev break link",
-    "member add --endp": "member add --endpoints",
-    "status --endpoints=a:1 -w j": "status --endpoints=a:1 -w json",
-    "serve --consensus=mu": "serve --consensus=multipaxos",
-    "serve --log-level wa": "serve --log-level warn",
-    "sim run --service zo": "sim run --service zookeeper",
-    "bench ": "bench put",
-    "snapshot status some.": "snapshot status some.db",
-    "status --cacert=some.": "status --cacert=some.db",
-    "doctor --data-dir som": "doctor --data-dir somewhere",
-}
-SHELLS = {
-    "bash": ("bash --norc", "source <(quorate completion bash)"),
-    "zsh": ("zsh -f", "autoload compinit; compinit -uD; source <(quorate completion zsh)"),
-    "zsh as packaged": ("zsh -f", "quorate completion zsh >_quorate; fpath+=$PWD; autoload compinit; compinit -uD"),
-    "fish": ("fish", "quorate completion fish | source"),
-}
+def test_the_keys_of_etcd_add_up_to_what_the_quota_counts(tmp_path):
+    with Cluster(tmp_path, 1) as cluster:
+        [node] = cluster.start().nodes
+        client = Client(node.endpoint)
+        assert not any(usage(cluster, "etcd")[""].values())
+        empty_bytes = client.status().dbSizeInUse
+        put_many(client, b"/app/old/", 2000, 100)
+        put_many(client, b"/app/gone/", 300, 100)
+        client.delete(b"/app/gone/", range_end=b"/app/gone0")
+        node.stop()
+        cluster.start()
+        client = Client(node.endpoint)
+        put_many(client, b"\xff\x1b:", 50, 1000)
+        for _ in range(600):  # more versions than one slice counts
+            revision = client.put(b"/app/hot", bytes(100)).header.revision
+
+        rows = usage(cluster, "etcd")
+        assert rows[""]["live_bytes"] + rows[""]["history_bytes"] == client.status().dbSizeInUse - empty_bytes
+        assert {name: (row["keys"], row["old_versions"]) for name, row in rows.items()} == {
+            "": (2051, 1199), "/app/": (2001, 1199), "/app/old/": (2000, 0), "/app/gone/": (0, 600), "/app/hot": (1, 599), r"\xff\x1b:": (50, 0)}
+        assert rows["/app/old/"]["recent_bytes"] == 0
+        assert list(usage(cluster, "etcd", "--sort=recent", "--limit=3")) == ["", "/app/", "/app/hot", r"\xff\x1b:"]
+        assert usage(cluster, "etcd", r"\xff")[""]["keys"] == 50
+        assert usage(cluster, "etcd", "/app/old/19")[""]["keys"] == 111
+        assert "the largest part is /app/hot" in run(cluster, "usage", "/app/").stdout
+
+        client.compact(revision, physical=True)
+        assert usage(cluster, "etcd")[""]["history_bytes"] == 0
+        for words, error in ((["a\\b"], "backslash"), (["k" * 2000], "the limit is 1024"), (["--service=ranges"], "runs this service")):
+            done = run(cluster, "usage", *words)
+            assert done.returncode == 1 and error in done.stderr, done
 
 
-@pytest.mark.parametrize("name", SHELLS)
-def test_tab_completes(name, tmp_path):
-    command, setup = SHELLS[name]
-    lines = tmp_path / "lines"
-    lines.touch()
-    (tmp_path / "some.db").touch()
-    (tmp_path / "somewhere").mkdir()
-    (tmp_path / ".local/share/fish/generated_completions").mkdir(parents=True)  # or fish reads all manual pages
-    keyboard, terminal = pty.openpty()
-    shell = subprocess.Popen(["setsid", "--ctty", *command.split()], stdin=terminal, stdout=terminal, stderr=terminal, cwd=tmp_path,
-                             env={"HOME": str(tmp_path), "TERM": "vt100", "PATH": f"{os.path.dirname(BINARY)}:{os.environ['PATH']}"})
+def test_a_user_learns_nothing_of_keys_that_it_may_not_read(tmp_path):
+    with RangeCluster(tmp_path, 1, ["--bcrypt-cost=4"]) as cluster:
+        root = enable(cluster.start())
+        for prefix in (b"/a-secret/", b"/mine/", b"/private/", b"/z-secret/"):
+            put_many(root, prefix, 600, 10)
+        add_user(root, "alice", "reader")
+        add_user(root, "bob", "nothing")
+        permit(root, "reader", b"/mine/", b"/mine0")
+        permit(root, "reader", b"/private/7")
 
-    def enter(keys):
-        """Returns the line that the keys write to the file."""
-        def written():
-            while select.select([keyboard], [], [], 0)[0]:
-                os.read(keyboard, 65536)
-            return lines.read_text().split("\n")[before:-1]
-        before = lines.read_text().count("\n")
-        os.write(keyboard, f"{keys}\n".encode())
-        return wait_for(written, 60, f"the shell runs {keys!r}")[0]
+        assert run(cluster, "usage").returncode == 1
+        assert usage(cluster, "etcd", f"--user=root:{PASSWORD}")[""]["keys"] == 2400
+        assert usage(cluster, "etcd", f"--user=bob:{PASSWORD}")[""]["keys"] == 0
+        alice = f"--user=alice:{PASSWORD}"
+        assert {name: row["keys"] for name, row in usage(cluster, "etcd", alice).items()} == {"": 601, "/mine/": 600}
+        assert usage(cluster, "etcd", alice, "/z-secret/")[""]["keys"] == 0
+        done = run(cluster, "usage", alice)
+        assert done.returncode == 0 and "this user may read" in done.stdout and "ranges is left out" in done.stderr, done
 
-    try:
-        enter(f"{setup}; echo ready >>lines")
-        to_start_of_line = "\x01"
-        for typed, whole in COMPLETIONS.items():
-            assert enter(f"quorate {typed}\t{to_start_of_line}echo >>lines ").rstrip("/") == f"quorate {whole}"
-    finally:
-        shell.kill()
-        shell.wait()
-        os.close(keyboard)
-        os.close(terminal)
+        with grpc.insecure_channel(cluster.endpoints) as channel:
+            def inspect(name):
+                metadata = login(cluster.endpoints, "alice").metadata
+                return channel.unary_unary("/quorate.v1.Operator/Inspect")(encode([(1, name)]), timeout=60, metadata=metadata)
+
+            assert b"/mine/" in inspect(b"usage/etcd") and b"secret" not in inspect(b"usage/etcd")
+            assert b"permission denied" in inspect(b"usage/ranges")
 
 
-def run(command, folder):
-    return subprocess.run([BINARY, *command.split()], capture_output=True, text=True, cwd=folder, timeout=60)
+def test_znodes_need_the_right_to_a_backup(tmp_path):
+    (logins := tmp_path / "logins").write_text("backup:one\n")
+    with Cluster(tmp_path / "c", 1) as cluster:
+        tree = Tree(cluster, f"file:{logins}")
+        cluster.start()
+        with tree.client(timeout=40) as client:
+            client.create("/queue")
+            for created in [client.create_async("/queue/item-", bytes(1000), sequence=True) for _ in range(500)]:
+                created.get(60)
+            client.create("/large", bytes(300_000))
+        operator = f"--zookeeper-login-file={logins}"
+        rows = usage(cluster, "zookeeper", operator)
+        assert (rows["/queue/"]["keys"], rows["/large"]["keys"]) == (500, 1)
+        assert 500_000 < rows["/queue/"]["live_bytes"] == rows["/queue/"]["recent_bytes"] < 550_000
+        assert usage(cluster, "zookeeper", operator, "/queue/item-00000001")[""]["keys"] == 100
+        done = run(cluster, "usage", "--service=zookeeper")
+        assert done.returncode == 1 and "permission denied" in done.stderr and not done.stdout, done
 
 
-@pytest.mark.parametrize("command", ["serve", "dev up", "sim run", "sim explore", "bench put", "snapshot restore x"])
-def test_consensus_is_also_called_protocol(command, tmp_path):
-    new, old = (run(f"{command} {flag} pigeons", tmp_path).stderr for flag in ("--consensus", "--protocol"))
-    assert new == old and "unknown protocol" in new
+def test_ranges_are_counted_once_across_members_and_without_one(tmp_path):
+    with RangeCluster(tmp_path, 4, node_type=RawAndTxnNode) as cluster:
+        cluster.start()
+        for key_space in ("raw", "txn"):
+            cluster.split_at([b"a/1", b"a/2", b"a/5", b"b", b"c"], key_space=key_space)
+        raw, txn = RawClient(cluster), TxnClient(cluster)
+        for i in range(400):
+            raw.put(b"a/%d" % (i + 100), bytes(95))
+        raw.put(b"z", bytes(9999))
+        for i in range(10):
+            txn.put(b"a/%d" % i, bytes(997))
+        for _ in range(300):  # more records than one slice counts
+            txn.put(b"b/hot", bytes(1995))
+
+        def check():
+            rows = usage(cluster, "ranges")
+            sizes = {name: (row["keys"], row["live_bytes"]) for name, row in rows.items()}
+            assert sizes == {"": (401, 50_000), "a/": (400, 40_000), "z": (1, 10_000)}
+            assert usage(cluster, "ranges", "a/2")[""]["keys"] == 100
+            rows = usage(cluster, "transactions")
+            assert (rows["a/"]["keys"], rows["a/"]["live_bytes"]) == (10, 10_000)
+            assert (rows["b/hot"]["old_versions"], rows["b/hot"]["history_bytes"], rows["b/hot"]["recent_bytes"]) == (299, 598_000, 600_000)
+            assert usage(cluster, "transactions", "a/")[""]["keys"] == 10
+
+        check()
+        assert usage(cluster, "ranges")[""]["recent_bytes"] > 0
+        next(node for node in cluster.nodes if not node.is_leader()).kill()
+        check()
 
 
-@pytest.mark.parametrize("command", ["status", "doctor"])
-def test_both_words_for_json(command, tmp_path):
-    new, old = (json.loads(run(f"{command} --endpoints 127.0.0.1:1 {flag}", tmp_path).stdout) for flag in ("-w json", "--json"))
-    assert new == old
-
-
-def test_the_simulator_still_knows_the_service_znode(tmp_path):
-    assert "--service zookeeper needs a protocol with a log" in run("sim run --service znode --consensus paxos", tmp_path).stderr
-
-
-@pytest.mark.parametrize("command", ["sim serve --listen", "ui serve --listen"])
-def test_a_port_alone_is_on_loopback(command):
-    with subprocess.Popen([BINARY, *command.split(), "0"], stdout=subprocess.PIPE, text=True) as server:
-        try:
-            url = re.search(r"http://127\.0\.0\.1:\d+/", server.stdout.readline())[0]
-            assert b"<html" in urllib.request.urlopen(urllib.request.Request(url, headers={"Accept": "text/html"}), timeout=60).read()
-        finally:
-            server.kill()
+@pytest.mark.parametrize(("key_of", "expected"), [
+    (lambda _: b"/app/leader", ["the key /app/leader takes", "old versions that a compaction removes"]),
+    (lambda i: b"/app/blobs/%d" % i, ["the prefix /app/blobs/ takes", "live keys that a compaction keeps"]),
+    (lambda i: b"/app/blobs/%d" % i if i % 4 else b"/lock", ["the prefix /app/blobs/ takes", "the key /lock has"]),
+], ids=["overwritten", "many", "both"])
+def test_doctor_names_what_has_filled_the_quota(tmp_path, key_of, expected):
+    with Cluster(tmp_path, 1, ["--quota-backend-bytes=300000"]) as cluster:
+        client = Client(cluster.start().endpoints)
+        put_many(client, b"/app/config/", 500, 100)
+        with contextlib.suppress(grpc.RpcError):
+            for i in range(1000):
+                client.put(key_of(i), bytes(2000))
+        said = wait_for(lambda: "NOSPACE" in (text := run(cluster, "doctor").stdout) and text, 60, "the alarm")
+        assert all(part in " ".join(said.split()) for part in expected), said

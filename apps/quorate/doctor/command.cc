@@ -25,6 +25,7 @@
 #include "doctor/version_hold.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
+#include "space/quota_findings.h"
 #include "terminal/progress.h"
 
 namespace quorate {
@@ -215,7 +216,11 @@ int doctor_command(std::span<const std::string> arguments) {
     return *ended;
   }
   expand_dev_folder(options);
-  const DoctorReport report = options.directories.empty() ? examine_running(options) : examine_stopped(options);
+  DoctorReport report = options.directories.empty() ? examine_running(options) : examine_stopped(options);
+  if (report.is_of_running_cluster) {
+    ClusterClient cluster(options.endpoints, options.security, options.timeout * 1000);
+    name_largest_prefix(cluster, report.diagnosis);
+  }
   if (options.format == "json") {
     print_data(doctor_report_as_json(report));
   } else {

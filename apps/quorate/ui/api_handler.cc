@@ -19,6 +19,7 @@
 #include "ranges/admin/messages.h"
 #include "server/metrics/load_report.h"
 #include "service/operator_call.h"
+#include "space/command.h"
 #include "ui/key_change.h"
 #include "ui/key_history.h"
 #include "ui/local_responses.h"
@@ -38,7 +39,8 @@ const ui::ApiResponse kDiagnosisOnly{
 /// True if a token from a login without a quorum is not enough for this request.
 bool needs_cluster_token(const ui::ApiRequest& api_request) {
   const std::string& name = api_request.name;
-  return api_request.is_change || name == "keys" || name == "key" || name == "znode" || name == "top";
+  return api_request.is_change || name == "keys" || name == "key" || name == "znode" || name == "top" ||
+         name == "usage";
 }
 
 /// The error without command-line advice. A node's refusal also lacks the node's address.
@@ -236,6 +238,11 @@ ui::ApiResponse ApiHandler::respond(const ui::ApiRequest& api_request) const {
     // Only root may see this part of the page, so a refusal is no failure of the page.
     const Result<std::string> top = top_as_json(cluster, api_request.parameter("sort"));
     return {.json = top ? *top : failure(top.error()).json};
+  }
+  if (api_request.name == "usage") {
+    const Result<std::string> sizes = usage_as_json(cluster, api_request.parameter("service"),
+                                                    api_request.parameter("prefix"), api_request.parameter("sort"));
+    return sizes ? ui::ApiResponse{.json = *sizes} : failure(sizes.error());
   }
   if (api_request.name == "findings") {
     return find_problems(cluster);

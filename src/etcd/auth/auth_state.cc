@@ -296,6 +296,17 @@ AuthError AuthState::check_range(const Caller& caller, ByteView key, ByteView ra
   return range_permissions.is_root || granted.contains(key, range_end) ? AuthError::none : AuthError::permission_denied;
 }
 
+std::optional<ByteView> AuthState::first_readable(const Caller& caller, ByteView key) const {
+  const AuthError refusal = check_range(caller, key, "", Access::read);
+  if (refusal == AuthError::none) {
+    return key;
+  }
+  const auto found = users_.find(caller.user);
+  return refusal == AuthError::permission_denied && found != users_.end()
+             ? range_permissions_of(found->second).read.first_from(key)
+             : std::nullopt;
+}
+
 AuthError AuthState::check_root(const Caller& caller) const {
   if (skips_checks(caller)) {
     return AuthError::none;

@@ -85,6 +85,8 @@ class AuthState {
   [[nodiscard]] AuthError check_root(const Caller& caller) const;
   /// Rejects a caller that is not an existing user.
   [[nodiscard]] AuthError check_user(const Caller& caller) const;
+  /// The first key that the caller may read and that is not before `key`, if there is one. Valid until the next change.
+  [[nodiscard]] std::optional<ByteView> first_readable(const Caller& caller, ByteView key) const;
   /// Checks the permissions for a request of the Auth service.
   [[nodiscard]] AuthError check_operation(const Caller& caller, Operation operation, const Request& request) const;
 

@@ -42,4 +42,10 @@ bool KeyIntervals::contains(ByteView key, ByteView range_end) const {
   return is_point ? key < found.to : range_end != kOpenEnd && range_end <= found.to;
 }
 
+std::optional<ByteView> KeyIntervals::first_from(ByteView key) const {
+  const auto found =
+      std::ranges::partition_point(intervals_, [key](const Interval& one) { return !one.is_open && one.to <= key; });
+  return found == intervals_.end() ? std::nullopt : std::optional(std::max<ByteView>(key, found->from));
+}
+
 }  // namespace quorate::etcd::auth

@@ -5,6 +5,7 @@
 // (key, range_end) has the same meaning as in requests: an empty range_end means the single key, and "\0" means every
 // key from `key` on. A value type, pure.
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,8 @@ class KeyIntervals {
   /// True if the set contains the whole range. As in etcd, an empty range such as ["b", "a") counts as just its start
   /// key.
   [[nodiscard]] bool contains(ByteView key, ByteView range_end) const;
+  /// The first key of the set that is not before `key`, if there is one. It points into `key` or into this set.
+  [[nodiscard]] std::optional<ByteView> first_from(ByteView key) const;
 
  private:
   struct Interval {

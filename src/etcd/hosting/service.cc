@@ -115,6 +115,9 @@ Status EtcdService::open() {
                              .members = members_.get()};
   QUORATE_TRY(node_.start_group(*this, spec, *store_, service_->events()));
   service_->attach(node_.host().replica(id), *store_);
+  usage_source_ = std::make_unique<UsageSource>(*store_, loop, loop);
+  usage_scanner_ = std::make_unique<usage::Scanner>(
+      *usage_source_, loop, loop, [this] { return node_.host().replica(node::kFirstGroup).headroom(); });
   if (store_->standby().is_active()) {
     // This is no error, because the end of the standby may be in the log that is not yet applied.
     if (options_.standby_urls.empty()) {
@@ -148,6 +151,7 @@ void EtcdService::on_compacted(std::uint64_t, const AutoCompaction::Report& repo
 /// With the InitialCorruptCheck feature gate, the service is ready only after comparing its data with the other
 /// members.
 void EtcdService::start(const std::function<void()>& ready) {
+  usage_source_->start();
   corruption_ = std::make_unique<CorruptionCheck>(options_, node_, *service_, ready);
 }
 
@@ -306,6 +310,7 @@ void EtcdService::add_operator_calls(service::OperatorCalls& calls) {
   backup_source_ = std::make_unique<quorate::backup::Source>(node_, name(), node::kFirstGroup, authorize,
                                                              std::bind_front(&KvService::barrier_read, service_.get()));
   backup_source_->add_to(calls);
+  calls[usage::call_of(name())] = usage_scanner_->call();
   calls[std::string(kStandbyCall)].serve = [this](const Buffer& request, service::OperatorCall::Done done) {
     service_->serve_standby_call(request, std::move(done));
   };
@@ -345,6 +350,8 @@ void EtcdService::shut_down() {
 
 void EtcdService::close() {
   backup_source_.reset();
+  usage_scanner_.reset();
+  usage_source_.reset();
   compaction_.reset();
   corruption_.reset();
   front_end_.reset();

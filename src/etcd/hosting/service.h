@@ -10,6 +10,7 @@
 #include "etcd/api/server/api.h"
 #include "etcd/hosting/corruption_check.h"
 #include "etcd/hosting/flags.h"
+#include "etcd/hosting/usage_source.h"
 #include "etcd/http/http_endpoints.h"
 #include "etcd/service/auto_compaction.h"
 #include "etcd/service/kv_service.h"
@@ -17,6 +18,7 @@
 #include "node/history/sent_messages.h"
 #include "server/hosted_service.h"
 #include "server/web_ui_context.h"
+#include "usage/scanner.h"
 
 namespace quorate::etcd {
 
@@ -72,6 +74,8 @@ class EtcdService final : public server::HostedService {
   std::unique_ptr<StoreMembers> members_;
   std::unique_ptr<FrontEnd> front_end_;
   std::unique_ptr<quorate::backup::Source> backup_source_;
+  std::unique_ptr<UsageSource> usage_source_;
+  std::unique_ptr<usage::Scanner> usage_scanner_;
 };
 
 }  // namespace quorate::etcd

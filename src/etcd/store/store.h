@@ -228,6 +228,7 @@ struct HistoryPage {
 };
 
 class IncrementalScan;
+class KeyIndex;
 struct StandbyState;
 
 class Store : public group::StateMachine {
@@ -302,6 +303,8 @@ class Store : public group::StateMachine {
   /// The size of the key's latest record; 0 if the key does not exist.
   [[nodiscard]] virtual std::uint64_t record_bytes(ByteView /*key*/) const { return 0; }
   [[nodiscard]] virtual std::uint64_t key_count() const = 0;
+  /// For statistics. It includes the changes of a command that is only partly applied. Null only in a fake.
+  [[nodiscard]] virtual const KeyIndex* key_index() const { return nullptr; }
   struct IntervalSize {
     std::uint64_t keys = 0;
     std::uint64_t bytes = 0;

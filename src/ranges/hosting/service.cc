@@ -26,8 +26,11 @@ std::string policy_of(const RangesSettings& settings) {
          (is_raw ? "" : " --tikv-txn-retention " + seconds(settings.transactions.retention));
 }
 
-KeySpaceOptions with_budget(KeySpaceOptions options, Cost budget) {
+KeySpaceOptions hosted_options(KeySpaceOptions options, Cost budget, RecentPuts& puts) {
   options.max_command_bytes = budget.bytes;
+  if (options.kind == KeySpaceKind::raw) {
+    options.on_replica = [&puts](RangeStateMachine& state_machine) { state_machine.watch(puts); };
+  }
   return options;
 }
 
@@ -36,13 +39,19 @@ KeySpaceOptions with_budget(KeySpaceOptions options, Cost budget) {
 RangesService::RangesService(const server::ServiceContext& context, const RangesSettings& settings)
     : context_(context),
       settings_(settings),
-      key_space_(context.node, *this, with_budget(settings.key_space, context.clients.command_budget)),
+      recent_puts_(context.resources.loop->now()),
+      key_space_(context.node, *this, hosted_options(settings.key_space, context.clients.command_budget, recent_puts_)),
       transactions_(kind() == KeySpaceKind::raw ? nullptr
                                                 : std::make_unique<Transactions>(key_space_, settings.transactions)),
       statistics_(key_space_, settings.key_space.placement, *context.resources.loop,
                   kElectionTimeoutsBeforeFinding * context.node.options().core.election_timeout),
       admin_(std::make_unique<AdminRpcHandlers>(key_space_, transactions_.get(), statistics_, *context.resources.loop,
-                                                *context.resources.loop, context.node.identity().self)) {}
+                                                *context.resources.loop, context.node.identity().self)),
+      usage_source_(key_space_, recent_puts_, context.node, settings.operators_refusal),
+      // All replicas of a node report the same headroom.
+      usage_scanner_(std::make_unique<usage::Scanner>(
+          usage_source_, *context.resources.loop, *context.resources.loop,
+          [&node = context.node] { return node.host().replica(node::kFirstGroup).headroom(); })) {}
 RangesService::~RangesService() = default;
 
 Status RangesService::open() { return key_space_.open(); }
@@ -68,6 +77,7 @@ void RangesService::add_operator_calls(service::OperatorCalls& calls) {
     }
   }
   calls.merge(own);
+  calls[usage::call_of(name())] = usage_scanner_->call();
 }
 
 health::ServiceReport RangesService::health() const {
@@ -136,6 +146,7 @@ void RangesService::release_client_api() {
 
 void RangesService::close() {
   port_.reset();
+  usage_scanner_.reset();
   admin_.reset();
   key_space_.close();
 }

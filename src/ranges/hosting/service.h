@@ -11,9 +11,11 @@
 
 #include "ranges/admin/rpc_handlers.h"
 #include "ranges/hosting/flags.h"
+#include "ranges/hosting/usage_source.h"
 #include "ranges/service/key_space.h"
 #include "ranges/transactions/transactions.h"
 #include "server/hosted_service.h"
+#include "usage/scanner.h"
 
 namespace quorate::ranges {
 
@@ -51,11 +53,14 @@ class RangesService final : public server::HostedService {
 
   const server::ServiceContext context_;
   const RangesSettings& settings_;
+  RecentPuts recent_puts_;
   KeySpace key_space_;
   std::unique_ptr<Transactions> transactions_;  ///< null in the raw key space
   mutable StatisticsCache statistics_;
   std::unique_ptr<AdminRpcHandlers> admin_;  ///< null after close()
   std::unique_ptr<TikvPort> port_;           ///< null before listen() and after close()
+  UsageSource usage_source_;
+  std::unique_ptr<usage::Scanner> usage_scanner_;  ///< null after close()
 };
 
 }  // namespace quorate::ranges

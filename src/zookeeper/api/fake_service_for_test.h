@@ -76,6 +76,7 @@ struct FakeService final : ZnodeService {
   Ticket change_members(service::MemberChange, Instant, service::ResponseCallback) override { return 0; }
   [[nodiscard]] ZnodeStats stats() const override { return tree; }
   void pin_records(Callback<group::PinnedRecords> to) override { pins.push_back(to); }
+  group::RecordSpace record_space() const override { return {}; }
   [[nodiscard]] bool has_root(const std::vector<tree::Identity>& identities) const override {
     return is_root_open || identities.front().scheme == "super";
   }

@@ -26,6 +26,7 @@
 #include "zookeeper/hosting/operators.h"
 #include "zookeeper/hosting/security_files.h"
 #include "zookeeper/hosting/server_info.h"
+#include "zookeeper/hosting/usage_source.h"
 #include "zookeeper/hosting/znode_browser.h"
 
 namespace quorate::zookeeper {
@@ -301,6 +302,8 @@ bool ZookeeperService::has_clients() const { return front_end_->clients.connecti
 
 void ZookeeperService::close() {
   backup_source_.reset();
+  usage_scanner_.reset();
+  usage_source_.reset();
   front_end_.reset();
 }
 
@@ -311,6 +314,11 @@ void ZookeeperService::add_operator_calls(service::OperatorCalls& calls) {
   backup_source_ = std::make_unique<backup::Source>(context_.node, name(), group_, authorize,
                                                     std::bind_front(&ZnodeService::read, tree_.get(), Buffer()));
   backup_source_->add_to(calls);
+  posix::EventLoop& loop = *context_.resources.loop;
+  usage_source_ = std::make_unique<UsageSource>(*tree_, backup_rights_, context_.node.environment().records, loop);
+  usage_scanner_ = std::make_unique<usage::Scanner>(*usage_source_, loop, loop,
+                                                    [this] { return context_.node.host().replica(group_).headroom(); });
+  calls[usage::call_of(name())] = usage_scanner_->call();
 }
 
 void ZookeeperService::add_usage_rights(const service::OperatorCaller& caller, ByteView login,

@@ -14,6 +14,7 @@
 #include "backup/source.h"
 #include "env/posix/entropy.h"
 #include "server/hosted_service.h"
+#include "usage/scanner.h"
 #include "zookeeper/config/settings.h"
 #include "zookeeper/service/znode_service.h"
 
@@ -74,6 +75,8 @@ class ZookeeperService final : public server::HostedService {
   std::unique_ptr<ZnodeService> tree_;
   std::unique_ptr<FrontEnd> front_end_;
   std::unique_ptr<backup::Source> backup_source_;
+  std::unique_ptr<usage::Source> usage_source_;
+  std::unique_ptr<usage::Scanner> usage_scanner_;
 };
 
 }  // namespace quorate::zookeeper

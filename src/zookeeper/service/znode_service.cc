@@ -47,6 +47,7 @@ class ZnodeServiceImpl final : public ZnodeService, private tree::StoreObserver 
                            ZnodeClient& client) override;
   [[nodiscard]] ZnodeStats stats() const override;
   void pin_records(Callback<group::PinnedRecords> to) override { tree_.context().replica->pin_records(to); }
+  [[nodiscard]] group::RecordSpace record_space() const override { return store_.record_space(); }
   [[nodiscard]] bool has_root(const std::vector<tree::Identity>& identities) const override;
   [[nodiscard]] std::optional<std::string> data_of(ByteView path) const override;
   [[nodiscard]] std::vector<ZnodeSessionReport> report_sessions() const override;

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "group/state_machine/record_space.h"
 #include "service/change_request.h"
 #include "service/replicated_service.h"
 #include "zookeeper/service/connection_interface.h"
@@ -68,6 +69,8 @@ class ZnodeService : public service::ReplicatedService {
 
   /// Gives `to` a consistent view of the tree's records, for a backup. See group::Replica::pin_records().
   virtual void pin_records(Callback<group::PinnedRecords> to) = 0;
+  /// Where the tree's records are now. A snapshot changes it.
+  [[nodiscard]] virtual group::RecordSpace record_space() const = 0;
   /// True if a client with these identities has all permissions on the root.
   [[nodiscard]] virtual bool has_root(const std::vector<tree::Identity>& identities) const = 0;
   /// The data of a node, regardless of its ACL. Nothing if there is no such node, or its data is null.

@@ -178,6 +178,17 @@ std::string comparable_node(ByteView bytes) {
   return is_known && in.ok() ? out.take() : std::string(bytes);
 }
 
+std::int64_t mtime_ms_of(ByteView bytes) {
+  codec::Reader in(bytes);
+  const bool is_known = knows_format(in, nullptr);
+  static_cast<void>(in.u8());      // the flags
+  static_cast<void>(in.varint());  // czxid
+  static_cast<void>(in.varint());  // mzxid
+  const std::int64_t ctime_ms = read_signed(in);
+  const std::int64_t mtime_ms = read_difference(in, ctime_ms);
+  return is_known && in.ok() ? mtime_ms : 0;
+}
+
 bool decode_acl_record(ByteView key, ByteView bytes, AclTable& acl, codec::UnknownField* unknown) {
   codec::Reader in(bytes);
   const bool is_known = knows_format(in, unknown);

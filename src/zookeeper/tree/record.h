@@ -62,6 +62,8 @@ struct StateRecord {
 [[nodiscard]] std::string add_acl_record(AclId id, AclTable& acl);
 /// Returns the record of a node with a checksum in place of its ACL. Replicas may store the same ACL in different ways.
 [[nodiscard]] std::string comparable_node(ByteView bytes);
+/// NodeImage::mtime_ms of a node's record, without decoding the rest. 0 if the record is malformed.
+[[nodiscard]] std::int64_t mtime_ms_of(ByteView bytes);
 
 // These return false if the record is corrupt or was written by a newer binary. If the record has an unknown critical
 // field, it is reported in `unknown`, unless that is null.

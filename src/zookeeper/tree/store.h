@@ -26,6 +26,7 @@
 
 #include "env/record_store.h"
 #include "group/state_machine/command.h"
+#include "group/state_machine/record_space.h"
 #include "group/state_machine/state_machine.h"
 #include "zookeeper/tree/command.h"
 #include "zookeeper/tree/protocol.h"
@@ -82,6 +83,7 @@ class Store final : public group::StateMachine {
 
   [[nodiscard]] const Tree& tree() const { return live_->tree; }
   [[nodiscard]] std::int64_t zxid() const { return live_->zxid; }
+  [[nodiscard]] group::RecordSpace record_space() const { return {group_, live_->generation}; }
   [[nodiscard]] std::int64_t next_zxid(Term term) const;
   [[nodiscard]] std::uint64_t memory_bytes() const override {
     constexpr std::uint64_t kSessionBytes = 96;

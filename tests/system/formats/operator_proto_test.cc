@@ -24,6 +24,7 @@
 #include "ranges/admin/transaction_messages.h"
 #include "server/members/compare_calls.h"
 #include "service/operator_call.h"
+#include "usage/messages.h"
 
 namespace quorate::operator_proto {
 namespace {
@@ -190,6 +191,22 @@ Example survey_example() {
                  sources { group: 1 node: 4 last_index: 7 last_term: 8 } })"};
 }
 
+std::vector<Example> usage_examples() {
+  const usage::TallyState tally{"key", {.keys = 6}, {{2, {.keys = 7}}}, {.keys = 8}};
+  const std::string progress =
+      "position { key: 'p' version: 9 } "
+      "tally { key: 'key' of_key { keys: 6 } forks { length: 2 size { keys: 7 } } total { keys: 8 } } ";
+  return {
+      {"SizesRequest", usage::encode(usage::Request{"k", {"p", 9}, tally, true}),
+       progress + "prefix: 'k' accepts_follower: true"},
+      {"SizesPage",
+       usage::encode(usage::Page{{{"n", true, {1, 2, 3, 4, 5}}}, {"p", 9}, tally, true, NodeId(10), {11, true, true}}),
+       progress + "is_last: true next_member: 10 recent_seconds: 11 is_recent_estimated: true is_restricted: true "
+                  "rows { name: 'n' is_key: true "
+                  "size { keys: 1 live_bytes: 2 old_versions: 3 history_bytes: 4 recent_bytes: 5 } }"},
+  };
+}
+
 std::vector<Example> node_examples() {
   const admission::UsageReport usage{1, {{admission::UsageTable::prefixes, "s", "n", {4, 5, 6, 7}}}, {"w"}};
   const std::vector<server::ComparableGroup> groups{{GroupId(1), "g"}};
@@ -346,8 +363,8 @@ std::vector<Example> standby_examples() {
 std::vector<Example> all_examples() {
   std::vector<Example> all;
   for (const std::vector<Example>& some :
-       {service_examples(), node_examples(), range_view_examples(), range_request_examples(), transaction_examples(),
-        backup_examples(), standby_examples()}) {
+       {service_examples(), node_examples(), usage_examples(), range_view_examples(), range_request_examples(),
+        transaction_examples(), backup_examples(), standby_examples()}) {
     all.insert(all.end(), some.begin(), some.end());
   }
   return all;

@@ -115,6 +115,7 @@ class StoreImpl final : public Store {
   std::uint64_t size_bytes() const override;
   std::uint64_t record_bytes(ByteView key) const override { return mvcc_.record_bytes(key); }
   std::uint64_t key_count() const override { return mvcc_.index().live_count(); }
+  const KeyIndex* key_index() const override { return &mvcc_.index(); }
   IntervalSize measure(ByteView key, ByteView range_end, std::uint64_t max_visits) const override {
     const KeyIndex& index = mvcc_.index();
     const std::uint64_t end = key_range(key, range_end).open ? key_count() : index.rank(range_end);
