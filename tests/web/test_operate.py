@@ -666,6 +666,29 @@ def test_an_operator_logs_in_and_reads_the_diagnosis_without_a_quorum(tmp_path, 
         page.waits_for("key-list", "treasure")
 
 
+def test_usage_is_drawn_on_request_for_the_keys_of_the_user(tmp_path, chromium):
+    with Cluster(tmp_path / "c", 1, ["--bcrypt-cost=4"]) as cluster:
+        root = enable(cluster.start())
+        for key in (b"/mine/a/" + HTML.encode(), b"/mine/a/small", *[b"/mine/hot"] * 6, b"/treasure"):
+            root.put(key, bytes(10_000))
+        add_user(root, "alice", "reader")
+        permit(root, "reader", b"/mine/", b"/mine0")
+        with open_tab(chromium, "http://127.0.0.1:", errors_count=False) as tab:
+            page = Operate(tab).open(f"http://{cluster.endpoints}/ui/", until="login-why")
+            page.log_in("alice")
+            page.press("Measure", within="usage")
+            page.waits_for("usage-note", "Measured at .* that you may read")
+            assert "<img" in page.text("usage-rows") and "treasure" not in page.text("usage-rows")
+            hot = tab.locator("#usage-rows tr", has_text="/mine/hot")
+            assert hot.locator(".history").bounding_box()["width"] == pytest.approx(5 * hot.locator(".live").bounding_box()["width"], rel=0.05)
+            assert findings_of_axe(tab) == []
+            page.press("/mine/a/", within="usage")
+            wait_for(lambda: "Measured" in page.text("usage-note") and "hot" not in page.text("usage-rows"), TIMEOUT, "only that prefix")
+            page.type("usage-prefix", "a\\b").press("Enter")
+            page.waits_for("usage-note", "Not available: the prefix has a backslash")
+            assert not tab.locator("#usage-rows").is_visible()
+
+
 def test_sessions_and_stale_marks_work_over_tls_with_client_certificates(tmp_path, chromium):
     authority = Authority(tmp_path / "certificates")
     for name in ("server", "visitor"):

@@ -13,6 +13,7 @@ import { showPlots } from "./plots.js";
 import { noteLeader, showEvents } from "./events.js";
 import { followMessages, forgetMembers, showMembers } from "./traffic.js";
 import { followTop } from "./top.js";
+import { offerUsage } from "./usage.js";
 import { allowChanges, showKeys } from "./keys.js";
 import { followRanges, lookForRanges, noteMembers } from "./ranges.js";
 import { followZnode, showZnode } from "./znodes.js";
@@ -139,6 +140,7 @@ $("login").querySelector("form").addEventListener("submit", async (event) => {
   }
 });
 $("top-form").addEventListener("change", () => followTop().catch(onFailure));
+offerUsage(onFailure);
 $("log-out").addEventListener("click", () => (isLoggedIn() ? leave(LOGIN_PROMPT) : showLogin(true)));
 // The browser may restore a page that was left before a logout.
 addEventListener("pageshow", (event) => {
