@@ -89,6 +89,7 @@ if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "wasm32")
   endif()
   add_compile_definitions(_GLIBCXX_ASSERTIONS)
   add_link_options(-Wl,-z,relro,-z,now -Wl,-z,noexecstack -Wl,--as-needed)
+  add_link_options(-Wl,--build-id) # by it, gdb and perf find the symbols of a stripped program
 
   find_program(QUORATE_MOLD mold)
   find_program(QUORATE_LLD NAMES ld.lld-22 ld.lld)

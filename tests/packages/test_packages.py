@@ -217,9 +217,23 @@ def test_tarball_finds_the_certificate_authorities_of_each_distribution(standalo
         assert trusts({f"etc/own/{hashed_name}": authority}, SSL_CERT_DIR="/etc/none:/etc/own")
 
 
+def test_the_symbols_fit_the_programs_of_each_package(tmp_path, standalone, image):
+    (symbols := tmp_path / "symbols").mkdir()
+    run("tar", "-C", symbols, "-xf", the_package("*-amd64-symbols.tar.xz"))
+    run("dpkg", "-x", the_package("quorate_*_amd64.deb"), tmp_path / "deb")
+    for folder in (tmp_path / "deb/usr/bin", standalone / "lib/quorate", image.root / "usr/local/bin"):
+        for program in ("quorate", "quorate-sim"):
+            build_id = re.findall(r"Build ID: (\w+)", run("readelf", "--notes", folder / program))[0]
+            entry = re.findall(r"Entry point address: +(\w+)", run("readelf", "--file-header", folder / program))[0]
+            debug_file = symbols / ".build-id" / build_id[:2] / f"{build_id[2:]}.debug"
+            assert debug_file.samefile(symbols / f"{program}.debug")
+            assert run("addr2line", "-fe", debug_file, entry).startswith("_start\n")
+
+
 def test_the_checksums_cover_every_package():
     listed = run("sha256sum", "--check", "SHA256SUMS", cwd=PACKAGES)
-    for pattern in ("quorate_*_amd64.deb", "libquorate-dev_*_amd64.deb", "*-amd64.tar.xz", "*-amd64-oci.tar", "*-amd64.cdx.json", "*.tgz"):
+    for pattern in ("quorate_*_amd64.deb", "libquorate-dev_*_amd64.deb", "*-amd64.tar.xz", "*-amd64-symbols.tar.xz", "*-amd64-oci.tar",
+                    "*-amd64.cdx.json", "*.tgz"):
         assert f"{the_package(pattern).name}: OK" in listed
 
 
