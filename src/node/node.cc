@@ -483,7 +483,7 @@ void Node::on_history_event(group::HistoryEvent event, NodeId prover) {
       context_.notify({Severity::warning,
                        "the rollback of this member's disk is repaired",
                        {{"means", "it has caught up; writes that only rolled-back disks had are lost"}}});
-      history_.add(history::EventKind::recovery, "a rollback of the disk was repaired");
+      history_.add(history::EventKind::recovery, "a rollback of the disk was repaired", health::kRollbackFinding);
       return;
     case group::HistoryEvent::must_restart:
       const Status sound = check_quarantine();

@@ -17,6 +17,7 @@
 #include "server/check_files.h"
 #include "server/config/members_file.h"
 #include "server/config/node_config.h"
+#include "server/config/settings_report.h"
 #include "server/data/rejoin.h"
 #include "server/data/unused_directory.h"
 #include "server/listen/tls_setup.h"
@@ -304,6 +305,12 @@ Status Daemon::open_services() {
         };
     calls[std::string(admission::kUsageCall)].is_polled = true;
     calls[std::string(admission::kUsageCall)].needs_operator = false;
+    if (options_.shareable_settings) {
+      calls[std::string(kSettingsCall)] = {.needs_root = false,
+                                           .serve = [this](const Buffer&, const service::OperatorCall::Done& done) {
+                                             done(options_.shareable_settings());
+                                           }};
+    }
     calls[std::string(kCanStopCall)] = can_stop_call(*node_);
     add_compare_calls(*node_, calls);
     if (protocol_.keeps_log()) {
@@ -584,6 +591,8 @@ std::string Daemon::metrics_text() const {
   for (const ServiceFrontend* front : frontends_) {
     front->add_metrics(metrics);
   }
+  metrics.gauge("quorate_build_info", "Always 1. The labels are the release and the commit of this member's program.",
+                1, {{"release", QUORATE_VERSION}, {"commit", options_.commit}});
   const health::NodeReport report = node_->health().report();
   add_resource_metrics(metrics, report.resources);
   add_file_metrics(metrics, report);

@@ -225,6 +225,8 @@ int serve_main(const Program& program, std::span<const std::string> arguments) {
   options.source = &source;
   tls::make_names_reloadable(options.clients.tls.settings);
   tls::make_names_reloadable(options.peers.tls.settings);
+  options.shareable_settings = [&] { return shareable_settings(flags, *parsed, settings_of_products(program)); };
+  options.commit = program.commit;
   SystemdNotifier systemd([](const char* name) { return std::getenv(name); });
   const LogOptions& wanted = options.log;
   Result<LogSinks> outputs =

@@ -20,6 +20,7 @@
 #include "codec/json.h"
 #include "dev/cluster.h"
 #include "dev/status_output.h"
+#include "doctor/bundle_file.h"
 #include "doctor/cluster_diagnosis.h"
 #include "doctor/directory_findings.h"
 #include "doctor/version_hold.h"
@@ -40,7 +41,8 @@ struct DoctorOptions {
   std::vector<std::string> directories;
   client::Security security;
   std::string format;
-  int timeout = 5;  ///< seconds
+  std::string bundle;  ///< its path; empty if none is wanted
+  int timeout = 5;     ///< seconds
 };
 
 struct DoctorReport {
@@ -52,6 +54,7 @@ struct DoctorReport {
   std::string checked;
   std::vector<std::string> not_checked;                      ///< checks that cannot be run from here
   std::map<std::string, std::int64_t> election_timeouts_ms;  ///< the effective timeouts, by member name
+  std::vector<doctor::BundledMember> members;                ///< only with --bundle
 };
 
 /// Replaces a `quorate dev` directory with its running nodes or, if all are stopped, with their data directories.
@@ -104,14 +107,14 @@ bool may_be_starting(const std::vector<NodeResponse>& responses) {
                              is_usual_at_start);
 }
 
-std::vector<NodeResponse> query_started_members(ClusterClient& cluster) {
+std::vector<NodeResponse> query_started_members(ClusterClient& cluster, const v1::DescribeRequest& wanted) {
   const auto deadline = std::chrono::steady_clock::now() + kLinkTimeout;
   Progress progress(Progress::Style::one_line);
-  std::vector<NodeResponse> responses = cluster.query_all();
+  std::vector<NodeResponse> responses = cluster.query_all(wanted);
   while (std::chrono::steady_clock::now() < deadline && may_be_starting(responses)) {
     progress.report("waiting for members that may just have started");
     std::this_thread::sleep_for(std::chrono::seconds(1));
-    responses = cluster.query_all();
+    responses = cluster.query_all(wanted);
   }
   return responses;
 }
@@ -119,8 +122,13 @@ std::vector<NodeResponse> query_started_members(ClusterClient& cluster) {
 DoctorReport examine_running(const DoctorOptions& options) {
   ClusterClient cluster(options.endpoints, options.security, options.timeout * 1000);
   cluster.announce_waits(kDoctor);
-  const doctor::ClusterObservations observed = observe_cluster(cluster, query_started_members(cluster));
+  v1::DescribeRequest wanted;
+  wanted.set_history_since_ms(options.bundle.empty() ? 0 : 1);
+  const doctor::ClusterObservations observed = observe_cluster(cluster, query_started_members(cluster, wanted));
   DoctorReport report;
+  if (!options.bundle.empty()) {
+    report.members = collect_bundled_members(cluster, observed.responses);
+  }
   const MembershipView* const view = best_view(observed.responses);
   if (view == nullptr) {
     const bool may_be_stopped = std::ranges::any_of(observed.responses, [](const NodeResponse& one) {
@@ -200,7 +208,7 @@ void print_doctor_report(const DoctorReport& report) {
 
 }  // namespace
 
-int doctor_command(std::span<const std::string> arguments) {
+int doctor_command(std::span<const std::string> arguments, const std::string& commit) {
   DoctorOptions options;
   CLI::App app(
       "diagnose problems and suggest fixes, most urgent first; exits with 0 if there are no problems, 1 if there are, "
@@ -210,6 +218,10 @@ int doctor_command(std::span<const std::string> arguments) {
   app.add_option("--data-dir", options.directories,
                  "check the data directories of stopped members instead, or the cluster in a `quorate dev` directory; "
                  "read-only");
+  app.add_option("--bundle", options.bundle,
+                 "also write a file for a bug report, with the releases, settings, findings, metrics and events of all "
+                 "members, but no keys, values or secrets; with -, print only that")
+      ->type_name("FILE");
   add_format_flag(app, options.format);
   add_seconds_flag(app, "--timeout", options.timeout, "timeout per node, in seconds");
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
@@ -221,10 +233,19 @@ int doctor_command(std::span<const std::string> arguments) {
     ClusterClient cluster(options.endpoints, options.security, options.timeout * 1000);
     name_largest_prefix(cluster, report.diagnosis);
   }
-  if (options.format == "json") {
+  if (options.bundle == kBundleToStdout) {
+    for (const std::string& reason : report.failures) {
+      print_error(kDoctor, reason);
+    }
+  } else if (options.format == "json") {
     print_data(doctor_report_as_json(report));
   } else {
     print_doctor_report(report);
+  }
+  if (!options.bundle.empty()) {
+    if (const Status written = write_bundle(options.bundle, commit, report.diagnosis, report.members); !written) {
+      return print_error(kDoctor, written.error().text, 2);
+    }
   }
   const auto needs_action = [](const Problem& problem) { return problem.cause.kind != health::kStandbyFinding; };
   if (std::ranges::any_of(report.diagnosis.problems, needs_action)) {

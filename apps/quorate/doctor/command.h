@@ -6,7 +6,7 @@
 
 namespace quorate {
 
-/// Exit codes: 0 no problems, 1 a problem was found, 2 the check could not be run.
-[[nodiscard]] int doctor_command(std::span<const std::string> arguments);
+/// Exit codes: 0 no problems, 1 a problem was found, 2 the check could not be run. `commit`: of this program.
+[[nodiscard]] int doctor_command(std::span<const std::string> arguments, const std::string& commit);
 
 }  // namespace quorate

@@ -34,6 +34,7 @@ struct Event {
   std::uint64_t times = 1;
   NodeId leader{};  ///< the leader from this event on, in `term`; none: the event is not about a leader
   Term term{};
+  std::string finding{};  ///< the kind of the health::Finding that `text` describes, if any
 };
 
 struct RoundTrip {
@@ -74,7 +75,9 @@ class NodeHistory {
 
   explicit NodeHistory(const env::Clock& clock) : clock_(clock) {}
 
-  void add(EventKind kind, std::string text) { add({.kind = kind, .text = std::move(text)}); }
+  void add(EventKind kind, std::string text, std::string_view finding = {}) {
+    add({.kind = kind, .text = std::move(text), .finding = std::string(finding)});
+  }
   /// Records a role change. `leader` is the name of change.leader.
   void on_role_changed(const consensus::RoleChanged& change, std::string_view leader);
   void on_peer_down(NodeId node);

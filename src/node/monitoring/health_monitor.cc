@@ -93,7 +93,7 @@ void HealthMonitor::announce(const health::ConditionEvent& event) {
   const Duration lasted = context_.clock.now() - event.since;
   if (event.is_over) {
     context_.notify({Severity::info, finding.resolved_message, {{"after", span_text(lasted)}}});
-    node_.history().add(history::EventKind::recovery, finding.resolved_message);
+    node_.history().add(history::EventKind::recovery, finding.resolved_message, finding.kind);
     return;
   }
   const std::string since = utc_text(context_.clock.wall().unix_ms - lasted / std::chrono::milliseconds(1));
@@ -101,7 +101,7 @@ void HealthMonitor::announce(const health::ConditionEvent& event) {
                    finding.headline,
                    {{"since", since}, {"means", finding.impact}, {"do", finding.advice}},
                    finding.is_server_advice});
-  node_.history().add(history::EventKind::condition, finding.headline);
+  node_.history().add(history::EventKind::condition, finding.headline, finding.kind);
 }
 
 health::NodeReport HealthMonitor::report() {

@@ -168,6 +168,8 @@ struct ServerOptions {
   std::string host_label;                  ///< see node::NodeOptions
   bool is_dry_run = false;                 ///< --check: nothing may be changed, on this machine or on another
   const SettingsSource* source = nullptr;  ///< where these options came from; null with --check
+  std::function<std::string()> shareable_settings;  ///< see settings_report.h. Call it on the loop; may be null
+  std::string commit = "unknown";                   ///< of the program's sources
 };
 
 /// These functions fill in values that depend on other flags, and check that the flags are consistent. An error names

@@ -96,6 +96,7 @@ void describe_history(const history::NodeHistory& history, std::int64_t since_ms
       listed.set_times(event.times);
       listed.set_leader(event.leader.value());
       listed.set_term(event.term.value());
+      listed.set_finding(event.finding);
     }
   }
   for (const history::Sample& sample : history.samples()) {
