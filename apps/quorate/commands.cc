@@ -110,7 +110,7 @@ constexpr MainCommand kMainCommands[] = {
     {kForOperators, "ui", ui_command, "serve the web UI locally, using your credentials"},
     {kForOperators, "member", member_command, "list, add, remove and promote members"},
     {kForOperators, "replica", replica_command, "check that the members have the same data"},
-    {kForOperators, "user", user_command, "create etcd users from a file, and enable authentication"},
+    {kForOperators, "user", user_command, "create etcd users from a file, or reset root's password"},
     {kForOperators, "range", range_cli::range_main, "list, split, merge and move TiKV ranges, and drain nodes"},
     {kForOperators, "backup", backup_cli::backup_main, "back up all services, once or continuously, and undo changes"},
     {kForOperators, "restore", backup_cli::restore_main, "create a cluster from a backup, at any point in time"},

@@ -30,12 +30,14 @@ void drop_unused(auto& table, Instant now) {
 
 }  // namespace
 
-Source::Source(node::Node& node, std::string service, GroupId group, Authorize authorize, Barrier barrier)
+Source::Source(node::Node& node, std::string service, GroupId group, Authorize authorize, Barrier barrier,
+               Redact redact)
     : node_(node),
       service_(std::move(service)),
       group_(group),
       authorize_(std::move(authorize)),
-      barrier_(std::move(barrier)) {}
+      barrier_(std::move(barrier)),
+      redact_(redact) {}
 
 void Source::add_to(service::OperatorCalls& calls) {
   calls[call_of(service_)].check_and_serve = std::bind_front(&Source::serve, this);
@@ -76,7 +78,7 @@ void Source::serve(const Buffer& message, const service::OperatorCaller& caller,
       break;
     case Request::Kind::page: read_page(number); break;
     case Request::Kind::log: read_log(number, {}); break;
-    case Request::Kind::report: take_report(number, caller.is_local_root); break;
+    case Request::Kind::report: take_report(number, caller.is_local_root || caller.has_local_backup_role); break;
   }
 }
 
@@ -156,18 +158,21 @@ void Source::read_log(std::uint64_t number, Status fetched) {
     hold(call.request, after.index);
     codec::Writer out;
     for (const consensus::Entry& entry : entries) {
-      Entry{position_in(lineage, entry.id.index), entry.kind, entry.payload.view()}.write(out);
+      const bool may_have_credentials = redact_ != nullptr && entry.kind == consensus::EntryKind::command;
+      const std::optional<std::string> redacted = may_have_credentials ? redact_(entry.payload.view()) : std::nullopt;
+      const ByteView payload = redacted ? ByteView(*redacted) : entry.payload.view();
+      Entry{position_in(lineage, entry.id.index), entry.kind, payload}.write(out);
     }
     respond(number, {.position = {entries.empty() ? after.index : entries.back().id.index}, .bytes = out.take()});
   }
 }
 
-/// Root also reports for the services that have no Source.
-void Source::take_report(std::uint64_t number, bool is_root) {
+/// Root and the backup role also report for the services that have no Source.
+void Source::take_report(std::uint64_t number, bool is_for_all_services) {
   const Call& call = calls_.at(number);
   const Request& report = call.request;
   hold(report, report.position.index);
-  const bool may_report = is_root || report.service == service_;
+  const bool may_report = is_for_all_services || report.service == service_;
   health::BackupStatus* const status = may_report ? node_.health().find_backup(report.service) : nullptr;
   if (status != nullptr && report.time_ms > 0) {
     status->on_restorable(std::min(report.time_ms, call.arrived_ms), report.max_age_ms,

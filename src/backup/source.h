@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "backup/messages.h"
@@ -24,8 +25,11 @@ class Source {
   using Authorize = std::function<Status(const service::OperatorCaller& caller, const Request& request)>;
   /// Starts a linearizable read in the group.
   using Barrier = std::function<void(Instant deadline, service::ResponseCallback to)>;
+  /// Returns the command without its credentials, or nullopt if it has none. Both must lead to the same records.
+  using Redact = std::optional<std::string> (*)(ByteView command);
 
-  Source(node::Node& node, std::string service, GroupId group, Authorize authorize, Barrier barrier);
+  Source(node::Node& node, std::string service, GroupId group, Authorize authorize, Barrier barrier,
+         Redact redact = nullptr);
   void add_to(service::OperatorCalls& calls);
 
  private:
@@ -55,7 +59,7 @@ class Source {
   void read_page(std::uint64_t number);
   void on_page(std::uint64_t number, Result<env::RecordPage> page);
   void read_log(std::uint64_t number, Status fetched);
-  void take_report(std::uint64_t number, bool is_root);
+  void take_report(std::uint64_t number, bool is_for_all_services);
   void hold(const Request& request, LogIndex archived);
   void expire(std::uint64_t);
   /// Completes the timeline and the position of the response, and sends it.
@@ -67,6 +71,7 @@ class Source {
   const GroupId group_;
   const Authorize authorize_;
   const Barrier barrier_;
+  const Redact redact_;
   std::map<std::uint64_t, Call> calls_;
   std::uint64_t last_call_ = 0;
   std::map<std::string, Pin> pins_;  ///< by backup

@@ -56,6 +56,16 @@ bool needs_operator(const OperatorCalls& calls, ByteView message) {
   return call != calls.end() && call->second.needs_root && call->second.needs_operator;
 }
 
+bool is_backup_request(const OperatorCalls& calls, ByteView message) {
+  const std::optional<NamedRequest> named = decode_named_request(message);
+  if (!named) {
+    return false;
+  }
+  // A backup must learn that this member does not serve a key space, so that it tries the next one.
+  const auto call = calls.find(named->name);
+  return call == calls.end() || (call->second.is_for_backup != nullptr && call->second.is_for_backup(named->request));
+}
+
 void serve_operator_request(const OperatorCalls& calls, const Buffer& message, const OperatorCaller& caller,
                             OperatorCall::Done done) {
   const std::optional<NamedRequest> named = decode_named_request(message.view());
@@ -65,7 +75,8 @@ void serve_operator_request(const OperatorCalls& calls, const Buffer& message, c
     done(fail(ErrorCode::foreign, "no service on this member implements that call"));
   } else if (call->second.check_and_serve) {
     call->second.check_and_serve(Buffer::copy_of(named->request), caller, std::move(done));
-  } else if (call->second.needs_root && !caller.is_root) {
+  } else if (call->second.needs_root && !caller.is_root &&
+             !(caller.has_backup_role && is_backup_request(calls, message.view()))) {
     done(fail(ErrorCode::permission_denied,
               "the call " + call->first + " needs the method " + std::string(kCommandMethod)));
   } else {

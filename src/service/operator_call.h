@@ -14,7 +14,8 @@
 
 namespace quorate::service {
 
-/// Any user may call Inspect, even on a member without a leader. Only root may call Command.
+/// Any user may call Inspect, even on a member without a leader. Only root may call Command, except for the
+/// requests of OperatorCall::is_for_backup.
 inline constexpr std::string_view kInspectMethod = "/quorate.v1.Operator/Inspect";
 inline constexpr std::string_view kCommandMethod = "/quorate.v1.Operator/Command";
 
@@ -22,7 +23,10 @@ inline constexpr std::string_view kCommandMethod = "/quorate.v1.Operator/Command
 struct OperatorCaller {
   bool is_root = false;        ///< checked after a ReadIndex, so only with kCommandMethod
   bool is_local_root = false;  ///< root in this member's current state, so it may see data up to that state
-  std::string_view user{};     ///< empty while authentication is disabled
+  /// The same two for the backup role, which grants the backups of all services and nothing else.
+  bool has_backup_role = false;
+  bool has_local_backup_role = false;
+  std::string_view user{};  ///< empty while authentication is disabled
   /// See rpc::Call::remote(). Empty if a gateway or the web UI calls on behalf of someone else.
   std::string_view remote{};
   ByteView certificates{};  ///< see rpc::Call::peer_certificates(); empty in the same cases as `remote`
@@ -59,6 +63,8 @@ struct OperatorCall {
   /// With `needs_root`, the caller must also pass OperatorRights. Clear it only for a call that changes neither members
   /// nor users, and that shows private data only after a check of its own.
   bool needs_operator = true;
+  /// With `needs_root`: returns true for the requests that the backup role may make too. Null if there are none.
+  bool (*is_for_backup)(ByteView request) = nullptr;
 };
 /// Keyed by name, such as "ranges/list".
 using OperatorCalls = std::map<std::string, OperatorCall, std::less<>>;
@@ -68,6 +74,8 @@ using OperatorCalls = std::map<std::string, OperatorCall, std::less<>>;
 [[nodiscard]] bool is_recovery_request(const OperatorCalls& calls, ByteView message);
 /// True if the encoded request names a call that only an operator may make; see OperatorCall::needs_operator.
 [[nodiscard]] bool needs_operator(const OperatorCalls& calls, ByteView message);
+/// True if the backup role may make the encoded request with kCommandMethod; see OperatorCall::is_for_backup.
+[[nodiscard]] bool is_backup_request(const OperatorCalls& calls, ByteView message);
 /// Dispatches an encoded request to the call that it names. Fails with ErrorCode::foreign if this member has no such
 /// call.
 void serve_operator_request(const OperatorCalls& calls, const Buffer& message, const OperatorCaller& caller,

@@ -7,10 +7,12 @@
 
 #include <CLI/CLI.hpp>
 
+#include "admin/reset_password_command.h"
 #include "admin/users_file.h"
 #include "base/text.h"
 #include "cluster/client.h"
 #include "cluster/zookeeper_login.h"
+#include "etcd/auth/auth_state.h"
 #include "etcd/rpc.pb.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
@@ -78,6 +80,32 @@ Status apply_role(ClusterClient& cluster, const std::string& name, const ListedU
   return {};
 }
 
+/// Grants or revokes the backup role.
+Status apply_backup_role(ClusterClient& cluster, const std::string& name, const ListedUser& user) {
+  etcdserverpb::AuthUserGrantRoleRequest change;  // a revocation has the same encoding
+  change.set_user(name);
+  change.set_role(std::string(etcd::auth::kBackupRole));
+  if (user.may_back_up) {
+    etcdserverpb::AuthRoleAddRequest role;
+    role.set_name(change.role());
+    QUORATE_TRY(call_auth(cluster, "RoleAdd", role));
+    QUORATE_TRY(call_auth(cluster, "UserGrantRole", change));
+    return {};
+  }
+  etcdserverpb::AuthUserGetRequest query;
+  query.set_name(name);
+  const Result<std::string> response = call_auth(cluster, "UserGet", query);
+  QUORATE_TRY(response);
+  etcdserverpb::AuthUserGetResponse present;
+  if (!present.ParseFromString(*response)) {
+    return fail(ErrorCode::io, "the node sent a malformed response");
+  }
+  if (name != "root" && std::ranges::contains(present.roles(), change.role())) {
+    QUORATE_TRY(call_auth(cluster, "UserRevokeRole", change));
+  }
+  return {};
+}
+
 Status apply_users(ClusterClient& cluster, const ListedUsers& users) {
   for (const auto& [name, listed] : users) {
     etcdserverpb::AuthUserAddRequest user;  // also encodes the requests to log in and to change the password
@@ -92,6 +120,7 @@ Status apply_users(ClusterClient& cluster, const ListedUsers& users) {
     grant.set_user(name);
     grant.set_role(name);
     QUORATE_TRY(call_auth(cluster, "UserGrantRole", grant));
+    QUORATE_TRY(apply_backup_role(cluster, name, listed));
   }
   QUORATE_TRY(call_auth(cluster, "AuthEnable", etcdserverpb::AuthEnableRequest()));
   return {};
@@ -105,10 +134,12 @@ int user_command(std::span<const std::string> arguments) {
   std::string endpoints = default_endpoint();
   int wait_seconds = 0;
   client::Security security;
-  CLI::App app("manage etcd users from a file", "quorate user");
+  CLI::App app("manage etcd users", "quorate user");
   app.require_subcommand(1);
   CLI::App& apply = *app.add_subcommand("apply", "create the etcd users that a file lists, and enable authentication");
-  apply.add_option("FILE", path, "lines of the form NAME read|write|readwrite [PREFIX]; without a prefix, all keys")
+  apply
+      .add_option("FILE", path,
+                  "lines of the form NAME read|write|readwrite [PREFIX], or NAME backup; without a prefix, all keys")
       ->required();
   apply.add_option("--passwords", passwords, "directory with each user's password in a file of that name, and root's")
       ->type_name("DIR")
@@ -119,8 +150,20 @@ int user_command(std::span<const std::string> arguments) {
   apply.footer(
       "Each user gets a role of the same name, with exactly the listed permissions. Other users and roles are not "
       "changed. The command logs in as root, unless --user is given.");
+  std::string data_dir;
+  std::string password_file;
+  CLI::App& reset = *app.add_subcommand("reset-root-password", "set root's password through a member's data directory");
+  reset.add_option("--data-dir", data_dir, "data directory of any running member")->type_name("DIR")->required();
+  reset.add_option("--password-file", password_file, "file with the new password; default: ask at the terminal")
+      ->type_name("FILE");
+  reset.footer(
+      "Run it on the member's machine, as the owner of the data or as the system's root. It needs no login, but the "
+      "cluster needs a quorum. The member's audit log records it.");
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;
+  }
+  if (reset) {
+    return reset_password_command(data_dir, password_file);
   }
   const Result<ListedUsers> users = read_users(path, passwords);
   if (!users) {

@@ -6,11 +6,12 @@
 #include "base/quoting.h"
 #include "base/text.h"
 #include "env/posix/input/text_file.h"
+#include "etcd/auth/auth_state.h"
 
 namespace quorate {
 namespace {
 
-constexpr std::string_view kUserLineForm = "NAME read|write|readwrite [PREFIX]";
+constexpr std::string_view kUserLineForm = "NAME read|write|readwrite [PREFIX], or NAME backup";
 
 /// Fails for characters that the writer of the file has probably not seen.
 Status check_is_visible(std::string_view text) {
@@ -55,6 +56,13 @@ Status add_user_line(std::string_view line, ListedUsers& users) {
     QUORATE_TRY(word);
     words.push_back(*word);
   }
+  if (words.size() == 2 && lower_case(words[1]) == "backup" && words.front() != "root") {
+    users[words.front()].may_back_up = true;
+    return {};
+  }
+  if (words.front() == etcd::auth::kBackupRole) {
+    return fail(ErrorCode::invalid, "a user of that name gets the role that reads all data", "choose another name");
+  }
   const bool has_more_words = !line.empty() && !line.starts_with('#');
   if (words.size() < 2 || has_more_words || !types.contains(lower_case(words[1])) || words.front() == "root") {
     return fail(ErrorCode::invalid,
@@ -66,7 +74,8 @@ Status add_user_line(std::string_view line, ListedUsers& users) {
   return {};
 }
 
-/// The first line that is not blank.
+}  // namespace
+
 Result<std::string> read_password(const std::string& path) {
   const Result<std::string> text = posix::read_text_file(path);
   QUORATE_TRY(text);
@@ -88,8 +97,6 @@ Result<std::string> read_password(const std::string& path) {
   QUORATE_TRY(check_is_visible(password));
   return std::string(password);
 }
-
-}  // namespace
 
 Result<ListedUsers> read_users(const std::string& path, const std::string& passwords) {
   const Result<std::string> text = posix::read_text_file(path);

@@ -14,11 +14,15 @@ namespace quorate {
 struct ListedUser {
   std::string password;
   std::map<std::string, authpb::Permission::Type> permissions;  ///< by prefix
+  bool may_back_up = false;
 };
 using ListedUsers = std::map<std::string, ListedUser>;
 
 /// Returns the users in the file `path` and root, with their passwords from the directory `passwords`. An error names
 /// the file and the line, but no password.
 [[nodiscard]] Result<ListedUsers> read_users(const std::string& path, const std::string& passwords);
+
+/// The first line of the file that is not blank.
+[[nodiscard]] Result<std::string> read_password(const std::string& path);
 
 }  // namespace quorate

@@ -122,7 +122,8 @@ bool is_name_of_node_data(std::string_view name) {
                                          "refused_orders",
                                          "quorum_recovery"};
   return std::ranges::find(kNames, name) != std::end(kNames) || name.starts_with("engine.damaged-") ||
-         name.starts_with("quarantined-") || name.starts_with("skipped-") || server::is_etcd_fence_name(name);
+         name.starts_with("quarantined-") || name.starts_with("skipped-") || name.starts_with("password_reset") ||
+         server::is_etcd_fence_name(name);
 }
 
 /// Deletes files and keeps the first error.

@@ -24,7 +24,7 @@ class ServiceSafePointGuard {
  public:
   explicit ServiceSafePointGuard(RangeClient& client)
       : client_(client),
-        name_("backup-" + hex(posix::SystemEntropy().next())),
+        name_(std::string(ranges::kBackupSafePointPrefix) + hex(posix::SystemEntropy().next())),
         ttl_(std::clamp<std::chrono::milliseconds>(client.timeout(), kShortestTtl, kLongestTtl)) {}
   ~ServiceSafePointGuard() {
     const ranges::ServiceSafePointCommand release{.name = name_, .at = at_};

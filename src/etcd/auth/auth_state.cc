@@ -321,6 +321,15 @@ AuthError AuthState::check_root(const Caller& caller) const {
   return user->has_role(kRoot) ? AuthError::none : AuthError::permission_denied;
 }
 
+AuthError AuthState::check_backup(const Caller& caller) const {
+  return has_backup_role(caller) ? AuthError::none : check_root(caller);
+}
+
+bool AuthState::has_backup_role(const Caller& caller) const {
+  const User* user = status_.is_enabled && caller.kind == Caller::Kind::user ? find_user(caller.user) : nullptr;
+  return user != nullptr && user->has_role(kBackupRole);
+}
+
 AuthError AuthState::check_user(const Caller& caller) const {
   if (skips_checks(caller)) {
     return AuthError::none;

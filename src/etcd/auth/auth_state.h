@@ -24,6 +24,8 @@
 namespace quorate::etcd::auth {
 
 inline constexpr ByteView kRoot = "root";  ///< the name of both the root user and the root role
+/// Its users may take backups of all services. The prefix keeps a role of an existing cluster from gaining that right.
+inline constexpr ByteView kBackupRole = "quorate-backup";
 
 /// The operations of the Auth service. Values up to `authenticate` are replicated commands; the rest are reads.
 enum class Operation : std::uint8_t {
@@ -83,6 +85,10 @@ class AuthState {
   // ---- permission checks. All of them pass while authentication is disabled, or if the caller is a cluster node.
   [[nodiscard]] AuthError check_range(const Caller& caller, ByteView key, ByteView range_end, Access access) const;
   [[nodiscard]] AuthError check_root(const Caller& caller) const;
+  /// Accepts root, and the users with kBackupRole.
+  [[nodiscard]] AuthError check_backup(const Caller& caller) const;
+  /// False while authentication is disabled.
+  [[nodiscard]] bool has_backup_role(const Caller& caller) const;
   /// Rejects a caller that is not an existing user.
   [[nodiscard]] AuthError check_user(const Caller& caller) const;
   /// The first key that the caller may read and that is not before `key`, if there is one. Valid until the next change.

@@ -21,6 +21,7 @@
 #include "etcd/service/min_lease_ttl.h"
 #include "etcd/service/standby_calls.h"
 #include "etcd/service/watch_interface.h"
+#include "etcd/store/command.h"
 #include "etcd/store/state_machine/store_impl.h"
 #include "node/health/brief_report.h"
 #include "node/health/evaluation.h"
@@ -153,6 +154,7 @@ void EtcdService::on_compacted(std::uint64_t, const AutoCompaction::Report& repo
 void EtcdService::start(const std::function<void()>& ready) {
   usage_source_->start();
   corruption_ = std::make_unique<CorruptionCheck>(options_, node_, *service_, ready);
+  password_reset_ = std::make_unique<PasswordReset>(context_, *service_);
 }
 
 Status EtcdService::check_operator(const service::OperatorCaller& caller) const {
@@ -298,8 +300,9 @@ Status EtcdService::open_ports(rpc::HttpHandler& http) {
 void EtcdService::add_operator_calls(service::OperatorCalls& calls) {
   const auto authorize = [this](const service::OperatorCaller& caller,
                                 const quorate::backup::Request& request) -> Status {
-    if (!caller.is_local_root) {
-      return fail(ErrorCode::permission_denied, "permission denied: the user needs the root role");
+    if (!caller.is_local_root && !caller.has_local_backup_role) {
+      return fail(ErrorCode::permission_denied,
+                  "permission denied: the user needs the root role, or the role " + std::string(auth::kBackupRole));
     }
     const bool has_own_source = front_end_->api->operator_calls().contains(quorate::backup::call_of(request.service));
     if (has_own_source && request.service != name()) {
@@ -308,7 +311,8 @@ void EtcdService::add_operator_calls(service::OperatorCalls& calls) {
     return {};
   };
   backup_source_ = std::make_unique<quorate::backup::Source>(node_, name(), node::kFirstGroup, authorize,
-                                                             std::bind_front(&KvService::barrier_read, service_.get()));
+                                                             std::bind_front(&KvService::barrier_read, service_.get()),
+                                                             store::without_token);
   backup_source_->add_to(calls);
   calls[usage::call_of(name())] = usage_scanner_->call();
   calls[std::string(kStandbyCall)].serve = [this](const Buffer& request, service::OperatorCall::Done done) {
@@ -349,6 +353,7 @@ void EtcdService::shut_down() {
 }
 
 void EtcdService::close() {
+  password_reset_.reset();
   backup_source_.reset();
   usage_scanner_.reset();
   usage_source_.reset();

@@ -10,6 +10,7 @@
 #include "etcd/api/server/api.h"
 #include "etcd/hosting/corruption_check.h"
 #include "etcd/hosting/flags.h"
+#include "etcd/hosting/password_reset.h"
 #include "etcd/hosting/usage_source.h"
 #include "etcd/http/http_endpoints.h"
 #include "etcd/service/auto_compaction.h"
@@ -76,6 +77,7 @@ class EtcdService final : public server::HostedService {
   std::unique_ptr<quorate::backup::Source> backup_source_;
   std::unique_ptr<UsageSource> usage_source_;
   std::unique_ptr<usage::Scanner> usage_scanner_;
+  std::unique_ptr<PasswordReset> password_reset_;
 };
 
 }  // namespace quorate::etcd

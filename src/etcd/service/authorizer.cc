@@ -20,6 +20,9 @@ service::Response unless_refused(auth::AuthError auth_error, service::Response r
 
 service::Response Authorizer::check_permissions(Subject subject, const Client& client) const {
   const auth::AuthState& state = service_.store().auth();
+  if (subject == Subject::backup) {
+    return unless_refused(state.check_backup(client.caller()));
+  }
   return unless_refused(subject == Subject::maintenance ? state.check_root(client.caller())
                                                         : state.check_user(client.caller()));
 }
@@ -28,7 +31,7 @@ service::Response Authorizer::check(Subject subject, const Client& client) const
   service::Response response = check_permissions(subject, client);
   const service::Outcome state = service_.catch_up_state();
   const bool knows_users = !service_.store().applied().is_none() && !service_.store().has_unapplied_restriction();
-  const bool is_local = subject == Subject::members || subject == Subject::maintenance;
+  const bool is_local = subject == Subject::members || subject == Subject::maintenance || subject == Subject::backup;
   const bool is_survivor =
       state == service::Outcome::waits_for_leader && (subject == Subject::recovery || (is_local && knows_users));
   if (response.outcome == service::Outcome::ok && !is_survivor) {
@@ -51,10 +54,9 @@ Ticket Authorizer::authorize(Subject subject, const Client& client, service::Res
 
 Ticket Authorizer::back_up(const Client& client, Callback<group::PinnedRecords> pinned,
                            service::ResponseCallback refused) {
-  const bool is_allowed =
-      !must_wait(Subject::maintenance) && check(Subject::maintenance, client).outcome == service::Outcome::ok;
+  const bool is_allowed = !must_wait(Subject::backup) && check(Subject::backup, client).outcome == service::Outcome::ok;
   const Ticket number =
-      is_allowed ? add({.client = client, .to = refused}) : authorize(Subject::maintenance, client, refused);
+      is_allowed ? add({.client = client, .to = refused}) : authorize(Subject::backup, client, refused);
   Call& call = calls_.at(number);
   call.pinned = pinned;
   if (is_allowed) {
@@ -85,7 +87,7 @@ void Authorizer::on_pinned(Ticket number, group::PinnedRecords records) {
   if (call == calls_.end()) {
     return;  // abandoned
   }
-  if (const service::Response response = check_permissions(Subject::maintenance, call->second.client);
+  if (const service::Response response = check_permissions(Subject::backup, call->second.client);
       response.outcome != service::Outcome::ok) {
     finish(number, response);
     return;

@@ -32,6 +32,7 @@ class Authorizer {
     members,               ///< any user; served even without a leader
     linearizable_members,  ///< any user; served after a ReadIndex
     maintenance,           ///< root only; served even without a leader
+    backup,                ///< as `maintenance`, but also for the backup role
     recovery,              ///< as `members`, without the exceptions of invariants 3 and 4; see service::OperatorCall
   };
 

@@ -58,4 +58,18 @@ bool restricts_access(ByteView bytes) {
          operation == user_revoke_role;
 }
 
+std::optional<std::string> without_token(ByteView bytes) {
+  const Result<Command> command = decode_command(bytes);
+  if (!command || command->header.kind != std::to_underlying(CommandKind::auth) ||
+      static_cast<auth::Operation>(command->request.front()) != auth::Operation::authenticate) {
+    return std::nullopt;
+  }
+  const std::optional<auth::Request> login = auth::read_request(command->request.substr(1));
+  if (!login) {
+    return std::nullopt;
+  }
+  // The token is the last field.
+  return std::string(bytes).replace(bytes.rfind(login->token), login->token.size(), login->token.size(), '-');
+}
+
 }  // namespace quorate::etcd::store

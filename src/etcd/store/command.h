@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "base/version.h"
@@ -72,5 +73,9 @@ struct Command : group::Command {
 
 /// True if the encoded command enables authentication, or may take a login or the root role away from a user.
 [[nodiscard]] bool restricts_access(ByteView bytes);
+
+/// If the encoded command is a login, returns it with its token overwritten. A token is in no record, so a backup
+/// needs none, and its reader could use it to act as that user.
+[[nodiscard]] std::optional<std::string> without_token(ByteView bytes);
 
 }  // namespace quorate::etcd::store

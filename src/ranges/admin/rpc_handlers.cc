@@ -34,6 +34,14 @@ std::string encode_with_user_keys(KeySpaceKind kind, RecoveryPlan plan) {
   return encode_call(plan);
 }
 
+// A backup reads pages, takes a timestamp without moving the clock, and sets only service safe points of backups.
+bool is_any_page_request(ByteView /*request*/) { return true; }
+bool asks_for_current_timestamp(ByteView request) { return decode_timestamp_call(request) == mvcc::Timestamp{0}; }
+bool is_safe_point_of_backup(ByteView request) {
+  const std::optional<ServiceSafePointCommand> command = decode_service_safe_point_command(request);
+  return command && command->name.starts_with(kBackupSafePointPrefix);
+}
+
 }  // namespace
 
 AdminRpcHandlers::~AdminRpcHandlers() {
@@ -68,6 +76,7 @@ void AdminRpcHandlers::add_to(service::OperatorCalls& calls) {
   if (transactions_ == nullptr) {
     add(kDumpCall, true, &AdminRpcHandlers::serve_dump);
     calls[call_name(kind(), kDumpCall)].is_polled = true;
+    calls[call_name(kind(), kDumpCall)].is_for_backup = is_any_page_request;
     return;
   }
   add(kReportCall, false, &AdminRpcHandlers::serve_report);
@@ -76,6 +85,9 @@ void AdminRpcHandlers::add_to(service::OperatorCalls& calls) {
   add(kGcCall, true, &AdminRpcHandlers::serve_gc);
   add(kPageCall, true, &AdminRpcHandlers::serve_backup_page);
   calls[call_name(kind(), kPageCall)].is_polled = true;
+  calls[call_name(kind(), kPageCall)].is_for_backup = is_any_page_request;
+  calls[call_name(kind(), kTimestampCall)].is_for_backup = asks_for_current_timestamp;
+  calls[call_name(kind(), kServiceSafePointCall)].is_for_backup = is_safe_point_of_backup;
 }
 
 std::unexpected<Error> AdminRpcHandlers::malformed() { return fail(ErrorCode::invalid, "the request is malformed"); }

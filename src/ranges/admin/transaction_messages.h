@@ -28,6 +28,8 @@ struct ServiceSafePointCommand {
   mvcc::Timestamp at = 0;
   std::uint64_t ttl_ms = 0;  ///< 0 removes the service safe point
 };
+/// Begins the name of a backup's service safe point.
+inline constexpr std::string_view kBackupSafePointPrefix = "backup-";
 
 /// Requests one page of key-value pairs (about 1 MiB, in Reply::pairs) from a single range, which Reply::ranges names.
 /// Reply::next is the `from` of the next page, or empty at the end of the key space. If locks block the read, the

@@ -309,7 +309,7 @@ void ZookeeperService::close() {
 
 void ZookeeperService::add_operator_calls(service::OperatorCalls& calls) {
   const auto authorize = [this](const service::OperatorCaller& caller, const backup::Request& request) {
-    return backup_rights_.check(caller, request.login);
+    return caller.has_local_backup_role ? Status() : backup_rights_.check(caller, request.login);
   };
   backup_source_ = std::make_unique<backup::Source>(context_.node, name(), group_, authorize,
                                                     std::bind_front(&ZnodeService::read, tree_.get(), Buffer()));

@@ -42,7 +42,8 @@ class OperatorsCall final : public rpc::CallOwner {
   admission::Admission::Grant grant_;
 };
 
-void pass_to_service(Request& request, bool is_root) {
+/// `is_current`: a ReadIndex has preceded this.
+void pass_to_service(Request& request, bool is_current) {
   if (service::needs_operator(request.api.config.operator_calls, request.message.view()) && !admit_operator(request)) {
     return;
   }
@@ -52,17 +53,22 @@ void pass_to_service(Request& request, bool is_root) {
           ? authorizer.check_permissions(Authorizer::Subject::maintenance, request.client)
           : authorizer.check(Authorizer::Subject::maintenance, request.client);
   service::OperatorCaller caller = operator_caller_of(request);
-  caller.is_root = is_root;
   caller.is_local_root = as_root.outcome == service::Outcome::ok;
+  caller.has_local_backup_role =
+      request.group.service->store().auth().has_backup_role(request.client.caller()) &&
+      authorizer.check(Authorizer::Subject::backup, request.client).outcome == service::Outcome::ok;
+  caller.is_root = is_current && caller.is_local_root;
+  caller.has_backup_role = is_current && caller.has_local_backup_role;
   const auto call = std::make_shared<OperatorsCall>(request);
   service::serve_operator_request(
       request.api.config.operator_calls, request.message, caller,
       [call](const Result<std::string>& response) { call->respond(service::encode_operator_response(response)); });
 }
 
-void pass_if_root(Request& request, const service::Response& /*round*/) {
-  const service::Response auth_result =
-      request.group.authorizer->check(Authorizer::Subject::maintenance, request.client);
+void pass_if_allowed(Request& request, const service::Response& /*round*/) {
+  const bool is_for_backup = service::is_backup_request(request.api.config.operator_calls, request.message.view());
+  const service::Response auth_result = request.group.authorizer->check(
+      is_for_backup ? Authorizer::Subject::backup : Authorizer::Subject::maintenance, request.client);
   auth_result.outcome == service::Outcome::ok ? pass_to_service(request, true) : request.fail(auth_result);
 }
 
@@ -80,7 +86,7 @@ void handle::inspect(Request& request) { pass_to_service(request, false); }
 /// Performs a ReadIndex before checking for the root role, so that this member has applied every permission revocation
 /// that preceded the call.
 void handle::command(Request& request) {
-  request.call_service(pass_if_root, [](Request& pending, service::ResponseCallback to) {
+  request.call_service(pass_if_allowed, [](Request& pending, service::ResponseCallback to) {
     return pending.group.service->barrier_read(pending.call.deadline(), to);
   });
 }

@@ -28,9 +28,8 @@ void SnapshotService::begin(Request& request) {
   Group& group = request.group;
   static_assert(kMaxStreams == 4, "the text says so");
   // An unauthorized client must not occupy one of the few snapshot streams.
-  if (const service::Response auth_result = group.authorizer->check(Authorizer::Subject::maintenance, request.client);
-      auth_result.outcome == service::Outcome::failed &&
-      !group.authorizer->must_wait(Authorizer::Subject::maintenance)) {
+  if (const service::Response auth_result = group.authorizer->check(Authorizer::Subject::backup, request.client);
+      auth_result.outcome == service::Outcome::failed && !group.authorizer->must_wait(Authorizer::Subject::backup)) {
     request.fail(auth_result);
     return;
   }

@@ -58,7 +58,8 @@ Status BackupRights::check(const service::OperatorCaller& caller, ByteView login
       "members' --zookeeper-backup-users, to the data directory's owner at a member's unix socket, and to a "
       "member's peer certificate",
       has_unreadable_file_ ? "this member cannot read a file that the flag names"
-                           : "see --zookeeper-login, or give etcdctl the login as --user");
+                           : "see --zookeeper-login, or give etcdctl the login as --user. A backup may also use the "
+                             "role quorate-backup");
 }
 
 std::string BackupRights::first_login(const Config& config) {

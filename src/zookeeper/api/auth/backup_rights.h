@@ -1,6 +1,7 @@
 #pragma once
 // Decides who may see the whole tree regardless of its ACLs: through a backup, a snapshot file, `quorate top`, or by
-// adding a member. These are the operators of service::OperatorRights.
+// adding a member. These are the operators of service::OperatorRights. The hosting also gives backups, and nothing
+// else, to etcd's backup role, which only an operator can grant.
 //
 // Invariant: this right comes only from what clients cannot change. The tree's content never grants it, because clients
 // write it. Owned by the tree's hosting, on the loop. See docs/internals/design/security.md#rights-to-backups.
