@@ -152,6 +152,11 @@ def test_all_certificates_are_renewed_and_a_member_is_replaced_without_a_failed_
             workstation.repeat(promote)
             workstation.repeat(doctor)
             finish_step()
+
+            filler = workstation.connect(n4)
+            for number in range(100):
+                filler.put(b"jobs/output/%d" % number, bytes(50_000), timeout=60)
+            wait_for(lambda: "jobs/output/" in workstation.run("quorate usage").stdout, 60, "usage names the prefix that fills the store")
         finally:
             is_done.set()
             for writer in writers:
