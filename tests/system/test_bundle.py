@@ -64,9 +64,10 @@ def test_no_key_value_or_secret_is_in_the_bundle(tmp_path):
             done = doctor(f"--endpoints={cluster.endpoints}", f"--user={MARK}-user:{MARK}-secret", "--bundle", tmp_path / "bundle.json")
             assert done.returncode == 1 and "wrote" in done.stderr and "lacks all data of n3" in done.stderr, done.stderr
             text = (tmp_path / "bundle.json").read_text()
-            return any(event.get("finding") == "member_silent" for event in json.loads(text)["members"][0]["events"]) and text
+            survivors = json.loads(text)["members"][:2]
+            return all(any(event.get("finding") == "member_silent" for event in one["events"]) for one in survivors) and text
 
-        text = wait_for(bundle_with_the_loss, 120, "an event about n3")
+        text = wait_for(bundle_with_the_loss, 120, "both survivors have an event about n3")
         for secret in (*spellings(MARK), user.metadata[0][1], root.metadata[0][1], "$2a$"):
             assert secret.lower() not in text.lower()
 
