@@ -102,8 +102,8 @@ def test_client_names_apply_to_open_and_resumed_connections(tmp_path, authority,
 
         file.write_text("ETCD_CLIENT_CERT_ALLOWED_CN=ann,eve\n")
         assert reload(node)[RELOADED]["changed"] == "client-cert-allowed-cn=ann,eve, was ann,bob"
-        wait_for(lambda: CLOSED in node.log(), 60, "the connection is closed")
-        assert not bob.is_served() and not bob.connect() and not bob_at_tree.connect()
+        wait_for(lambda: CLOSED in node.log() and not bob.is_served(), 60, "the connection is closed")
+        assert not bob.connect() and not bob_at_tree.connect()
         assert ann.is_served() and eve.connect()
 
         file.write_text("ETCD_CLIENT_CERT_ALLOWED_HOSTNAME=elsewhere\n")
