@@ -109,6 +109,9 @@ v1::Result<void> GroupAdmin::advance(Call& call) {
     return waiting_for("no leader has responded");
   }
   const GroupView group(node_.member_group()->table(), call.number);
+  if (group.table.urls().empty()) {  // a new cluster's table learns its members from the first publication
+    return waiting_for("the cluster has not recorded its members yet");
+  }
   switch (call.kind) {
     case Kind::place: return advance_placement(call, group);
     case Kind::cancel: return advance_cancellation(call, group);
