@@ -38,9 +38,8 @@ const ui::ApiResponse kDiagnosisOnly{
 
 /// True if a token from a login without a quorum is not enough for this request.
 bool needs_cluster_token(const ui::ApiRequest& api_request) {
-  const std::string& name = api_request.name;
-  return api_request.is_change || name == "keys" || name == "key" || name == "znode" || name == "top" ||
-         name == "usage";
+  constexpr std::string_view kShowUsersData[] = {"keys", "key", "znode", "top", "usage"};
+  return api_request.is_change || std::ranges::contains(kShowUsersData, std::string_view(api_request.name));
 }
 
 /// The error without command-line advice. A node's refusal also lacks the node's address.

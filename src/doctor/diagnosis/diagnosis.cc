@@ -78,9 +78,12 @@ std::vector<Finding> merge_outages(const ClusterSummary& summary, const std::vec
 
 /// The finding's advice for members that never return; empty if it has none.
 std::string last_resort_of(const Finding& finding) {
-  const bool is_newest_disk = finding.kind == kNewestDiskFinding;
-  const std::size_t at = finding.advice.find(is_newest_disk ? kContinueWithout : kIfLost);
-  return at == std::string::npos ? "" : finding.advice.substr(at + (is_newest_disk ? 0 : kIfLost.size()));
+  if (finding.kind == kNewestDiskFinding) {
+    const std::size_t at = finding.advice.find(kContinueWithout);
+    return at == std::string::npos ? "" : finding.advice.substr(at);
+  }
+  const std::size_t at = finding.advice.find(kIfLost);
+  return at == std::string::npos ? "" : finding.advice.substr(at + kIfLost.size());
 }
 
 /// True if the quorum needs a voter whose log is in repair. Such a voter may withhold its acknowledgments.

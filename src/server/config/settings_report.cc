@@ -1,6 +1,7 @@
 #include "server/config/settings_report.h"
 
 #include <algorithm>
+#include <cctype>
 #include <vector>
 
 #include "base/quoting.h"
@@ -79,7 +80,7 @@ std::string shareable_settings(std::span<const Flag> flags, const ParsedFlags& p
 bool is_plain_text(std::string_view text) {
   constexpr std::string_view kPunctuation = " .,;:'()[]/=%+-_*";
   return std::ranges::all_of(text, [kPunctuation](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || kPunctuation.contains(c);
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 || kPunctuation.contains(c);
   });
 }
 
