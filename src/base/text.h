@@ -53,4 +53,7 @@ template <std::integral Number = std::uint64_t>
 /// Decodes pairs of hexadecimal digits into bytes. Stops at the first invalid pair.
 [[nodiscard]] std::string bytes_from_hex(std::string_view digits);
 
+/// Appends a code point up to U+10FFFF.
+void append_utf8(std::string& out, std::uint32_t code);
+
 }  // namespace quorate

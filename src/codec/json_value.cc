@@ -12,19 +12,6 @@ namespace {
 constexpr std::string_view kWhitespace = " \t\r\n";
 constexpr std::size_t kAnyNumberOfParts = SIZE_MAX;
 
-void append_utf8(std::string& out, std::uint32_t code) {
-  const auto continuation = [code](unsigned shift) { return static_cast<char>(0x80U | ((code >> shift) & 0x3FU)); };
-  if (code < 0x80) {
-    out += static_cast<char>(code);
-  } else if (code < 0x800) {
-    out += {static_cast<char>(0xC0U | (code >> 6U)), continuation(0)};
-  } else if (code < 0x10000) {
-    out += {static_cast<char>(0xE0U | (code >> 12U)), continuation(6), continuation(0)};
-  } else {
-    out += {static_cast<char>(0xF0U | (code >> 18U)), continuation(12), continuation(6), continuation(0)};
-  }
-}
-
 /// Consumes one escape `\uXXXX`, or two that form a surrogate pair.
 std::uint32_t take_code_point(std::string_view& rest) {
   constexpr std::size_t kEscapeSize = 6;

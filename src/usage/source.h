@@ -3,7 +3,6 @@
 //
 // Owned by the product's service, on the loop.
 
-#include <algorithm>
 #include <cstddef>
 #include <string>
 
@@ -40,16 +39,5 @@ class Source {
   /// later. There is one call at a time. `scan` stays valid until `done`.
   virtual void read_slice(Scan& scan, Callback<Status> done) = 0;
 };
-
-/// The first key after all keys that begin with `prefix`; empty if there is none.
-[[nodiscard]] inline std::string first_key_after(std::string prefix) {
-  while (prefix.ends_with('\xFF')) {
-    prefix.pop_back();
-  }
-  if (!prefix.empty()) {
-    prefix.back() = static_cast<char>(static_cast<unsigned char>(prefix.back()) + 1);
-  }
-  return prefix;
-}
 
 }  // namespace quorate::usage

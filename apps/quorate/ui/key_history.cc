@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "codec/json.h"
 #include "etcd/rpc.pb.h"
+#include "etcd/wire/prefix.h"
 #include "net/client/node_connection.h"
 
 namespace quorate {
@@ -25,19 +26,6 @@ Result<etcdserverpb::RangeResponse> fetch_range(client::NodeConnection& connecti
     return fail(ErrorCode::invalid, "the node sent a malformed response");
   }
   return response;
-}
-
-/// The range end for a prefix scan: the first key after all keys with this prefix. If there is no such key, returns
-/// "\0", which etcd treats as the end of the key space.
-std::string end_of_prefix(std::string prefix) {
-  while (prefix.ends_with('\xFF')) {
-    prefix.pop_back();
-  }
-  if (prefix.empty()) {
-    return std::string(1, '\0');
-  }
-  ++prefix.back();
-  return prefix;
 }
 
 json::Object describe_key(const mvccpb::KeyValue& line) {
@@ -100,7 +88,7 @@ Result<std::string> KeyReader::list(const KeyList& wanted) const {
   QUORATE_TRY(connection);
   std::string begin = std::max({wanted.prefix, wanted.from, std::string(1, '\0')});
   etcdserverpb::RangeRequest page;
-  page.set_range_end(end_of_prefix(wanted.prefix));
+  page.set_range_end(etcd::wire::end_of_prefix(wanted.prefix));
   page.set_limit(kPageKeys + 1);
   page.set_keys_only(true);
   std::vector<ListedName> names;
@@ -114,7 +102,7 @@ Result<std::string> KeyReader::list(const KeyList& wanted) const {
       names.emplace_back();
       break;
     }
-    begin = names.back().is_folder ? end_of_prefix(names.back().name) : names.back().name + '\0';
+    begin = names.back().is_folder ? etcd::wire::end_of_prefix(names.back().name) : names.back().name + '\0';
   }
   return listed_names_as_json(names, revision);
 }

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "etcd/store/index/key_index.h"
+#include "etcd/wire/prefix.h"
 
 namespace quorate::etcd {
 namespace {
@@ -51,9 +52,9 @@ Status UsageSource::count_slice(usage::Scan& scan) const {
   const Mark since = marks_.empty() ? Mark{clock_.now(), INT64_MAX} : marks_.front();
   page.coverage.recent_seconds = std::min(
       usage::kRecentSeconds, static_cast<std::uint64_t>((clock_.now() - since.time) / std::chrono::seconds(1)));
-  const bool may_read_all = users.check_range(caller, std::max<ByteView>(scan.prefix, auth::kOpenEnd),
-                                              std::max<ByteView>(usage::first_key_after(scan.prefix), auth::kOpenEnd),
-                                              auth::Access::read) == auth::AuthError::none;
+  const bool may_read_all =
+      users.check_range(caller, std::max<ByteView>(scan.prefix, auth::kOpenEnd), wire::end_of_prefix(scan.prefix),
+                        auth::Access::read) == auth::AuthError::none;
   page.coverage.is_restricted |= !may_read_all;
 
   const store::KeyIndex& index = *store_.key_index();

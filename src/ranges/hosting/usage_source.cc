@@ -4,6 +4,7 @@
 #include <optional>
 #include <variant>
 
+#include "base/prefix.h"
 #include "ranges/admin/key_spaces.h"
 #include "ranges/mvcc/records.h"
 #include "ranges/store/record_format.h"
@@ -65,7 +66,7 @@ Status UsageSource::authorize(const service::OperatorCaller& caller) {
 void UsageSource::read_slice(usage::Scan& scan, Callback<Status> done) {
   const KeySpaceKind kind = space_.options().kind;
   const std::string from = std::max(scan.page.position.key, bound_of(kind, scan.prefix));
-  const std::string end = bound_of(kind, usage::first_key_after(scan.prefix));
+  const std::string end = bound_of(kind, first_key_after(scan.prefix));
   if (!end.empty() && from >= end) {
     scan.page.is_last = true;
     done({});

@@ -4,6 +4,8 @@
 #include <charconv>
 #include <cstdint>
 
+#include "base/text.h"
+
 namespace quorate::zookeeper {
 namespace {
 
@@ -40,19 +42,6 @@ std::string take_line(std::string_view& text, std::size_t& number) {
     whole += line;
   }
   return whole;
-}
-
-void append_utf8(std::string& to, std::uint32_t code) {
-  if (code < 0x80) {
-    to += static_cast<char>(code);
-  } else if (code < 0x800) {
-    to += static_cast<char>(0xC0U | code >> 6U);
-    to += static_cast<char>(0x80U | (code & 0x3FU));
-  } else {
-    to += static_cast<char>(0xE0U | code >> 12U);
-    to += static_cast<char>(0x80U | (code >> 6U & 0x3FU));
-    to += static_cast<char>(0x80U | (code & 0x3FU));
-  }
 }
 
 char unescaped_character(char escaped) {

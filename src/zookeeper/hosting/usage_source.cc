@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "base/prefix.h"
 #include "group/state_machine/record_space.h"
 #include "zookeeper/tree/record.h"
 
@@ -23,7 +24,7 @@ void UsageSource::read_records() {
   const Buffer space = tree_.record_space().first();
   const Buffer first = tree::record_key(space, tree::RecordKind::node, scan_->prefix);
   const Buffer from = tree::record_key(space, tree::RecordKind::node, scan_->page.position.key);
-  const std::string end = usage::first_key_after(std::string(first.view()));
+  const std::string end = first_key_after(std::string(first.view()));
   records_.read_page_in_background(records_.scan(std::clamp<ByteView>(from.view(), first.view(), end), end),
                                    usage::kSliceBytes,
                                    Callback<Result<env::RecordPage>>::to<&UsageSource::on_records>(this));

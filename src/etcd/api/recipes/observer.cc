@@ -1,5 +1,7 @@
 #include "etcd/api/recipes/observer.h"
 
+#include "etcd/wire/prefix.h"
+
 namespace quorate::etcd {
 
 namespace pb = etcdserverpb;
@@ -29,7 +31,7 @@ void Observer::on_response(ByteView message) {
   stage_ = Stage::waiting;
   pb::WatchCreateRequest request;
   request.set_key(prefix_);
-  request.set_range_end(end_of_prefix(prefix_));
+  request.set_range_end(wire::end_of_prefix(prefix_));
   request.set_start_revision(found.header().revision());
   request.add_filters(pb::WatchCreateRequest::NODELETE);
   watch(request);

@@ -4,26 +4,16 @@
 #include <utility>
 
 #include "etcd/api/recipes/recipe_service.h"
+#include "etcd/wire/prefix.h"
 
 namespace quorate::etcd {
 
 namespace pb = etcdserverpb;
 
-std::string end_of_prefix(std::string prefix) {
-  while (!prefix.empty() && static_cast<unsigned char>(prefix.back()) == 0xFF) {
-    prefix.pop_back();
-  }
-  if (prefix.empty()) {
-    return std::string(1, '\0');
-  }
-  ++prefix.back();
-  return prefix;
-}
-
 pb::RangeRequest first_created(const std::string& prefix) {
   pb::RangeRequest request;
   request.set_key(prefix);
-  request.set_range_end(end_of_prefix(prefix));
+  request.set_range_end(wire::end_of_prefix(prefix));
   request.set_limit(1);
   request.set_sort_target(pb::RangeRequest::CREATE);
   request.set_sort_order(pb::RangeRequest::ASCEND);

@@ -91,7 +91,6 @@ template <class Message>
 /// Range requests for the oldest and the latest key with a prefix, by create revision.
 [[nodiscard]] etcdserverpb::RangeRequest first_created(const std::string& prefix);
 [[nodiscard]] etcdserverpb::RangeRequest last_created(const std::string& prefix, std::int64_t max_create_revision);
-[[nodiscard]] std::string end_of_prefix(std::string prefix);
 
 /// A transaction that succeeds only if the key has this create revision. 0 means that the key must not exist.
 [[nodiscard]] etcdserverpb::TxnRequest if_created_at(const std::string& key, std::int64_t create_revision);
