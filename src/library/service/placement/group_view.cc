@@ -10,6 +10,7 @@
 #include "consensus/contract/membership_codec.h"
 #include "library/service/member_options.h"
 #include "library/state/group_number.h"
+#include "node/replicas/erasure_proof.h"
 #include "service/change_safety_checks.h"
 
 namespace quorate::library {
@@ -24,10 +25,14 @@ std::uint64_t plan_id_of(GroupId successor, NodeId source, LogIndex end) {
 }
 
 cluster::LogCopy log_copy_of(const ReplicaReport& report) {
+  if (report.slots.lineage.runs.empty()) {
+    return {
+        .last = report.last, .committed = report.committed, .lineage = node::decode_held_history(report.log).lineage};
+  }
   return {.last = report.last,
           .committed = report.slots.committed,
           .lineage = report.slots.lineage,
-          .has_independent_slots = !report.slots.lineage.runs.empty(),
+          .has_independent_slots = true,
           .uncommitted = report.slots.uncommitted};
 }
 

@@ -4,6 +4,7 @@
 
 #include "library/service/member_options.h"
 #include "library/state/group_number.h"
+#include "node/replicas/erasure_proof.h"
 
 namespace quorate::library {
 namespace {
@@ -68,6 +69,18 @@ TEST_F(GroupRecoveryPlan, TheMostRecentLogIsTheSource) {
   report(2, 21, 2);
   EXPECT_EQ(plan().value().source, "2");
   report(1, 10, 3);
+  EXPECT_EQ(plan().value().source, "1");
+}
+
+// Figure 8 of the Raft paper: entry 2 of term 2 was committed later, and the leader of term 3 never got it.
+TEST_F(GroupRecoveryPlan, ACommittedEntryBeatsAStaleOneOfAHigherTerm) {
+  for (const std::uint64_t member : {1U, 2U}) {
+    const Term last(member + 1);
+    report(member, 2, last.value()).log =
+        node::encode_held_history({{{{LogIndex(1), LogIndex(1), Term(1)}, {LogIndex(2), LogIndex(2), last}}}});
+  }
+  EXPECT_EQ(plan().value().source, "2") << "no survivor knows of the commit";
+  reports[NodeId(1)].committed = LogIndex(2);
   EXPECT_EQ(plan().value().source, "1");
 }
 

@@ -27,7 +27,7 @@ void write_slots(codec::Writer& out, const cluster::LogCopy& log) {
 
 group::SlotTerms read_slots(codec::Reader& in) {
   group::SlotTerms slots{group::read_lineage(in).value_or(group::Lineage()), LogIndex(in.u64())};
-  for (std::uint64_t left = in.at_end() ? 0 : in.varint(); left > 0 && in.ok(); --left) {
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
     slots.uncommitted.push_back({LogIndex(in.varint()), LogIndex(in.varint()), Term(in.varint()), Term(in.varint())});
   }
   return slots;
@@ -75,6 +75,7 @@ Buffer ReplicaSurvey::respond(ByteView query) const {
       write_slots(out, log);
       out.sized_bytes(node::encode_held_history({log.lineage}));
       out.sized_bytes(node::testimony_of(replica));
+      out.u64(log.committed.value());
       break;
     }
   }
@@ -91,9 +92,10 @@ void ReplicaSurvey::on_response(std::uint64_t number, const service::Response& r
               in.u64()};
     report.members = consensus::decode_membership(in.sized_bytes()).value_or(consensus::Membership());
     report.slots = read_slots(in);
+    report.log = in.sized_bytes();
+    report.testimony = in.sized_bytes();
     if (!in.at_end()) {
-      report.log = in.sized_bytes();
-      report.testimony = in.sized_bytes();
+      report.committed = LogIndex(in.u64());
     }
   }
   if (response.outcome == service::Outcome::ok && in.ok()) {

@@ -41,9 +41,10 @@ struct ReplicaReport {
   std::uint64_t applied = 0;  ///< see StateMachineStatus
   consensus::Membership members{};
   group::SlotTerms slots{};
-  /// These two are encoded node::HeldHistory values. Both are empty from version 5.
+  /// These two are encoded node::HeldHistory values.
   std::string log{};        ///< the whole log, from which a recovery would start
   std::string testimony{};  ///< see node::testimony_of()
+  LogIndex committed{};     ///< as far as the replica knows; release 0.7 does not report it
 };
 
 /// The members that have responded.

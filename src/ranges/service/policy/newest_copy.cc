@@ -7,6 +7,7 @@
 
 #include "cluster/recovery/newest_copy.h"
 #include "codec/field_list.h"
+#include "node/replicas/erasure_proof.h"
 
 namespace quorate::ranges {
 namespace {
@@ -21,7 +22,8 @@ const Copy* newest_copy_of(std::span<const Copy> copies, ByteView key) {
     }
   }
   const auto candidate_of = [](const Copy& copy) {
-    return cluster::Candidate{{.last = copy.last, .committed = copy.applied}};
+    return cluster::Candidate{
+        {.last = copy.last, .committed = copy.applied, .lineage = node::decode_held_history(copy.history).lineage}};
   };
   const auto preference_of = [](const Copy& copy) { return std::pair(copy.until, copy.applied); };
   const Copy* newest = nullptr;

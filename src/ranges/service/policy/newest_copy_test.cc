@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "node/replicas/erasure_proof.h"
+
 namespace quorate::ranges {
 namespace {
 
@@ -41,6 +43,20 @@ TEST(NewestCopies, OfOneRangeFollowTheLogAndNotTheVersion) {
   std::vector copies{copy_on(1, 1, "", "", 2, 30, 1), copy_on(2, 1, "", "", 2, 20, 2)};
   EXPECT_EQ(cover_text(copies, "", ""), "-:2") << "the longer log is that of a deposed leader";
   copies[0].applied = LogIndex(25);
+  EXPECT_EQ(cover_text(copies, "", ""), "-:1");
+}
+
+// Figure 8 of the Raft paper: entry 2 of term 2 was committed later, and the leader of term 3 never got it.
+TEST(NewestCopies, KeepAnAppliedEntryAgainstAStaleOneOfAHigherTerm) {
+  const auto copy_with = [](std::uint64_t member, std::uint64_t term) {
+    Copy copy = copy_on(member, 1, "", "", 1, 2, term);
+    copy.history =
+        node::encode_held_history({{{{LogIndex(1), LogIndex(1), Term(1)}, {LogIndex(2), LogIndex(2), Term(term)}}}});
+    return copy;
+  };
+  std::vector copies{copy_with(1, 2), copy_with(2, 3)};
+  EXPECT_EQ(cover_text(copies, "", ""), "-:2") << "no survivor knows of the commit";
+  copies[0].applied = LogIndex(2);
   EXPECT_EQ(cover_text(copies, "", ""), "-:1");
 }
 
