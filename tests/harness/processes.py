@@ -110,6 +110,15 @@ def cpu_seconds(process):
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
+def is_traced(process):
+    """Whether a tracer has attached to each thread of a process."""
+    for path in pathlib.Path(f"/proc/{process.pid}/task").glob("*/status"):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the thread has ended
+            if "TracerPid:\t0\n" in path.read_text():
+                return False
+    return True
+
+
 def whole_lines(path):
     """A log without the line that is being written. Even a single write becomes visible page by page."""
     text = path.read_text(errors="replace") if path.exists() else ""

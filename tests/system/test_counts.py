@@ -5,7 +5,6 @@ becomes idle.
 """
 
 import dataclasses
-import pathlib
 import re
 import shutil
 import signal
@@ -15,7 +14,7 @@ import time
 import pytest
 
 from etcd_client import Client
-from processes import NO_CLIENT_THREADS, Cluster, consensus, wait_for
+from processes import NO_CLIENT_THREADS, Cluster, consensus, is_traced, wait_for
 
 pytestmark = pytest.mark.fixed_timeout
 
@@ -141,8 +140,7 @@ class Traced:
     def _attached(self):
         if self._strace.poll() is not None:
             pytest.skip("strace may not trace processes here")
-        tasks = pathlib.Path(f"/proc/{self.node.process.pid}/task").glob("*/status")
-        return all("TracerPid:\t0\n" not in status.read_text() for status in tasks)
+        return is_traced(self.node.process)
 
     def __exit__(self, *_):
         self._strace.send_signal(signal.SIGINT)

@@ -3,7 +3,6 @@
 import concurrent.futures
 import contextlib
 import os
-import pathlib
 import shutil
 import subprocess
 import time
@@ -11,7 +10,7 @@ import time
 import pytest
 
 from etcd_client import Client
-from processes import Cluster, wait_for
+from processes import Cluster, is_traced, wait_for
 from test_serving import TreeNode, serving
 from zookeeper_servers import client
 
@@ -29,8 +28,7 @@ def stalled(*nodes):
     words = ["strace", "-f", "-qqq", "-o", os.devnull, "-e", "trace=fdatasync,fsync", "-e", "inject=fdatasync,fsync:delay_enter=600s"]
     with subprocess.Popen([*words, *processes]) as tracer:
         try:
-            threads = [path for node in nodes for path in pathlib.Path(f"/proc/{node.process.pid}/task").glob("*/status")]
-            wait_for(lambda: all("TracerPid:\t0\n" not in path.read_text() for path in threads), 60, "strace has attached")
+            wait_for(lambda: all(is_traced(node.process) for node in nodes), 60, "strace has attached")
             yield
         finally:
             tracer.kill()  # the kernel then lets all held calls go on
