@@ -162,7 +162,10 @@ def test_the_scrub_reads_the_device(tmp_path, disk, what):
 
 def test_a_member_that_cannot_read_a_snapshot_is_repaired(tmp_path, disk):
     with members(tmp_path, disk, 3) as (cluster, node):
-        with contextlib.closing(Client(node.endpoint)) as client:  # writes a table, which stays out of the block cache
+        with contextlib.closing(Client(node.endpoint)) as client, contextlib.closing(Client(cluster.nodes[1].endpoint)) as other:
+            if node.is_leader():  # a backup reads from a follower
+                client.move_leader(other.status(60).header.member_id, 60)
+            # Writes a table, which stays out of the block cache.
             client.call("Maintenance", "Defragment", pb.DefragmentRequest(), pb.DefragmentResponse, timeout=60)
         node.pause()
         break_table(disk, node)
