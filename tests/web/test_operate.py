@@ -689,22 +689,36 @@ def test_usage_is_drawn_on_request_for_the_keys_of_the_user(tmp_path, chromium):
             assert not tab.locator("#usage-rows").is_visible()
 
 
+@contextlib.contextmanager
+def page_over_tls(chromium, authority, node):
+    """The visitor shows a client certificate, and the browser's clock is ahead."""
+    authority.issue("visitor", "visitor")
+    origin = f"https://{node.endpoint}"
+    certificate = {"origin": origin, "certPath": authority.path("visitor"), "keyPath": authority.path("visitor-key")}
+    with open_tab(chromium, origin, errors_count=False, ignore_https_errors=True, client_certificates=[certificate]) as tab:
+        tab.add_init_script("{ const now = Date.now; Date.now = () => now() + 90 * 60e3; }")
+        yield Operate(tab), f"{origin}/ui/"
+
+
 def test_sessions_and_stale_marks_work_over_tls_with_client_certificates(tmp_path, chromium):
     authority = Authority(tmp_path / "certificates")
-    for name in ("server", "visitor"):
-        authority.issue(name, name)
+    authority.issue("server", "server")
     with Cluster(tmp_path / "c", extra_flags=["--bcrypt-cost=4"], tls_flags=[*authority.flags("server"), "--peer-auto-tls"]) as cluster:
-        enable(cluster.start().wait_linked())
+        enable(cluster.start().wait_linked()).put(b"treasure", b"sesame")
         first, *others = cluster.nodes
-        origin = f"https://{first.endpoint}"
-        certificate = {"origin": origin, "certPath": authority.path("visitor"), "keyPath": authority.path("visitor-key")}
-        with open_tab(chromium, origin, errors_count=False, ignore_https_errors=True, client_certificates=[certificate]) as tab:
-            page = Operate(tab).open(f"{origin}/ui", until="login")
+        with page_over_tls(chromium, authority, first) as (page, url):
+            page.open(f"{url}#keys?key=treasure", until="login")
+            page.log_in("root", "wrong")
+            page.waits_for("login-why", "authentication failed")
             page.log_in("root")
             page.waits_for("verdict", "all members are reachable")
+            page.waits_for("key-history", "sesame")
+            page.waits_for("event-list", "leads in term")
+            assert "authentication failed" not in page.tab.content()
             session = session_of(page)
-            tab.locator("#log-out").click()
-            tab.locator("#login").wait_for()
+            page.tab.locator("#log-out").click()
+            page.tab.locator("#login").wait_for()
+            assert not re.search("treasure|sesame", page.tab.content())
             assert ask(first.endpoint, "/ui/data/cluster", **session)[0] == 401
             for node in others:
                 node.pause()
@@ -712,3 +726,34 @@ def test_sessions_and_stale_marks_work_over_tls_with_client_certificates(tmp_pat
             page.waits_for("verdict", "Writes are unavailable")
             first.pause()
             wait_for(lambda: unmarked_sections(page) == [], 5, "every section is marked")
+
+
+def test_the_page_shows_the_verdict_on_peer_certificates_over_tls_with_client_certificates(tmp_path, chromium):
+    def shows(headline, color):
+        page.waits_for("findings", headline)
+        wait_for(lambda: page.tab.locator("#state").get_attribute("class") == color, TIMEOUT, f"the state is {color}")
+
+    authority = Authority(tmp_path / "certificates")
+    for name in ("server", "n1", "n2", "n3"):
+        authority.issue(name, name)
+    with Cluster(tmp_path / "c", extra_flags=["--ui-write"], tls_flags=authority.flags("server")) as cluster:
+        for node in cluster.nodes:
+            node.extra_flags = authority.flags(node.name, "peer-")
+        first = cluster.start().wait_linked().nodes[0]
+        client = Client(first.endpoint)
+        client.put(b"precious", b"v")
+        with page_over_tls(chromium, authority, first) as (page, url):
+            page.open(f"{url}#keys?key=precious")
+            authority.issue("n3", "n3", days=5)
+            shows("the peer certificate of member n3 expires in 5 days", "warn")
+            authority.issue("n3", "n3", usage="serverAuth")
+            shows("clientAuth", "bad")
+            authority.expire("n3")
+            shows("the peer certificate of member n3 has expired", "bad")
+            authority.issue("n3", "n3")
+            wait_for(lambda: "certificate" not in page.text("findings"), TIMEOUT, "the renewal ends the finding")
+
+            page.tab.locator(".editor button").last.dblclick(delay=50)
+            page.waits_for("keys", "Confirm delete")
+            time.sleep(1)
+            assert value_of(client, b"precious") == b"v"
