@@ -25,7 +25,7 @@ FileMonitor::FileMonitor(const ServerOptions& options, std::vector<TlsPort> port
   for (const TlsPort& port : ports_) {
     std::ranges::copy(tls::files_of(port.settings), std::back_inserter(paths_));
   }
-  if (!paths_.empty() || !options.source->files().empty()) {
+  if (!paths_.empty() || !options.source->files_of_start().empty()) {
     thread_.emplace("file checks");
     on_tick(0);
   }
@@ -52,7 +52,8 @@ void FileMonitor::on_tick(std::uint64_t) {
 
 /// Includes the allowed names, because a reload may drop the member's own.
 std::string FileMonitor::take_fingerprint() const {
-  std::string fingerprint = tls::fingerprint_of_files(paths_) + tls::fingerprint_of_files(options_.source->files());
+  std::string fingerprint =
+      tls::fingerprint_of_files(paths_) + tls::fingerprint_of_files(options_.source->files_of_start());
   for (const TlsPort& port : ports_) {
     const tls::AllowedNames names = tls::allowed_names_of(port.settings);
     fingerprint += join(names.common_names, ",") + "\n" + join(names.hostnames, ",") + "\n";

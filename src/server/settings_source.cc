@@ -42,6 +42,11 @@ void SettingsSource::note_start(const Flags& flags, const ParsedFlags& parsed) {
     return names_file && names_pipe(given.second.value);
   };
   config_file_ = parsed.config_file;
+  for (const auto& [name, given] : parsed.given) {
+    if (find_flag(flags, name)->is_preset) {
+      preset_files_.push_back(given.value);
+    }
+  }
   has_pipe_ =
       names_pipe(environment_file_) || names_pipe(config_file_) || std::ranges::any_of(parsed.given, reads_pipe);
 }
@@ -50,6 +55,14 @@ std::vector<std::string> SettingsSource::files() const {
   const std::lock_guard lock(mutex_);
   std::vector<std::string> paths{environment_file_, config_file_};
   std::erase_if(paths, [this](const std::string& path) { return path.empty() || has_pipe_; });
+  return paths;
+}
+
+std::vector<std::string> SettingsSource::files_of_start() const {
+  std::vector<std::string> paths = files();
+  if (!has_pipe_) {
+    paths.insert(paths.end(), preset_files_.begin(), preset_files_.end());
+  }
   return paths;
 }
 
@@ -66,7 +79,7 @@ Result<StoredSettings> SettingsSource::read_for_reload() const {
 }
 
 std::string SettingsSource::find_start_refusal() const {
-  if (files().empty()) {
+  if (files_of_start().empty()) {
     return {};
   }
   const Variables variables = read_variables();
@@ -74,7 +87,7 @@ std::string SettingsSource::find_start_refusal() const {
     return {};
   }
   // Every user may read the report, and the parser's error may quote a secret.
-  return "the settings in '" + join(files(), "' or '") + "' are invalid, or name an unusable file";
+  return "the settings in '" + join(files_of_start(), "' or '") + "' are invalid, or name an unusable file";
 }
 
 SettingsSource::Variables SettingsSource::read_variables() const {

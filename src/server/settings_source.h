@@ -43,6 +43,8 @@ class SettingsSource {
   /// The environment file and the configuration file that it or the arguments named last. Empty if there is nothing to
   /// read again.
   [[nodiscard]] std::vector<std::string> files() const;
+  /// Those, and the files of presets, such as a zoo.cfg. A start reads them too, but a reload applies nothing of them.
+  [[nodiscard]] std::vector<std::string> files_of_start() const;
 
   /// Fails if a start would refuse the settings or their TLS files, or if the environment file has a mistake or has
   /// become unreadable. The error may quote a secret.
@@ -67,6 +69,7 @@ class SettingsSource {
   bool is_origin_known_ = true;      ///< false: `of_process_` may have variables that came from the file
   EnvironmentVariables of_process_;  ///< without those that came from the file
   EnvironmentVariables at_start_;
+  std::vector<std::string> preset_files_;
   bool has_pipe_ = false;
 
   mutable std::mutex mutex_;

@@ -11,7 +11,8 @@ import subprocess
 import pytest
 
 from certificates import Authority
-from processes import BINARY, Cluster, free_ports, wait_for
+from processes import BINARY, SLOW_DISK_SECONDS, Cluster, free_ports, wait_for
+from zookeeper_servers import Server
 
 FOR_EVERY_PROTOCOL = False
 RELOADED = "reloaded the settings"
@@ -138,6 +139,25 @@ def test_a_bad_file_changes_nothing(tmp_path, authority):
         assert Caller(authority, "ann", node.client_port).connect() and not Caller(authority, "bob", node.client_port).connect()
         file.write_text(valid)
         assert reload(node)[RELOADED]["changed"] == "nothing"
+
+
+def test_a_mistake_in_a_zoo_cfg_is_reported_before_the_restart(tmp_path):
+    server = Server(tmp_path, free_ports(1)[0], "admin.enableServer=false\n")
+    file = tmp_path / "zoo.cfg"
+    valid = file.read_text()
+
+    def diagnosis():
+        return quorate("doctor", f"--endpoints=unix://{tmp_path}/data/etcd.sock").stdout
+
+    server.start()
+    try:
+        server.wait()
+        file.write_text(valid + "maxClientCnxns=many\n")
+        wait_for(lambda: f"would not start again: the settings in '{file}' are invalid" in diagnosis(), 60, "the mistake is reported")
+        file.write_text(valid + "maxClientCnxns=10\n")
+        wait_for(lambda: "no problems" in diagnosis(), SLOW_DISK_SECONDS, "the file is valid again")
+    finally:
+        server.end()
 
 
 def test_a_configuration_file_and_what_needs_a_restart(tmp_path, authority):
