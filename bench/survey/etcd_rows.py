@@ -12,7 +12,7 @@ from typing import Any
 
 import etcd_command_rows
 from etcd_store import TIMEOUT_S, TXN_OPERATIONS, Store, open_store, pb, prefix
-from survey_rows import Job, Operation, Row, Setup, Suite
+from survey_rows import Job, Operation, Row, Setup, Suite, run_command
 
 election_pb = importlib.import_module("etcd.election_pb2")
 lock_pb = importlib.import_module("etcd.lock_pb2")
@@ -284,6 +284,13 @@ def logged_in(method: str, request: Callable[[Store], Any]) -> Callable[[Store],
     return prepare
 
 
+def reset_root_password(store: Store) -> Operation:
+    log_in(store)
+    file = etcd_command_rows.new_path(store)
+    file.write_text("secret\n")
+    return lambda _: run_command(store.setup.binary, "user", "reset-root-password", f"--data-dir={store.node.data_dir}", f"--password-file={file}")
+
+
 @contextlib.contextmanager
 def open_filled_store(setup: Setup) -> Iterator[Store]:
     with open_store(setup) as store:
@@ -308,4 +315,5 @@ SUITE = Suite(10_000, "keys", "etcd", open_filled_store, [
     Row("grpc/auth-login", Job.CONSTANT, grpc(logged_in("Authenticate", log_in))),
     Row("grpc/auth-get", Job.CONSTANT, grpc(logged_in("Range", lambda store: pb.RangeRequest(key=store.keys[0])))),
     Row("grpc/auth-role-get", Job.LINEAR, grpc(logged_in("RoleGet", lambda _: pb.AuthRoleGetRequest(role="reader")))),
+    Row("command/reset-root-password", Job.CONSTANT, reset_root_password, has_original=False),
 ])

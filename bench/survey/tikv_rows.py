@@ -114,6 +114,10 @@ def large_transaction(spaces: KeySpaces) -> Operation:
     return lambda _: spaces.commit(writes)
 
 
+def measure_usage(spaces: KeySpaces) -> Operation:
+    return lambda _: run_command(spaces.setup.binary, "usage", f"--endpoints={spaces.cluster.endpoints}")
+
+
 def range_command(spaces: KeySpaces, *words: str) -> None:
     run_command(spaces.setup.binary, "range", *words, f"--endpoints={spaces.cluster.endpoints}")
 
@@ -138,5 +142,6 @@ SUITE = Suite(10_000, "keys in each of TiKV's key spaces", None, open_key_spaces
     Row("txn/pessimistic", Job.CONSTANT, on_keys(1, update_pessimistically)),
     Row("txn/queue-head", Job.CONSTANT, transactional_queue_head),
     Row("command/range-list", Job.CONSTANT, lambda spaces: lambda _: range_command(spaces, "list")),
+    Row("command/usage-ranges", Job.LINEAR, measure_usage),
     Row("command/range-split", Job.CONSTANT, lambda spaces: lambda _: range_command(spaces, "split", "data/8", "--key-space=raw"), is_once=True),
 ])

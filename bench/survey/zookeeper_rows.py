@@ -104,7 +104,7 @@ def open_server(setup: Setup) -> Iterator[Server]:
             node.settings, node.memory_mib = settings, 1024
         else:
             (setup.directory / "zoo.cfg").write_text("\n".join([f"dataDir={setup.directory}", f"clientPort={node.tree_port}", *settings]))
-            node.extra_flags = [f"--zookeeper-config={setup.directory}/zoo.cfg"]
+            node.extra_flags = [f"--zookeeper-config={setup.directory}/zoo.cfg", "--zookeeper-backup-users=everyone"]
         yield Server(setup, node, admin_port, cleanup)
 
 
@@ -148,6 +148,10 @@ def ephemerals(prefix: str) -> Callable[[Server], Operation]:
 def close_owner(server: Server) -> Operation:
     link = owner_of_ephemerals(server)
     return lambda _: link.close()
+
+
+def measure_usage(server: Server) -> Operation:
+    return lambda _: run_command(server.setup.binary, "usage", "--service=zookeeper", f"--endpoints={server.node.endpoint}")
 
 
 def start_after_kill(server: Server) -> Operation:
@@ -199,6 +203,7 @@ TREE = Suite(10_000, "znodes", "ZooKeeper", open_server, [
     Row("zookeeper/set-watches", Job.LINEAR, restore_watches, is_once=True),
     Row("zookeeper/session", Job.CONSTANT, lambda server: lambda _: server.connect().close()),
     # ZooKeeper does not start again after the rows with many ephemeral znodes.
+    Row("command/usage-znodes", Job.LINEAR, measure_usage, has_original=False),
     Row("zookeeper/start-after-kill", Job.LINEAR, start_after_kill, is_once=True),
     Row("zookeeper/ephemerals", Job.LINEAR, ephemerals("/")),
     Row("zookeeper/ephemerals-of-parent", Job.CONSTANT, ephemerals("/locks/")),
