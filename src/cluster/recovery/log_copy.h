@@ -4,6 +4,8 @@
 // Only `last` is required. A caller leaves out what its survey does not carry, and that then counts as unknown.
 // A value, and functions for the node's loop.
 
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "consensus/contract/core.h"
@@ -28,7 +30,14 @@ struct LogCopy {
 
   /// True if the replica has everything that it ever acknowledged.
   [[nodiscard]] bool is_sound() const { return !is_damaged && !is_untrusted; }
+
+  friend bool operator==(const LogCopy&, const LogCopy&) = default;
 };
+
+/// A lineage as a field of a survey or of a health report.
+[[nodiscard]] std::string encode_surveyed_lineage(const group::Lineage& lineage);
+/// Returns nullopt if the bytes are malformed.
+[[nodiscard]] std::optional<group::Lineage> decode_surveyed_lineage(ByteView bytes);
 
 /// Needs no leader. Leaves out `committed`, the lineage and the slots, so it is cheap enough for thousands of ranges.
 [[nodiscard]] LogCopy survey_log_end(group::Replica& replica);

@@ -151,6 +151,8 @@ struct AcceptedRun {
   LogIndex last;
   Term term;      ///< as in the ids of the entries
   Term accepted;  ///< higher than `term` if a later leader has proposed the values again
+
+  friend bool operator==(const AcceptedRun&, const AcceptedRun&) = default;
 };
 
 class Core {

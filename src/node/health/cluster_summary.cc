@@ -9,7 +9,7 @@
 #include "base/assert.h"
 #include "base/name_list.h"
 #include "base/text.h"
-#include "consensus/contract/recency.h"
+#include "cluster/recovery/newest_copy.h"
 #include "consensus/quorum/weights.h"
 
 namespace quorate::health {
@@ -358,23 +358,26 @@ std::string ClusterSummary::names_of(const std::vector<NodeId>& members) const {
   return list_of_members(std::move(names));
 }
 
-/// Compares logs as an election does, because a member may have acknowledged writes that it has not applied.
+/// Compares logs, because a member may have acknowledged writes that it has not applied.
 std::vector<const NodeReport*> ClusterSummary::survivors_of(const ServiceSummary& service) const {
   std::vector<const NodeReport*> survivors;
   bool knows_all_logs = true;  // a member that knows a leader reports only its revision
   for (const NodeReport& node : reports_) {
     const ServiceReport* its = node.find_service(*service.report);
-    const bool has_data = its != nullptr && (its->revision > 0 || !its->last_entry.index.is_none());
+    const bool has_data = its != nullptr && (its->revision > 0 || !its->log.last.index.is_none());
     if (has_data && !node.endpoint.empty() && is_up(node.self)) {
       survivors.push_back(&node);
-      knows_all_logs = knows_all_logs && !its->last_entry.index.is_none();
+      knows_all_logs = knows_all_logs && !its->log.last.index.is_none();
     }
   }
-  std::ranges::stable_sort(survivors, std::greater<>(), [&](const NodeReport* node) {
-    const ServiceReport& its = *node->find_service(*service.report);
-    const EntryId last = knows_all_logs ? its.last_entry : EntryId();
-    return std::pair(consensus::recency_of(last), its.revision);
-  });
+  const auto candidate_of = [&](const NodeReport& node) {
+    return cluster::Candidate{.log = knows_all_logs ? node.find_service(*service.report)->log : cluster::LogCopy()};
+  };
+  const auto revision_of = [&](const NodeReport& node) { return node.find_service(*service.report)->revision; };
+  if (!survivors.empty()) {
+    const NodeReport* const newest = cluster::choose_newest(survivors, candidate_of, revision_of);
+    std::iter_swap(survivors.begin(), std::ranges::find(survivors, newest));
+  }
   return survivors;
 }
 

@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "consensus/contract/recency.h"
+#include "cluster/recovery/newest_copy.h"
 #include "node/health/file_findings.h"
 #include "node/health/member_findings.h"
 #include "node/health/service_findings.h"
@@ -21,19 +21,31 @@ bool is_leaderless(const ClusterSummary& summary, const ServiceSummary& service)
       if (!its->leader.is_none()) {
         return false;
       }
-      has_one_log |= !its->last_entry.index.is_none();
+      has_one_log |= !its->log.last.index.is_none();
     }
   }
   return has_one_log && service.report->needs_leader && service.report->is_hosted;
 }
 
-/// A sort key for a member's copy of a service. Logs compare as in an election. A member that follows a leader reports
-/// no last entry, and counts as newer.
-using Recency = std::pair<bool, consensus::Recency>;
-
-Recency recency_of(const NodeReport& node, const ServiceSummary& service) {
-  const ServiceReport* const its = node.find_service(*service.report);
-  return its == nullptr ? Recency() : Recency(!its->leader.is_none(), consensus::recency_of(its->last_entry));
+/// Those of `members` that have the newest copy of a service. A member that follows a leader reports no log, and counts
+/// as newer. `members` is not empty.
+std::vector<const NodeReport*> with_newest_data(const std::vector<const NodeReport*>& members,
+                                                const ServiceSummary& service) {
+  std::vector<const NodeReport*> newest;
+  std::vector<cluster::Candidate> candidates;
+  for (const NodeReport* node : members) {
+    const ServiceReport* const its = node->find_service(*service.report);
+    if (its != nullptr && !its->leader.is_none()) {
+      newest.push_back(node);
+    }
+    candidates.push_back({.log = its != nullptr ? its->log : cluster::LogCopy()});
+  }
+  if (newest.empty()) {
+    for (const std::size_t position : cluster::find_newest(candidates)) {
+      newest.push_back(members[position]);
+    }
+  }
+  return newest;
 }
 
 /// The members that can continue alone. A quarantined member counts too, because its disk may be the one to keep.
@@ -50,12 +62,15 @@ std::vector<const NodeReport*> intact_members(const ClusterSummary& summary, con
 
 /// Names each service of which another member has newer data than `chosen`. Empty if there is none.
 std::string describe_newer_services(const ClusterSummary& summary, const NodeReport& chosen) {
+  std::vector<const NodeReport*> all;
+  for (const NodeReport& node : summary.reports()) {
+    all.push_back(&node);
+  }
   std::string text;
   for (const ServiceSummary& service : summary.services()) {
-    const auto recency = [&service](const NodeReport& node) { return recency_of(node, service); };
-    const NodeReport& newest = *std::ranges::max_element(summary.reports(), {}, recency);
-    if (recency(newest) > recency(chosen)) {
-      text += (text.empty() ? ", but " : ", and ") + summary.name_of(newest.self) + " has newer data of " +
+    const std::vector<const NodeReport*> newest = with_newest_data(all, service);
+    if (!std::ranges::contains(newest, &chosen)) {
+      text += (text.empty() ? ", but " : ", and ") + summary.name_of(newest.front()->self) + " has newer data of " +
               service.report->name;
     }
   }
@@ -69,17 +84,16 @@ std::optional<Finding> find_newest_disk(const ClusterSummary& summary) {
   if (stuck == summary.services().end()) {
     return std::nullopt;
   }
-  const std::vector<const NodeReport*> members = intact_members(summary, *stuck);
+  std::vector<const NodeReport*> members = intact_members(summary, *stuck);
   if (members.empty()) {
     return std::nullopt;
   }
-  const NodeReport* const newest = std::ranges::max(members, {}, [&](const NodeReport* node) {
-    std::vector<Recency> services{recency_of(*node, *stuck)};
-    for (const ServiceSummary& service : summary.services()) {
-      services.push_back(recency_of(*node, service));
-    }
-    return std::pair(services, node->find_service(*stuck->report)->commit);
-  });
+  members = with_newest_data(members, *stuck);
+  for (const ServiceSummary& service : summary.services()) {
+    members = with_newest_data(members, service);
+  }
+  const NodeReport* const newest =
+      std::ranges::max(members, {}, [&](const NodeReport* node) { return node->find_service(*stuck->report)->commit; });
   const std::string newer = describe_newer_services(summary, *newest);
   const std::string command = newest->advice_to_continue.empty()
                                   ? "see docs/operating/disaster-recovery.md#if-no-leader-is-elected"

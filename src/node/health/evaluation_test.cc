@@ -292,7 +292,7 @@ TEST_F(RulesTest, WithoutALeaderAfterARollbackTheNewestDiskIsNamed) {
   };
   for (const std::uint64_t id : {1U, 2U, 3U}) {
     tree(id).leader = NodeId();
-    tree(id).last_entry = {LogIndex(100 - id), Term(id)};
+    tree(id).log.last = {LogIndex(100 - id), Term(id)};
     node(id).advice_to_continue = "force n" + std::to_string(id);
   }
   EXPECT_EQ(newest_disk().member, NodeId()) << "no disk was rolled back";
@@ -309,7 +309,7 @@ TEST_F(RulesTest, TheNewestDiskIsChosenByAllServices) {
   for (const std::uint64_t id : {1U, 2U, 3U}) {
     for (ServiceReport& service : node(id).services) {
       service.leader = NodeId();
-      service.last_entry = {LogIndex(100), Term(2)};
+      service.log.last = {LogIndex(100), Term(2)};
     }
   }
   node(1).history = {{.kind = std::string(kRollbackFinding), .headline = "rolled back", .member = NodeId(1)}};
@@ -317,9 +317,9 @@ TEST_F(RulesTest, TheNewestDiskIsChosenByAllServices) {
     const std::vector<Finding> findings = evaluate(ClusterSummary(reports_));
     return std::ranges::find(findings, kNewestDiskFinding, &Finding::kind)->headline;
   };
-  tree(2).last_entry.index = LogIndex(101);
+  tree(2).log.last.index = LogIndex(101);
   EXPECT_TRUE(headline().ends_with("n2 has the newest disk")) << headline();
-  node(3).services[0].last_entry.index = LogIndex(101);
+  node(3).services[0].log.last.index = LogIndex(101);
   EXPECT_TRUE(headline().ends_with("n3 has the newest disk, but n2 has newer data of tree")) << headline();
   tree(1).leader = NodeId(1);
   EXPECT_TRUE(headline().ends_with("n3 has the newest disk, but n1 has newer data of tree")) << headline();

@@ -63,6 +63,10 @@ void describe(auto& field, Is<Election> auto& election) {
   field(4, election.age);
 }
 
+void describe(auto& field, Is<consensus::AcceptedRun> auto& run) {
+  field.in_order(run.first, run.last, run.term, run.accepted);
+}
+
 void describe(auto& field, Is<ServiceReport> auto& service) {
   field(1, service.name);
   field(2, service.start_hint);
@@ -88,9 +92,13 @@ void describe(auto& field, Is<ServiceReport> auto& service) {
   field(22, service.policy);
   field(23, service.not_ready);
   field(24, service.backup_age);
-  field(30, service.last_entry.index);
-  field(31, service.last_entry.term);
+  field(30, service.log.last.index);
+  field(31, service.log.last.term);
   field(32, service.elections);
+  field.if_set(33, service.log.committed);
+  field.nested(34, service.log.lineage, cluster::encode_surveyed_lineage, cluster::decode_surveyed_lineage);
+  field.if_set(35, service.log.has_independent_slots);
+  field(36, service.log.uncommitted);
 }
 
 void describe(auto& field, Is<ResourceUsage> auto& usage) {

@@ -13,6 +13,7 @@
 #include "base/ids.h"
 #include "base/time.h"
 #include "base/version.h"
+#include "cluster/recovery/log_copy.h"
 #include "consensus/contract/entry.h"
 #include "consensus/quorum/phase_sizes.h"
 #include "net/peer/handshake.h"
@@ -111,7 +112,8 @@ struct ServiceReport {
   NodeId leader{};
   Term term{};
   LogIndex commit{};
-  EntryId last_entry{};  ///< committed or not. Only set while a service with one log has no leader
+  /// Only set while a service with one log has no leader. The encoding has what the choice of the newest copy reads.
+  cluster::LogCopy log{};
   consensus::Membership membership{};
   std::vector<Progress> progress{};
   /// The age of the last restorable point that was reported to this process.

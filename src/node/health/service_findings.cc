@@ -246,7 +246,7 @@ std::string describe_survivors(const ClusterSummary& summary, const ServiceSumma
   const std::string who = survivors.size() == 1 ? "Only " + names.front() + " is reachable; it"
                                                 : list_of_names(names) + " are reachable; " + newest.name;
   const std::string end = its.revision > 0 ? "revision " + std::to_string(its.revision)
-                                           : "log index " + std::to_string(its.last_entry.index.value());
+                                           : "log index " + std::to_string(its.log.last.index.value());
   return ". " + who + " has the data up to " + end +
          ". If the other members are permanently lost, later writes are lost with them";
 }

@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "base/utc_text.h"
+#include "cluster/recovery/log_copy.h"
 #include "group/conditions/condition_monitor.h"
 #include "group/range_groups.h"
-#include "group/replica/log_reader.h"
 #include "node/consistency/consistency_check.h"
 #include "node/monitoring/history_report.h"
 
@@ -233,7 +233,7 @@ health::ServiceReport HealthMonitor::describe(const Service& service, const std:
   report.term = status.term;
   report.commit = status.commit;
   if (report.needs_leader && report.leader.is_none() && groups.size() == 1) {
-    report.last_entry = group::LogReader::of(node_.host().replica(shown)).last_entry();
+    report.log = cluster::survey_log(node_.host().replica(shown));
   }
   report.membership = std::move(status.membership);
   if (report.needs_leader) {
