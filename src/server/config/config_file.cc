@@ -162,6 +162,26 @@ Status check_in_force(const FileSetting& one, const std::vector<FileSetting>& al
   return {};
 }
 
+/// Fails if `one` is a misspelled key of a critical setting that the file lacks. The flag parser does that for the keys
+/// that are named like their flags.
+Status check_spelling(const FileSetting& one, const std::vector<FileSetting>& all, std::span<const Flag> flags) {
+  if (one.flag != nullptr || one.setting.value.empty()) {
+    return {};
+  }
+  for (const auto& [key, name] : kRenamed) {
+    const Flag* const meant = find_flag(flags, name);
+    const auto sets_it = [meant](const FileSetting& other) {
+      return other.flag == meant && !other.setting.value.empty();
+    };
+    if (meant != nullptr && meant->is_critical && is_misspelling(one.setting.name, key) &&
+        std::ranges::none_of(all, sets_it)) {
+      return fail(ErrorCode::invalid, one.setting.source + ": there is no setting " + one.setting.name,
+                  "correct it to " + std::string(key) + ", or remove it");
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<std::vector<Setting>> read_config_file(const std::string& path, std::span<const Flag> flags) {
@@ -189,6 +209,7 @@ Result<std::vector<Setting>> read_config_file(const std::string& path, std::span
   }
   std::vector<Setting> settings;
   for (const FileSetting& one : file.settings()) {
+    QUORATE_TRY(check_spelling(one, file.settings(), flags));
     QUORATE_TRY(check_in_force(one, file.settings()));
     const auto has_value = [&one](const FileSetting& other) {
       return other.setting.name == one.setting.name && !other.is_replaced && !other.setting.value.empty();
