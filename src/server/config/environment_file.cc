@@ -65,6 +65,8 @@ class EnvironmentParser {
     std::string value = has_value ? read_value() : "";
     if (has_value && is_variable_name(name)) {
       file_.values[std::string(name)] = std::move(value);
+    } else if (name.starts_with("\xEF\xBB\xBF")) {
+      note_mistake("it begins with a byte order mark, so systemd ignores it; save the file without one");
     } else {
       note_mistake("expected NAME=VALUE, without `export`");
     }

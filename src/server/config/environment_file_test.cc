@@ -33,6 +33,7 @@ TEST(EnvironmentFileTest, NamesTheLineOfAMistakeAndContinues) {
     EXPECT_EQ(file.values, (decltype(file.values){{"A", "1"}})) << line;
   }
   EXPECT_EQ(parse_environment_file("A=1\nB=\"x\nC=2\n").mistake, "line 2: a quote is not closed");
+  EXPECT_TRUE(parse_environment_file("\xEF\xBB\xBFX=1\n").mistake.contains("byte order mark"));
 }
 
 }  // namespace
