@@ -362,6 +362,10 @@ def test_history_and_diff_name_the_user_of_each_change(tmp_path, repository):
         "gap: etcd from T to T: no backup has the log, so changes may be missing",
         f"changed app/k, revision {first + 5}: unlogged"]
     assert base64.b64decode(events("history", "app/k")[2]["value_base64"]) == b"two\nlines \x1b[2J\xff"
+    assert events("history", r"app\x2fk") == events("history", "app/k")
+    assert "a backslash must begin" in repository.run("history", r"app\k", code=2)
+    absent = subprocess.run([BINARY, "backup", "history", repository.location, "/lock"], capture_output=True, text=True, check=True)
+    assert "no such key in this period; for a znode, use --znode" in absent.stderr
     created, deleted = [one for one in events("history", "--znode=/lock") if one["change"] != "gap"]
     assert (created["value"], deleted["detail"], deleted["zxid"]) == ("mine", "session closed", created["zxid"] + 1)
     assert created["user"].endswith("digest:alice") and deleted["user"] == created["user"]

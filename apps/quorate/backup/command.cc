@@ -13,6 +13,7 @@
 #include "cluster/zookeeper_login.h"
 #include "data/member_flags.h"
 #include "dev/status_output.h"
+#include "ranges/admin/key_text.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
 #include "server/config/flag_values.h"
@@ -139,7 +140,11 @@ void add_history_flags(CLI::App& history, Options& options) {
         ->excludes("--all-keys")
         ->excludes("--path");
   };
-  CLI::Option* const key = add_one_key("KEY", options.prefix, "one of etcd's keys");
+  CLI::Option* const key = add_one_key("KEY", options.prefix, "one of etcd's keys; \\xNN stands for any byte");
+  key->transform([](const std::string& text) {
+    const std::optional<std::string> bytes = ranges::parse_key_text(text);
+    return bytes ? *bytes : throw CLI::ValidationError("a backslash must begin \\xNN; write \\x5c for one");
+  });
   add_one_key("--znode", options.path, "only this znode")->type_name("ZNODE")->excludes(key);
   add_point(history, "--since", options.target, "the beginning (default: the oldest backup)");
   add_point(history, "--until", options.until, "the end (default: the latest)");

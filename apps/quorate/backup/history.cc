@@ -129,15 +129,17 @@ Status show_history(backup::ObjectStore& store, const Options& options) {
   QUORATE_TRY(period);
   const auto& [first, last] = *period;
 
+  bool has_event = false;
+  const auto show_event = [&](const KeyEvent& event) {
+    has_event = true;
+    print_event(options, keys.service, event);
+  };
   const auto show_gap = [&](std::int64_t from_ms, std::int64_t to_ms) { print_gap(options, name, from_ms, to_ms); };
   backup::ScratchEngine engine;
   QUORATE_TRY(engine.open());
-  backup::History history(store, *catalog, engine,
-                          {.service = keys.service,
-                           .trace = keys.trace,
-                           .scope = keys.scope,
-                           .on_event = [&](const KeyEvent& event) { print_event(options, keys.service, event); },
-                           .on_gap = show_gap});
+  backup::History history(
+      store, *catalog, engine,
+      {.service = keys.service, .trace = keys.trace, .scope = keys.scope, .on_event = show_event, .on_gap = show_gap});
   print_format(stderr, "history of %s from %s to %s%s\n", name.c_str(), precise_utc_text(first.time_ms).c_str(),
                precise_utc_text(last.time_ms).c_str(), options.until ? "" : "; the repository has no later changes");
   if (const std::optional<std::int64_t> since_ms = options.target.time_ms; since_ms && *since_ms < first.time_ms) {
@@ -148,6 +150,11 @@ Status show_history(backup::ObjectStore& store, const Options& options) {
   QUORATE_TRY(history.advance_to(last));
   if (until.time_ms && last.time_ms < *until.time_ms) {
     show_gap(last.time_ms, *until.time_ms);
+  }
+  if (!has_event) {
+    print_text(options.path.empty() ? "the backups have no such key in this period; for a znode, use --znode\n"
+                                    : "the backups have no such znode in this period\n",
+               stderr);
   }
   return {};
 }
