@@ -159,5 +159,10 @@ def test_doctor_names_what_has_filled_the_quota(tmp_path, key_of, expected):
                 client.put(key_of(i), bytes(2000))
         said = wait_for(lambda: "NOSPACE" in (text := run(cluster, "doctor").stdout) and text, 60, "the alarm")
         assert all(part in " ".join(said.split()) for part in expected), said
+        assert "room again" not in said
         bundle = run(cluster, "doctor", "--bundle", "-").stdout
         assert "alarm_no_space" in bundle and "/app/" not in bundle and "/lock" not in bundle
+
+        client.compact(client.delete(b"/", range_end=b"0").header.revision, physical=True)
+        said = wait_for(lambda: "there is room again" in (text := run(cluster, "doctor").stdout) and text, 60, "only the alarm is left")
+        assert "takes" not in said

@@ -46,6 +46,13 @@ std::string describe_largest_prefix(const usage::Report& report) {
   return text;
 }
 
+/// True if a NOSPACE alarm has outlived its cause: each member responds, and uses less than half of its quota.
+bool has_room_again(const std::vector<NodeResponse>& members) {
+  return !members.empty() && std::ranges::all_of(members, [](const NodeResponse& member) {
+    return member.view && member.view->node.database_bytes() < member.view->node.quota_bytes() / 2;
+  });
+}
+
 }  // namespace
 
 void name_largest_prefix(ClusterClient& cluster, doctor::Diagnosis& diagnosis) {
@@ -62,10 +69,17 @@ void name_largest_prefix(ClusterClient& cluster, doctor::Diagnosis& diagnosis) {
   if (findings.empty()) {
     return;
   }
+  const std::vector<NodeResponse> members = cluster.query_all();
+  if (has_room_again(members)) {
+    for (health::Finding* finding : findings) {
+      finding->advice = "there is room again; run `etcdctl alarm disarm`";
+    }
+    return;
+  }
   Progress progress(Progress::Style::one_line);
   const auto deadline = std::chrono::steady_clock::now() + kMaxDoctorScanTime;
   const Result<usage::Report> report =
-      scan_usage(cluster, cluster.query_all(), "etcd", "", [&](const usage::Report& so_far) -> Status {
+      scan_usage(cluster, members, "etcd", "", [&](const usage::Report& so_far) -> Status {
         progress.report("looking for the largest prefix: counted " + std::to_string(so_far.total.keys) + " keys");
         return std::chrono::steady_clock::now() < deadline ? Status()
                                                            : fail(ErrorCode::busy, "the scan takes too long");
