@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "net/tls/allowed_names.h"
 #include "net/tls/certificate_files.h"
+#include "net/tls/name_digests.h"
 #include "node/health/file_findings.h"
 #include "server/check_files.h"
 #include "server/settings_source.h"
@@ -34,6 +35,7 @@ FileMonitor::FileMonitor(const ServerOptions& options, std::vector<TlsPort> port
 void FileMonitor::add_to(health::NodeReport& report) const {
   const std::lock_guard lock(mutex_);
   report.start_refusal = results_.start_refusal;
+  report.allowed_peer_names = results_.allowed_peer_names;
   report.certificates = results_.certificates;
   for (health::CertificateReport& certificate : report.certificates) {
     certificate.validity_s = certificate.expires_at_s - loop_.wall().unix_ms / 1000;
@@ -71,8 +73,14 @@ void FileMonitor::check_if_due() {
   for (const TlsPort& port : ports_) {
     check_port(port, results);
   }
-  if (results.start_refusal.empty()) {
-    results.start_refusal = options_.source->find_start_refusal();
+  const Result<std::optional<StoredSettings>> stored = options_.source->read_for_diagnosis();
+  if (!stored && results.start_refusal.empty()) {
+    results.start_refusal = stored.error().text;
+  }
+  for (const TlsPort& port : stored && *stored ? (*stored)->ports : ports_) {
+    if (port.name == health::kPeerPort && port.is_in_use) {
+      results.allowed_peer_names = tls::name_digests_of(tls::allowed_names_of(port.settings));
+    }
   }
   const auto is_rejected = [](const health::CertificateReport& one) { return !one.rejection.empty(); };
   const bool has_defect = !results.start_refusal.empty() || std::ranges::any_of(results.certificates, is_rejected);
@@ -99,7 +107,8 @@ void FileMonitor::check_port(const TlsPort& port, Results& results) {
          .expires_at_s = file.expires_at_s,
          .rejection = file.rejection,
          .may_be_accepted = !file.is_rejection_certain && file.rejection == first,
-         .keys = port.name == health::kPeerPort ? std::move(file.keys) : std::vector<std::uint64_t>()});
+         .keys = port.name == health::kPeerPort ? std::move(file.keys) : std::vector<std::uint64_t>(),
+         .names = port.name == health::kPeerPort ? std::move(file.names) : std::vector<std::uint64_t>()});
   }
 }
 

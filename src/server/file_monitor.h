@@ -35,6 +35,7 @@ class FileMonitor {
   struct Results {
     std::vector<health::CertificateReport> certificates;
     std::string start_refusal;
+    std::vector<std::uint64_t> allowed_peer_names;
   };
 
   void on_tick(std::uint64_t);

@@ -10,6 +10,7 @@
 #include "net/tls/credentials.h"
 #include "server/check_files.h"
 #include "server/config/environment_file.h"
+#include "server/starter.h"
 
 namespace quorate::server {
 namespace {
@@ -17,6 +18,18 @@ namespace {
 bool names_pipe(const std::string& path) {
   std::error_code ignored;
   return std::filesystem::is_other(path, ignored);
+}
+
+/// Also finds a path among options, as in `jwt,priv-key=PATH`.
+bool mentions_pipe(const Setting& setting) {
+  return std::ranges::any_of(split(setting.value, ','), [](std::string_view item) {
+    std::error_code ignored;
+    return std::filesystem::is_fifo(item.substr(item.find('=') + 1), ignored);
+  });
+}
+
+bool is_same_setting(const Setting& one, const Setting& other) {
+  return one.name == other.name && one.value == other.value;
 }
 
 }  // namespace
@@ -42,6 +55,7 @@ void SettingsSource::note_start(const Flags& flags, const ParsedFlags& parsed) {
     return names_file && names_pipe(given.second.value);
   };
   config_file_ = parsed.config_file;
+  table_at_start_ = effective_settings(flags, parsed);
   for (const auto& [name, given] : parsed.given) {
     if (find_flag(flags, name)->is_preset) {
       preset_files_.push_back(given.value);
@@ -78,16 +92,20 @@ Result<StoredSettings> SettingsSource::read_for_reload() const {
   return read_with(variables.merged);
 }
 
-std::string SettingsSource::find_start_refusal() const {
+Result<std::optional<StoredSettings>> SettingsSource::read_for_diagnosis() const {
   if (files_of_start().empty()) {
-    return {};
+    return std::nullopt;
   }
   const Variables variables = read_variables();
-  if (!variables.is_known || read_with(variables.merged)) {
-    return {};
+  if (!variables.is_known) {
+    return std::nullopt;
+  }
+  if (Result<StoredSettings> stored = read_with(variables.merged)) {
+    return std::move(*stored);
   }
   // Every user may read the report, and the parser's error may quote a secret.
-  return "the settings in '" + join(files_of_start(), "' or '") + "' are invalid, or name an unusable file";
+  return fail(ErrorCode::invalid,
+              "the settings in '" + join(files_of_start(), "' or '") + "' are invalid, or name an unusable file");
 }
 
 SettingsSource::Variables SettingsSource::read_variables() const {
@@ -130,8 +148,8 @@ Result<StoredSettings> SettingsSource::read_with(const EnvironmentVariables& var
   std::vector<Setting> table = effective_settings(flags, *parsed);
   EventLog silent(LogFormat::json, "fatal", {});
   // A start waits for a host name that does not resolve.
-  if (const Status completed = complete_settings(program, options, silent);
-      completed || completed.error().code != ErrorCode::not_found) {
+  const Status completed = complete_settings(program, options, silent);
+  if (completed || completed.error().code != ErrorCode::not_found) {
     QUORATE_TRY(completed);
   }
   std::vector<TlsPort> ports = tls_ports_of(options, program.products);
@@ -140,6 +158,12 @@ Result<StoredSettings> SettingsSource::read_with(const EnvironmentVariables& var
     if (!tls::has_pipe(port.settings)) {
       QUORATE_TRY(check_tls_port(port));
     }
+  }
+  // The member has started with unchanged settings, so only others are tried, as by `serve --check`.
+  if (completed && !std::ranges::equal(table, table_at_start_, is_same_setting) &&
+      std::ranges::none_of(table, mentions_pipe)) {
+    QUORATE_TRY(check_files(options, program.products, silent));
+    QUORATE_TRY(describe_start(options, program.products));
   }
   return StoredSettings{.parsed = std::move(*parsed), .table = std::move(table), .ports = std::move(ports)};
 }

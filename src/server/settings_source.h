@@ -10,6 +10,7 @@
 // Owned by serve_main(). Blocking. After note_start(), any thread may call the const functions.
 
 #include <mutex>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -46,11 +47,12 @@ class SettingsSource {
   /// Those, and the files of presets, such as a zoo.cfg. A start reads them too, but a reload applies nothing of them.
   [[nodiscard]] std::vector<std::string> files_of_start() const;
 
-  /// Fails if a start would refuse the settings or their TLS files, or if the environment file has a mistake or has
+  /// Fails if a start would refuse the settings or their files, or if the environment file has a mistake or has
   /// become unreadable. The error may quote a secret.
   [[nodiscard]] Result<StoredSettings> read_for_reload() const;
-  /// Why a start would refuse the settings, without any of their values; empty if it would not, or if that is unknown.
-  [[nodiscard]] std::string find_start_refusal() const;
+  /// The settings of the next start; nullopt if they are unknown, or cannot have changed. Fails if it would refuse
+  /// them. The error has none of their values.
+  [[nodiscard]] Result<std::optional<StoredSettings>> read_for_diagnosis() const;
 
  private:
   struct Variables {
@@ -70,7 +72,8 @@ class SettingsSource {
   EnvironmentVariables of_process_;  ///< without those that came from the file
   EnvironmentVariables at_start_;
   std::vector<std::string> preset_files_;
-  bool has_pipe_ = false;
+  std::vector<Setting> table_at_start_;
+  bool has_pipe_ = false;  ///< among the files that have settings
 
   mutable std::mutex mutex_;
   mutable std::string config_file_;  ///< guarded by `mutex_`

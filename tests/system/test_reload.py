@@ -123,7 +123,8 @@ def test_a_bad_file_changes_nothing(tmp_path, authority):
         cluster.start()
         changed = "ETCD_CLIENT_CERT_ALLOWED_CN=bob\nETCD_LOG_LEVEL=error\n"
         refused_by_a_start = ["ETCD_LOG_LEVEL=loud", "ETCD_QUOTA_BACKEND_BYTES=much", "ETCD_HEARTBEAT_INTERVAL=900", "ETCD_PEER_CERT_ALOWED_CN=n1",
-                              "ETCD_CLIENT_CERT_ALLOWED_HOSTNAME=a", "ETCD_CLIENT_CRL_FILE=/none", "ETCD_CONFIG_FILE=/none"]
+                              "ETCD_CLIENT_CERT_ALLOWED_HOSTNAME=a", "ETCD_CLIENT_CRL_FILE=/none", "ETCD_CONFIG_FILE=/none",
+                              "ETCD_AUTH_TOKEN=jwt,priv-key=/none,sign-method=RS256", "ETCD_CONSENSUS=multipaxos"]
         for mistake in refused_by_a_start:
             file.write_text(changed + mistake)
             assert REFUSED in reload(node), mistake
@@ -139,6 +140,36 @@ def test_a_bad_file_changes_nothing(tmp_path, authority):
         assert Caller(authority, "ann", node.client_port).connect() and not Caller(authority, "bob", node.client_port).connect()
         file.write_text(valid)
         assert reload(node)[RELOADED]["changed"] == "nothing"
+
+
+@pytest.mark.parametrize(("variable", "of_all", "without_n3"), [
+    ("CN", "n1,n2,n3", "n1,n2"),
+    ("HOSTNAME", "N1.example.,127.0.0.12,n3.pods.example", "N1.example.,::ffff:127.0.0.12,pods.example")])
+def test_allowed_names_that_omit_a_peer_are_reported_before_and_after_the_reload(tmp_path, authority, variable, of_all, without_n3):
+    def diagnosis():
+        return quorate("doctor", *flags).stdout
+
+    with Cluster(tmp_path / "c", tls_flags=["--auto-tls"]) as cluster:
+        n1 = cluster.nodes[0]
+        flags = [f"--endpoints=https://{n1.endpoint}", "--insecure-skip-tls-verify"]
+        for node, host in zip(cluster.nodes, ("DNS:n1.example", "IP:127.0.0.12", "DNS:*.pods.example"), strict=True):
+            authority.issue(node.name, node.name, hosts=f"IP:127.0.0.1,{host}")
+            node.extra_flags = authority.flags(node.name, "peer-")
+        file = use_environment_file(n1, f"ETCD_PEER_CERT_ALLOWED_{variable}={of_all}\n")
+        cluster.start().wait_linked()
+        assert "certificate of" not in diagnosis()
+
+        finding = "the settings of member n1 do not allow the peer certificate of n3"
+        file.write_text(f"ETCD_PEER_CERT_ALLOWED_{variable}={without_n3}\n")
+        wait_for(lambda: finding in diagnosis(), 60, "the omission is reported")
+        wait_for(lambda: finding in quorate("member", "can-stop", "n1", *flags).stdout, 60, "a refusal")
+        reload(n1)
+        wait_for(lambda: CLOSED in n1.log(), 60, "the link is closed")
+        wait_for(lambda: finding in diagnosis(), 60, "the omission is still reported")
+
+        file.write_text(f"ETCD_PEER_CERT_ALLOWED_{variable}={of_all}\n")
+        reload(n1)
+        wait_for(lambda: "no problems" in diagnosis(), SLOW_DISK_SECONDS, "the advice has helped")
 
 
 def test_a_mistake_in_a_zoo_cfg_is_reported_before_the_restart(tmp_path):
@@ -188,6 +219,10 @@ def test_a_configuration_file_and_what_needs_a_restart(tmp_path, authority):
         assert NAMES_STAY in lines and set(lines[NEEDS_RESTART]["settings"].split(", ")) == {"trusted-ca-file", "client-cert-allowed-cn"}
         assert not bob.connect()
         wait_for(lambda: "rejected connection" in node.log(), 60, "warnings are logged again")
+
+        misspelled = security | {"trusted-ca-file": str(authority.path("ca")), "alowed-cn": ["ann"]}
+        assert "correct it to allowed-cn" in reload_with({"client-transport-security": misspelled})[REFUSED]["error"]
+        assert not bob.connect()
 
         assert NEEDS_RESTART not in reload_with({})
         file.write_text(json.dumps(settings | {"log-level": "debug"}))

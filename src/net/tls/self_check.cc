@@ -14,6 +14,7 @@
 #include "net/tls/certificate_chain.h"
 #include "net/tls/certificate_rules.h"
 #include "net/tls/credentials.h"
+#include "net/tls/name_digests.h"
 #include "net/tls/session.h"
 
 namespace quorate::tls {
@@ -186,7 +187,8 @@ class FileChecker {
     }
     return {.path = file,
             .expires_at_s = expiry_of(std::ranges::min(path.certificates, {}, expiry_of)),
-            .keys = keys_that_vouch_for(chain, authorities_)};
+            .keys = keys_that_vouch_for(chain, authorities_),
+            .names = name_digests_of(*chain.front())};
   }
 
   void judge(CheckedFile& file, const CertificateList& chain, const std::string& handshake_failure) const {

@@ -25,6 +25,7 @@ struct CheckedFile {
   /// Digests of public keys. A peer accepts a certificate only if its CA file has one of the certificate's keys.
   /// Empty for a certificate whose chain does not reach a root, because further CAs may vouch for it.
   std::vector<std::uint64_t> keys{};
+  std::vector<std::uint64_t> names{};  ///< of a certificate; see name_digests.h
 };
 
 /// Checks the files of a port for clients. Fails if they cannot be loaded. Empty if there is no certificate.

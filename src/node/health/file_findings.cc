@@ -44,6 +44,34 @@ void evaluate_certificates(const NodeReport& node, std::vector<Finding>& finding
   }
 }
 
+/// Lists the members other than `node` that have such a certificate. Empty if there is none.
+std::string peers_with(const ClusterSummary& summary, const NodeReport& node, const auto& is_such) {
+  std::vector<NodeId> peers;
+  for (const NodeReport& other : summary.reports()) {
+    if (other.self != node.self && std::ranges::any_of(other.certificates, is_such)) {
+      peers.push_back(other.self);
+    }
+  }
+  return peers.empty() ? "" : summary.names_of(peers);
+}
+
+void evaluate_allowed_names(const ClusterSummary& summary, const NodeReport& node, std::vector<Finding>& findings) {
+  const auto is_disallowed = [&allowed = node.allowed_peer_names](const CertificateReport& one) {
+    return !allowed.empty() && !one.names.empty() && std::ranges::find_first_of(one.names, allowed) == one.names.end();
+  };
+  if (const std::string names = peers_with(summary, node, is_disallowed); !names.empty()) {
+    findings.push_back(
+        {.urgency = Urgency::now,
+         .kind = "peer_certificate_not_allowed",
+         .headline = "the settings of member " + node.name + " do not allow the peer certificate of " + names,
+         .impact = "with these settings, it has no link to " + names + ". Restart no member now",
+         .advice = "add the name in the certificate of " + names +
+                   " to --peer-cert-allowed-cn or --peer-cert-allowed-hostname on " + node.name +
+                   ", and reload its settings",
+         .member = node.self});
+  }
+}
+
 /// Compares the member's CA file with the certificates of the others. During a change of the CA, each member's files
 /// may be consistent, and yet the members reject each other.
 void evaluate_trust(const ClusterSummary& summary, const NodeReport& node, std::vector<Finding>& findings) {
@@ -56,14 +84,7 @@ void evaluate_trust(const ClusterSummary& summary, const NodeReport& node, std::
     return one.port == kPeerPort && !one.is_authority && !one.keys.empty() &&
            std::ranges::find_first_of(one.keys, authorities->keys) == one.keys.end();
   };
-  std::vector<NodeId> untrusted;
-  for (const NodeReport& other : summary.reports()) {
-    if (other.self != node.self && std::ranges::any_of(other.certificates, is_untrusted)) {
-      untrusted.push_back(other.self);
-    }
-  }
-  if (!untrusted.empty()) {
-    const std::string names = summary.names_of(untrusted);
+  if (const std::string names = peers_with(summary, node, is_untrusted); !names.empty()) {
     findings.push_back({.urgency = Urgency::now,
                         .kind = "peer_certificate_untrusted",
                         .headline = "member " + node.name + " does not trust the peer certificate of " + names,
@@ -109,6 +130,7 @@ void evaluate_files(const ClusterSummary& summary, std::vector<Finding>& finding
     evaluate_certificates(node, findings);
     if (std::none_of(findings.begin() + first, findings.end(), prevents_links)) {
       evaluate_trust(summary, node, findings);
+      evaluate_allowed_names(summary, node, findings);
     }
   }
 }

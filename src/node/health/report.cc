@@ -119,6 +119,7 @@ void describe(auto& field, Is<CertificateReport> auto& certificate) {
   field(6, certificate.rejection);
   field(7, certificate.may_be_accepted);
   field(8, certificate.keys);
+  field(9, certificate.names);
 }
 
 void describe(auto& field, Is<NodeReport> auto& node) {
@@ -147,6 +148,7 @@ void describe(auto& field, Is<NodeReport> auto& node) {
   field(24, node.exhausted_millicores);
   field(25, node.certificates);
   field.if_set(26, node.start_refusal);
+  field(27, node.allowed_peer_names);
   field(30, node.advice_to_continue);
 }
 

@@ -170,7 +170,8 @@ struct CertificateReport {
   std::string rejection{};        ///< why the other side would reject it; empty if it would not
   /// The rejection depends on the peers' settings, and was the same at the start. So a working link disproves it.
   bool may_be_accepted = false;
-  std::vector<std::uint64_t> keys{};  ///< only for the peer port; see tls::CheckedFile
+  std::vector<std::uint64_t> keys{};   ///< only for the peer port; see tls::CheckedFile
+  std::vector<std::uint64_t> names{};  ///< the same
 
   friend bool operator==(const CertificateReport&, const CertificateReport&) = default;
 };
@@ -195,6 +196,8 @@ struct NodeReport {
   std::string advice_to_continue{};        ///< see node::NodeOptions; only set while a service has no leader
   std::vector<CertificateReport> certificates{};
   std::string start_refusal{};  ///< why a start would refuse the files that are on disk now; empty if it would not
+  /// As the next start would read them. A peer's certificate needs one of these among its `names`. Empty: any will do.
+  std::vector<std::uint64_t> allowed_peer_names{};
 
   // The CLI fills in the next two fields; they are not serialized.
   std::string endpoint{};
