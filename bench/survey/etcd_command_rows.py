@@ -77,6 +77,7 @@ def reload_settings(store: Store) -> Operation:
     store.node.environment["QUORATE_ENVIRONMENT_FILE"] = str(file)
     store.node.stop()
     store.start()
+    file.write_text("ETCD_LOG_LEVEL=warn\n")
     return lambda _: run_command(store.setup.binary, "reload", store.node.process.pid)
 
 

@@ -229,7 +229,8 @@ Result<std::string> describe_start(const ServerOptions& options, std::span<Produ
     } else if (plan->step == StartStep::read_log) {
       // A running member may delete a segment meanwhile. Without members, the decision compares no list.
       facts.log.emplace();
-      if (has_data) {
+      const bool is_inside_member = options.source != nullptr;  // whose memory has no room for a second log
+      if (has_data && !is_inside_member) {
         facts.log->current = read_logged_members(options.member, facts.disk.identity).value_or(facts.log->current);
       }
     } else {
