@@ -27,7 +27,7 @@ bool is_leaderless(const ClusterSummary& summary, const ServiceSummary& service)
   return has_one_log && service.report->needs_leader && service.report->is_hosted;
 }
 
-/// Those of `members` that have the newest copy of a service. A member that follows a leader reports no log, and counts
+/// The members with the newest copy of a service. A member that follows a leader reports no log, and counts
 /// as newer. `members` is not empty.
 std::vector<const NodeReport*> with_newest_data(const std::vector<const NodeReport*>& members,
                                                 const ServiceSummary& service) {
