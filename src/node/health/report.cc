@@ -63,6 +63,10 @@ void describe(auto& field, Is<Election> auto& election) {
   field(4, election.age);
 }
 
+void describe(auto& field, Is<group::Lineage::Run> auto& run) {
+  field.in_order(run.first, run.last, run.term, run.checksum);
+}
+
 void describe(auto& field, Is<consensus::AcceptedRun> auto& run) {
   field.in_order(run.first, run.last, run.term, run.accepted);
 }
@@ -96,7 +100,7 @@ void describe(auto& field, Is<ServiceReport> auto& service) {
   field(31, service.log.last.term);
   field(32, service.elections);
   field.if_set(33, service.log.committed);
-  field.nested(34, service.log.lineage, cluster::encode_surveyed_lineage, cluster::decode_surveyed_lineage);
+  field(34, service.log.lineage.runs);
   field.if_set(35, service.log.has_independent_slots);
   field(36, service.log.uncommitted);
 }
