@@ -6,17 +6,6 @@
 
 namespace quorate::cluster {
 
-std::string encode_surveyed_lineage(const group::Lineage& lineage) {
-  codec::Writer writer;
-  group::write_lineage(writer, lineage);
-  return std::string(writer.view());
-}
-
-std::optional<group::Lineage> decode_surveyed_lineage(ByteView bytes) {
-  codec::Reader reader(bytes);
-  return group::read_lineage(reader);
-}
-
 LogCopy survey_log_end(group::Replica& replica) {
   consensus::CoreStatus status = replica.status();
   return {.last = group::LogReader::of(replica).last_entry(),

@@ -4,8 +4,6 @@
 // Only `last` is required. A caller leaves out what its survey does not carry, and that then counts as unknown.
 // A value, and functions for the node's loop.
 
-#include <optional>
-#include <string>
 #include <vector>
 
 #include "consensus/contract/core.h"
@@ -33,11 +31,6 @@ struct LogCopy {
 
   friend bool operator==(const LogCopy&, const LogCopy&) = default;
 };
-
-/// A lineage as a field of a survey or of a health report.
-[[nodiscard]] std::string encode_surveyed_lineage(const group::Lineage& lineage);
-/// Returns nullopt if the bytes are malformed.
-[[nodiscard]] std::optional<group::Lineage> decode_surveyed_lineage(ByteView bytes);
 
 /// Needs no leader. Leaves out `committed`, the lineage and the slots, so it is cheap enough for thousands of ranges.
 [[nodiscard]] LogCopy survey_log_end(group::Replica& replica);

@@ -7,6 +7,17 @@
 namespace quorate::cluster {
 namespace {
 
+std::string encode_surveyed_lineage(const group::Lineage& lineage) {
+  codec::Writer writer;
+  group::write_lineage(writer, lineage);
+  return std::string(writer.view());
+}
+
+std::optional<group::Lineage> decode_surveyed_lineage(ByteView bytes) {
+  codec::Reader reader(bytes);
+  return group::read_lineage(reader);
+}
+
 constexpr auto kSurveyedLogFields = [](auto& field, auto& log) {
   field.in_order(log.group, log.name, log.last.index, log.last.term, log.committed, log.has_leader, log.is_damaged,
                  log.is_untrusted, log.membership.voters, log.membership.outgoing_voters, log.membership.learners);
