@@ -26,7 +26,8 @@ METRIC_PARTS = {"Quorate metrics": ("quorate_",), "etcd-compatible metrics": ("e
 
 
 def output_of(*words):
-    return subprocess.run([BINARY, *words], check=True, capture_output=True, text=True).stdout
+    """Runs outside the checkout, where a cluster of `./dev up` would change the default of --endpoints."""
+    return subprocess.run([BINARY, *words], check=True, capture_output=True, text=True, cwd="/").stdout
 
 
 def page(title, *parts):
