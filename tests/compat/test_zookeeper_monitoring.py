@@ -1,4 +1,4 @@
-"""ZooKeeper's metrics and admin commands: names, types and labels are those of ZooKeeper 3.9.5, or docs/zookeeper/monitoring.md says why not."""
+"""ZooKeeper's metrics and admin commands: names, types and labels are those of ZooKeeper 3.9.5, or docs/zookeeper/README.md says why not."""
 
 import fnmatch
 import json
@@ -15,7 +15,7 @@ from zookeeper_servers import Server, ask, client
 pytestmark = pytest.mark.fixed_timeout
 
 FOR_EVERY_PROTOCOL = False
-DOCUMENT = pathlib.Path(__file__).parents[2] / "docs" / "zookeeper" / "monitoring.md"
+DOCUMENT = pathlib.Path(__file__).parents[2] / "docs" / "zookeeper" / "README.md"
 #: The same page has etcd's metrics and our own. They begin like this.
 OTHERS = ("quorate_", "etcd_", "grpc_", "go_", "os_", "promhttp_", "process_")
 

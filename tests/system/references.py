@@ -128,7 +128,7 @@ def metrics():
     return page("Metrics", "A healthy member exports these metrics at `/metrics`.\n"
                 "Some appear only if you use TLS, the ZooKeeper API, ranges, the register, `--metrics=extensive` or tracing.\n"
                 "A few have a different meaning than in [etcd](../operating/monitoring.md#metrics-and-alerts) or in\n"
-                "[ZooKeeper](../zookeeper/monitoring.md#metrics).", *parts)
+                "[ZooKeeper](../zookeeper/README.md#metrics).", *parts)
 
 
 def library():

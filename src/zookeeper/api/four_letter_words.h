@@ -1,6 +1,6 @@
 #pragma once
 // ZooKeeper's four-letter words: plain-text status commands for operators and monitoring tools. Pure functions. The
-// output matches ZooKeeper 3.9.5; docs/zookeeper/monitoring.md lists what it omits.
+// output matches ZooKeeper 3.9.5; docs/zookeeper/README.md lists what it omits.
 //
 // A client sends a word in place of the length of its first frame. An unknown word closes the connection.
 

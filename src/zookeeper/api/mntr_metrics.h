@@ -2,7 +2,7 @@
 // The metrics of a server under ZooKeeper's names. `mntr`, the admin command `monitor` and Prometheus show the same
 // ones.
 //
-// ZooKeeper metrics that have no meaningful value here are omitted; docs/zookeeper/monitoring.md lists them. Pure
+// ZooKeeper metrics that have no meaningful value here are omitted; docs/zookeeper/README.md lists them. Pure
 // functions.
 
 #include <cstdint>
