@@ -1,5 +1,5 @@
 #pragma once
-// Credentials for S3, from the source that the environment selects (docs/reference/backups.md#credentials).
+// Credentials for S3, from the source that the environment selects (docs/operating/backups.md#s3).
 //
 // Invariants:
 //   1. Only one source is asked. If it fails, the command does not continue under another identity.

@@ -1,6 +1,6 @@
 #pragma once
 // Checks RG-12: ordinary moves and merges yield proof. While no disk was rolled back, a node sets a replica aside only
-// for a reason that docs/reference/recovery.md#replicas-that-are-set-aside lists.
+// for a reason that docs/internals/design/recovery.md#set-aside-without-a-loss lists.
 // Owned by the range observer.
 
 #include <map>
