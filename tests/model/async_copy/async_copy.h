@@ -1,7 +1,7 @@
 #pragma once
 // Asynchronous replication, the default of most databases. A primary acknowledges a write that its own disk has, and
 // copies it later. When it stops sending, another node takes over.
-// docs/start/comparison.md#asynchronous-replication-vs-consensus shows what this loses. Real clusters cannot run it.
+// docs/start/course.md#asynchronous-replication shows what this loses. Real clusters cannot run it.
 
 #include "consensus/contract/protocol.h"
 
