@@ -68,7 +68,7 @@ def test_python_client(nodes):
     assert stale_routes(nodes) > before
 
     def without_region_errors(scan):
-        """This client's raw scan skips a range whose route is stale (docs/ranges/clients.md). A get refreshes the routes."""
+        """This client's raw scan skips a range whose route is stale (docs/ranges/README.md). A get refreshes the routes."""
         def attempt():
             client.batch_get(list(pairs))
             errors, result = region_errors(nodes), scan()

@@ -95,7 +95,7 @@ def test_python_client(client, pessimistic):
 
     after = client.snapshot(client.current_timestamp(), pessimistic)
     assert after.scan(b"python/", b"python0", 10) == [(b"python/a", b""), *sorted(pairs.items())[1:4]]
-    only_keys = client.snapshot(client.current_timestamp(), pessimistic)  # docs/ranges/clients.md has the reason
+    only_keys = client.snapshot(client.current_timestamp(), pessimistic)  # docs/ranges/README.md has the reason
     assert only_keys.scan_keys(b"python/b", b"python0", 2) == [b"python/b", b"python/m"]
     assert (after.get(b"python/a"), after.key_exists(b"python/z")) == (b"", False)
     assert dict(before.batch_get([*pairs, b"python/none"])) == pairs
