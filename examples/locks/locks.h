@@ -1,5 +1,5 @@
 #pragma once
-// An in-memory state machine: locks with leases and fencing tokens. docs/library/timers.md explains the design.
+// An in-memory state machine: locks with leases and fencing tokens. docs/library/rules.md explains the design.
 //
 // Invariants:
 //   1. A lease ends only when its owner releases it, or when Step::time reaches its deadline.

@@ -80,7 +80,8 @@ def test_the_recipe_shows_the_code_of_the_example():
         return re.sub(r"^ +", "", text, flags=re.M)
 
     code = "".join((ROOT / "examples/locks" / name).read_text() for name in ("locks.h", "main.cc"))
-    blocks = re.findall(r"^```cpp\n(.*?)^```", (ROOT / "docs/library/timers.md").read_text(), re.M | re.S)
+    recipe = (ROOT / "docs/library/rules.md").read_text().partition("\n## Timers, leases and locks\n")[2].partition("\n## ")[0]
+    blocks = re.findall(r"^```cpp\n(.*?)^```", recipe, re.M | re.S)
     assert blocks
     for block in blocks:
         assert unindented(block) in unindented(code), block
