@@ -1,23 +1,12 @@
 #pragma once
-// The library's groups on one member.
+// The library's groups on one member, as the application uses them: their state machines, and the calls that wait.
 //
 // The first member that opens a group registers it in the membership group, with the members at that time.
-// All members host a registered group, unless it has a placement (group_mover.h). A host runs a replica, even if the
-// application has not opened the group there. So a group has a leader whenever a majority of its hosts run.
+// hosted_replicas.h runs the replicas of the registered groups.
 //
 // Invariants:
-//   1. A replica starts only with the registered initial members. So a group never has two histories.
-//   2. No member is removed while the leader may lack the replica of a registered group.
-//   3. A call waits here until its group's state machine is open, its deadline passes, or the member stops.
-//   4. A replica is deleted only after this member has published its start. Until then its member table may be older
-//      than its log.
-//   5. A deleted replica leaves a tombstone with its vote. So the group may return.
-//   6. A placed group serves, votes and acknowledges only after this member has published its start, because its
-//      timeline may have been replaced. It stops doing so once the table has a later timeline.
-//   7. The copies of a replaced timeline are kept until the new one has settled. That serves only then, because
-//      another recovery may still start from those copies.
-//   8. A replica is deleted only on proof (node/replicas/erasure_proof.h), or if an operator has deleted its group.
-//      Otherwise it is set aside: it neither serves nor votes.
+//   1. No member is removed while the leader may lack the replica of a registered group.
+//   2. A call waits here until its group's state machine is open, its deadline passes, or the member stops.
 // Owned by the node, on its loop.
 
 #include <cstddef>
@@ -31,7 +20,7 @@
 
 #include "env/timer.h"
 #include "library/service/group_service.h"
-#include "library/service/member/member_versions.h"
+#include "library/service/member/hosted_replicas.h"
 #include "library/service/placement/group_admin.h"
 #include "library/service/placement/group_mover.h"
 #include "library/state/group_number.h"
@@ -43,7 +32,7 @@
 
 namespace quorate::library {
 
-class MemberGroups final : public node::Service, private LocalReplicas {
+class MemberGroups final : public node::Service {
  public:
   struct Hooks {
     std::function<Workers&(v1::GroupNumber)> workers_of;
@@ -104,18 +93,7 @@ class MemberGroups final : public node::Service, private LocalReplicas {
     bool is_being_listed = false;
     NodeId reported_leader{};
   };
-  /// One timeline of a group that runs on this member, or is retiring.
-  struct Replica {
-    enum class Machine : std::uint8_t { closed, loading, open };
-    std::unique_ptr<GroupService> service{};
-    Machine machine = Machine::closed;
-    bool is_following = false;           ///< the group's members follow the cluster's
-    std::optional<v1::Error> failure{};  ///< why the state machine could not be opened
-    bool has_reported_stop = false;
-    bool is_fence_required = false;  ///< another host knows that the group is placed
-    Instant next_request_for_proof{};
-    std::string testimony{};  ///< from the group's leader; it counts only for the next decision
-  };
+  using Replica = HostedReplicas::Replica;
 
   /// A call of backup_set_aside() that waits for the replay of the replica's log.
   struct CopyBackup {
@@ -123,32 +101,13 @@ class MemberGroups final : public node::Service, private LocalReplicas {
     Done<std::uint64_t> done;
   };
 
-  // LocalReplicas
-  [[nodiscard]] GroupService* running_service(GroupId id) const override;
-  [[nodiscard]] bool has_data(GroupId id) const override;
-  [[nodiscard]] bool is_table_current() const override { return is_table_current_; }
-
   [[nodiscard]] const cluster::MemberTable& table() const { return node_.member_group()->table(); }
-  /// An empty replica if none has started.
-  [[nodiscard]] const Replica& replica_of(GroupId id) const;
-  /// The same for the group's newest timeline.
-  [[nodiscard]] const Replica& replica_of(v1::GroupNumber number) const { return replica_of(view_of(number).id); }
-  [[nodiscard]] node::ReplicaFacts facts_of(GroupId id) const;
-  [[nodiscard]] node::Proof proof_for(GroupId id) const;
-  void ask_for_proof(GroupId id);
-  /// The oldest timeline of the group that is set aside.
+  /// The replica of the group's newest timeline; an empty one if none has started.
+  [[nodiscard]] const Replica& replica_of(v1::GroupNumber number) const {
+    return hosted_.replica_of(view_of(number).id);
+  }
   [[nodiscard]] v1::Result<GroupId> set_aside_timeline_of(v1::GroupNumber number) const;
   void advance_copy_backups();
-  [[nodiscard]] Status reconcile_all();
-  [[nodiscard]] Status start_replica(GroupId id);
-  void seed_replica(GroupId id);
-  void on_seeded(std::uint64_t id, Status flushed);
-  [[nodiscard]] Status retire_replica(GroupId id, const node::ReplicaFacts& facts);
-  void on_retired(std::uint64_t id);
-  /// False if the timeline was replaced, or may have been while this member was down (invariant 6).
-  [[nodiscard]] bool is_timeline_confirmed(GroupId id) const;
-  /// True if invariant 6 applies to `peer`, whose stored table may predate the placement.
-  [[nodiscard]] bool requires_fence(GroupId id, NodeId peer) const;
   /// Null unless the group can take calls here.
   [[nodiscard]] GroupService* serving(v1::GroupNumber number) const;
   /// The initial members that the first group still waits for; see v1::Options::bootstrap_with_majority.
@@ -171,21 +130,17 @@ class MemberGroups final : public node::Service, private LocalReplicas {
   const GroupConfig config_;
   const Hooks hooks_;
   std::map<v1::GroupNumber, Group> groups_;
-  MemberVersions versions_{node_, *this};
-  node::ReplicaSet<Replica> replicas_{node_};
-  const Replica no_replica_{};
-  std::vector<std::unique_ptr<Replica>> failed_starts_;  ///< the workers may still have their jobs
-  std::map<GroupId, std::uint64_t> last_sequences_;      ///< of the erased services
-  std::map<GroupId, Instant> next_seedings_;             ///< delays the retry after a failure
+  HostedReplicas hosted_;
+  const node::ReplicaSet<Replica>& replicas_ = hosted_.all();
+  MemberVersions& versions_ = hosted_.versions();
+  ReplicaSurvey& survey_ = hosted_.survey();
   std::map<GroupId, CopyBackup> copy_backups_;
-  ReplicaSurvey survey_{node_, *this};
-  GroupMover mover_{node_, *this, survey_};
+  GroupMover mover_{node_, hosted_, survey_};
   GroupAdmin admin_{node_, survey_, config_.timeout};
   HeldCalls held_;
   env::Timer timer_{node_.context().loop, Callback<>::to<&MemberGroups::on_tick>(this)};
   env::Timer report_timer_{node_.context().loop, Callback<>::to<&MemberGroups::report_problems>(this)};
   v1::Error stop_reason_{v1::ErrorCode::stopped, "the node has stopped"};
-  bool is_table_current_ = false;  ///< see invariants 4 and 6
   bool is_stopped_ = false;
 };
 

@@ -1,6 +1,6 @@
 #pragma once
 // The user's calls that place, move, recover and delete groups. A call records its goal in the member table, and waits
-// until the hosts have reached it (group_mover.h, member_groups.h).
+// until the hosts have reached it (group_mover.h, hosted_replicas.h).
 //
 // Invariants:
 //   1. A call looks at the table only after a ReadIndex, and its command has an effect only on the epoch that it saw.

@@ -1,7 +1,7 @@
 #pragma once
 // Moves groups to the members that the member table wants (cluster/member_table/group_placement.h).
 //
-//   each new host        starts an empty replica (member_groups.h)
+//   each new host        starts an empty replica (hosted_replicas.h)
 //   the group's leader   takes the stages of node/replicas/move_stages.h, and records `settled`
 //   each former host     deletes its replica, and records that it has left
 //
