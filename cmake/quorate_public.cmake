@@ -83,7 +83,7 @@ include(CMakePackageConfigHelpers)
 set(package ${PROJECT_BINARY_DIR}/package)
 install(DIRECTORY include/quorate TYPE INCLUDE FILES_MATCHING PATTERN *.h)
 configure_file(cmake/package/quorate-config.cmake.in ${package}/quorate-config.cmake @ONLY)
-write_basic_package_version_file(${package}/quorate-config-version.cmake COMPATIBILITY SameMinorVersion)
+write_basic_package_version_file(${package}/quorate-config-version.cmake COMPATIBILITY SameMajorVersion)
 install(FILES ${package}/quorate-config.cmake ${package}/quorate-config-version.cmake DESTINATION ${libdir}/cmake/quorate)
 
 # The files for pkg-config have relative paths, so that `cmake --install --prefix` works.

@@ -73,6 +73,13 @@ def test_a_program_links_only_the_standard_libraries_openssl_and_zstd():
     assert libraries_of(BUILT / "counter/counter") <= {"ssl", "crypto", "zstd"}
 
 
+@pytest.mark.parametrize("wanted, is_found", [("0.7", True), ("0.8", True), ("0.99", False)])
+def test_find_package_accepts_this_release_for_an_earlier_one(tmp_path, wanted, is_found):
+    (tmp_path / "CMakeLists.txt").write_text(f"cmake_minimum_required(VERSION 4.4)\nproject(user CXX)\nfind_package(quorate {wanted})\n"
+                                             'message(STATUS "found: ${quorate_FOUND}")\n')
+    assert f"found: {is_found:d}" in run("cmake", "-S", tmp_path, "-B", tmp_path / "build", f"-DCMAKE_PREFIX_PATH={PREFIX}")
+
+
 def test_pkg_config_gives_a_program_and_a_shared_object(tmp_path):
     shared = build_with_pkg_config(PREFIX, "quorate", COUNTER / "counter.cc", tmp_path / "counter.so", "-shared", "-fPIC", "-Wl,-z,defs")
     run("g++", shared, "-o", tmp_path / "counter")
