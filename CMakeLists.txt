@@ -16,7 +16,7 @@
 #   QUORATE_UNITY      related folders compiled as one file: a fifth of the compile time (on by default)
 #   QUORATE_PURE_ONLY  only the layers that need nothing but the standard library (what wasm builds)
 cmake_minimum_required(VERSION 4.4)
-project(quorate VERSION 0.7.0 LANGUAGES CXX)
+project(quorate VERSION 0.8.0 LANGUAGES CXX)
 
 # Debian's cross compiler for arm64 is the only one that may be older.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16 AND NOT CMAKE_CROSSCOMPILING)

@@ -3,7 +3,7 @@ cmake_minimum_required(VERSION 4.4)
 project(locks LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 17)
 
-find_package(quorate 0.7 REQUIRED)
+find_package(quorate 0.8 REQUIRED)
 
 add_executable(locks main.cc)
 target_link_libraries(locks PRIVATE quorate::quorate)

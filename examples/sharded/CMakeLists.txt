@@ -4,7 +4,7 @@ cmake_minimum_required(VERSION 4.4)
 project(sharded LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 17)
 
-find_package(quorate 0.7 REQUIRED)
+find_package(quorate 0.8 REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(httplib REQUIRED IMPORTED_TARGET cpp-httplib)
 

@@ -3,7 +3,7 @@
 #   docker compose --profile monitoring up -d    # also Prometheus and Grafana
 
 x-member: &member
-  image: ${QUORATE_IMAGE:-quorate:0.7.0}
+  image: ${QUORATE_IMAGE:-quorate:0.8.0}
   command:
     - quorate
     - serve
