@@ -1,4 +1,4 @@
-# Micro benchmarks: the CPU time and allocations of one part alone. Run them by hand.
+# Micro benchmarks: the CPU time and allocations of one part alone. They do not run in CI.
 function(quorate_bench name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "DEPS;LIBS")
   add_executable(${name} ${name}.cc)
