@@ -23,8 +23,9 @@ import grpc  # noqa: E402
 from etcd_client import Client  # noqa: E402
 from loads import RegisterLoad  # noqa: E402
 from processes import FREQUENT_COMPARISONS, Cluster, protocols, wait_for  # noqa: E402
+from range_load import RangeLoad  # noqa: E402
+from ranges import RangeCluster, RawAndTxnNode  # noqa: E402
 from saved_index import check_saved_index  # noqa: E402
-from tree_load import TreeLoad  # noqa: E402
 
 REGISTER = "paxos"  # the protocol without a log; its clusters serve the register and not etcd's API
 SERVING_SECONDS = 60
@@ -75,7 +76,7 @@ class Upgrade:
         self.new = new
         self.seconds = seconds
         self.is_register = cluster.consensus == REGISTER
-        self.load = (RegisterLoad if self.is_register else TreeLoad)(cluster)
+        self.load = (RegisterLoad if self.is_register else RangeLoad)(cluster)
         self.own_flags = {node: node.extra_flags for node in cluster.nodes}  # set by the load
         self.began = time.monotonic()
         self.hold = {}  # the variables with which the new program keeps the old cluster version; known after run()
@@ -182,7 +183,8 @@ class Upgrade:
 
 def upgrade(options, protocol, directory):
     """Returns what is wrong. The logs and the history stay in `directory`."""
-    cluster = Cluster(directory, binary=options.new.binary, consensus=protocol, environment=FREQUENT_COMPARISONS)
+    settings = {"binary": options.new.binary, "consensus": protocol, "environment": FREQUENT_COMPARISONS}
+    cluster = Cluster(directory, **settings) if protocol == REGISTER else RangeCluster(directory, node_type=RawAndTxnNode, **settings)
     changed = Upgrade(cluster, options.old, options.new, options.seconds)
     try:
         findings = changed.run(directory / "history")
