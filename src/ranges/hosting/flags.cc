@@ -209,7 +209,8 @@ server::Flags ranges_flags(KeySpacesSettings& both) {
                    "serve the etcd API on the TiKV client ports too, as PD does, with etcd's users and permissions",
                    settings.serves_etcd_api),
       server::flag("range-max-bytes", "100663296",
-                   "size above which a range is split; cold ranges smaller than 1/12 of this size are merged",
+                   "size above which a range is split; cold ranges smaller than 1/12 of this size, and than 8 MiB, are "
+                   "merged",
                    placement.range_max_bytes)
           .require([&placement] { return placement.range_max_bytes >= kSmallestRangeLimit; }, "must be at least 1024"),
       server::flag("range-replicas", "3", "number of replicas per range; must be the same on all members",
