@@ -4,7 +4,7 @@
 // RocksDB takes a MANIFEST whose end is damaged for an unfinished write. It opens an older state, and deletes the newer
 // files. The mark shows that loss while all files are still there.
 // Invariant: the mark is never ahead of an intact MANIFEST. It may be behind, damaged or missing, and then proves less.
-// Used by store.cc only. Format: docs/internals/formats/data_directory.md.
+// Used in this folder only. Format: docs/internals/formats/data_directory.md.
 
 #include <cstdint>
 #include <optional>

@@ -49,12 +49,4 @@ struct EngineHooks {
 [[nodiscard]] Result<std::unique_ptr<RecordStore>> open_rocksdb_store(const std::string& directory,
                                                                       const EngineOptions& options, EngineHooks hooks);
 
-/// Verifies the checksums of all files of an engine that is not open. Read-only, blocking and unthrottled. The error
-/// names the first damaged file.
-[[nodiscard]] Status check_rocksdb_files(const std::string& directory);
-
-/// Visits the records in [from, to) of an engine that is not open. Read-only and blocking.
-[[nodiscard]] Status scan_rocksdb_files(const std::string& directory, ByteView from, ByteView to,
-                                        const std::function<Status(ByteView key, ByteView value)>& visit);
-
 }  // namespace quorate::env

@@ -16,6 +16,7 @@
 
 #include <gtest/gtest.h>
 
+#include "env/rocksdb/closed_store.h"
 #include "simulator/fakes/record_store_conformance_for_test.h"
 
 namespace quorate::env {

@@ -11,7 +11,7 @@
 #include "env/posix/entropy.h"
 #include "env/posix/files.h"
 #include "env/posix/loop.h"
-#include "env/rocksdb/store.h"
+#include "env/rocksdb/closed_store.h"
 #include "server/data/disk_space.h"
 #include "server/data/dry_run_file_system.h"
 #include "server/data/rejoin.h"

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "env/posix/entropy.h"
-#include "env/rocksdb/store.h"
+#include "env/rocksdb/closed_store.h"
 #include "group/lineage/log_lineage.h"
 #include "server/data/wal_directory.h"
 
