@@ -149,7 +149,7 @@ void Watchers::cancel(WatcherId id) {
 }
 
 void Watchers::remove(Watcher& watcher) {
-  if (watcher.is_synced) {
+  if (watcher.is_synced()) {
     index_.remove(watcher.key.view(), watcher.end.view(), watcher.id);
   } else {
     --unsynced_count_;
@@ -171,7 +171,7 @@ bool Watchers::all_synced(std::span<const WatcherId> watchers, std::int64_t& rev
   revision = context_.store->revision();
   return std::ranges::all_of(watchers, [&](WatcherId id) {
     const Watcher* watcher = find(id);
-    if (watcher == nullptr || !watcher->is_synced) {
+    if (watcher == nullptr || !watcher->is_synced()) {
       return false;
     }
     return watcher->first_hit == kNone && watcher->next <= revision + 1;
@@ -192,7 +192,7 @@ void Watchers::on_sink_ready(WatchSink& sink) {
   const bool are_replays_first = stream->second.are_replays_first = !stream->second.are_replays_first;
   std::vector<std::tuple<bool, std::int64_t, WatcherId>> order;
   for (const WatcherId id : stream->second.watchers) {
-    if (const Watcher& watcher = *find(id); !watcher.is_synced && !watcher.is_fetching) {
+    if (const Watcher& watcher = *find(id); watcher.state == State::unsynced) {
       const bool is_replay = watcher.next <= watcher.created_at;
       order.emplace_back(is_replay != are_replays_first, is_replay ? watcher.served_at : watcher.next, id);
     }
@@ -231,7 +231,7 @@ void Watchers::on_replaced(std::int64_t revision) {
 void Watchers::serve_late() {
   growing_ = 0;
   for (const WatcherId id : std::exchange(late_, {})) {
-    if (Watcher* watcher = find(id); watcher != nullptr && !watcher->is_synced) {
+    if (Watcher* watcher = find(id); watcher != nullptr && !watcher->is_synced()) {
       queue(*watcher);
     }
   }
@@ -375,7 +375,7 @@ void Watchers::send(Watcher& watcher, std::int64_t header_revision) {
 
 void Watchers::become_unsynced(Watcher& watcher, std::int64_t next) {
   index_.remove(watcher.key.view(), watcher.end.view(), watcher.id);
-  watcher.is_synced = false;
+  watcher.state = State::unsynced;
   watcher.first_hit = kNone;
   watcher.last_hit = kNone;
   watcher.next = next;
@@ -386,7 +386,7 @@ void Watchers::become_unsynced(Watcher& watcher, std::int64_t next) {
 void Watchers::resync_all() {
   context_.trace(service::TracePoint::watchers_resynced, count_);
   for (Watcher& watcher : slots_) {
-    if (watcher.id != 0 && watcher.is_synced) {
+    if (watcher.id != 0 && watcher.is_synced()) {
       const bool has_hits = watcher.first_hit != kNone;
       become_unsynced(watcher,
                       has_hits ? new_events_[hits_[watcher.first_hit].event].event().mod_revision : watcher.next);
@@ -399,7 +399,7 @@ void Watchers::resync_all() {
 
 void Watchers::become_synced(Watcher& watcher) {
   index_.add(watcher.key.view(), watcher.end.view(), watcher.id);
-  watcher.is_synced = true;
+  watcher.state = State::synced;
   watcher.changes.reset();
   watcher.unsynced_siblings = 1;
   --unsynced_count_;
@@ -440,7 +440,7 @@ void Watchers::sync_watchers(std::uint64_t) {
       continue;
     }
     watcher->is_queued = false;
-    if (watcher->is_synced || watcher->is_fetching) {
+    if (watcher->state != State::unsynced) {
       continue;
     }
     if (!may_send(*watcher)) {
@@ -498,7 +498,7 @@ void Watchers::serve_slice(Watcher& watcher) {
   if (watcher.id != id) {
     return;  // the sink cancelled the watcher
   }
-  if (watcher.is_fetching) {
+  if (watcher.state == State::fetching) {
     watcher.slice = slice;
     return;
   }
@@ -684,13 +684,14 @@ void Watchers::end_large(Watcher& watcher) {
 
 void Watchers::wait_for_engine(Watcher& watcher, std::size_t bytes) {
   context_.trace(service::TracePoint::watcher_fetches, watcher.id);
-  watcher.is_fetching = true;
+  watcher.state = State::fetching;
   watcher.fetching_bytes = static_cast<std::uint32_t>(bytes);
   fetching_bytes_ += watcher.fetching_bytes;
 }
 
 void Watchers::end_fetch(Watcher& watcher) {
-  if (std::exchange(watcher.is_fetching, false)) {
+  if (watcher.state == State::fetching) {
+    watcher.state = State::unsynced;
     fetching_bytes_ -= watcher.fetching_bytes;
     schedule_sync();
   }
@@ -698,7 +699,7 @@ void Watchers::end_fetch(Watcher& watcher) {
 
 /// The watcher goes first, so that it uses its records before other watchers fetch more.
 void Watchers::on_fetched(std::uint64_t id) {
-  if (Watcher* watcher = find(id); watcher != nullptr && watcher->is_fetching) {
+  if (Watcher* watcher = find(id); watcher != nullptr && watcher->state == State::fetching) {
     end_fetch(*watcher);
     if (!std::exchange(watcher->is_queued, true)) {
       queue_.push_front(id);
@@ -751,7 +752,7 @@ void Watchers::on_progress_timer(std::uint64_t number) {
       continue;
     }
     const bool had_events = std::exchange(watcher->had_events, false);
-    const bool is_due = watcher->is_synced && is_progress_notify_due(had_events, watcher->next, revision);
+    const bool is_due = watcher->is_synced() && is_progress_notify_due(had_events, watcher->next, revision);
     if (is_due && watcher->sink->can_take()) {
       watcher->sink->on_progress(id, revision);
     }

@@ -85,12 +85,19 @@ class Watchers final : public WatchHub {
 
   struct Stream;
 
+  enum class State : std::uint8_t {
+    unsynced,  ///< reads the history when it is served from queue_
+    fetching,  ///< unsynced, and waiting for records to be read from the storage engine
+    synced,    ///< in index_
+  };
+
   struct Watcher {
+    [[nodiscard]] bool is_synced() const { return state == State::synced; }
+
     WatcherId id = 0;  ///< 0 if the slot is free
-    bool is_synced = false;
-    bool is_queued = false;    ///< true if the watcher is in queue_
-    bool is_fetching = false;  ///< waiting for records to be read from the storage engine
-    bool had_events = false;   ///< events were sent since the last progress notification was due
+    State state = State::unsynced;
+    bool is_queued = false;   ///< true if the watcher is in queue_
+    bool had_events = false;  ///< events were sent since the last progress notification was due
     bool prev_kv = false;
     bool no_put = false;
     bool no_delete = false;
