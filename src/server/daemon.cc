@@ -1,6 +1,5 @@
 #include "server/daemon.h"
 
-#include <algorithm>
 #include <cstdlib>
 #include <tuple>
 #include <utility>
@@ -8,44 +7,28 @@
 #include "base/quoting.h"
 #include "base/text.h"
 #include "cluster/discovery/forcing_order.h"
-#include "codec/field_list.h"
 #include "env/posix/process_limits.h"
-#include "env/rocksdb/store.h"
-#include "group/conditions/disk_reserve.h"
-#include "node/consistency/consistency_check.h"
 #include "node/member_group.h"
 #include "server/check_files.h"
 #include "server/config/members_file.h"
 #include "server/config/node_config.h"
-#include "server/config/settings_report.h"
 #include "server/data/rejoin.h"
 #include "server/data/unused_directory.h"
 #include "server/listen/tls_setup.h"
-#include "server/members/can_stop.h"
-#include "server/members/compare_calls.h"
-#include "server/members/demote_call.h"
 #include "server/members/local_facts.h"
 #include "server/members/one_time_flag.h"
 #include "server/members/other_data.h"
-#include "server/members/recovery_calls.h"
 #include "server/members/server_file_bootstrap.h"
 #include "server/members_port.h"
-#include "server/metrics/node_metrics.h"
+#include "server/metrics/member_metrics.h"
+#include "server/operator_calls.h"
 #include "server/process/entry_skip.h"
-#include "server/shutdown_timeouts.h"
 
 namespace quorate::server {
 namespace {
 
-constexpr const char* kEngineDirectory = "engine";
-// Name prefix of a quarantined record store. The suffix is the incarnation that found the damage.
-const std::string kQuarantined = "engine.damaged-";
 constexpr Duration kConnectTime = std::chrono::seconds(1);              // to dial a peer, plus an election timeout
 constexpr Duration kStopCheckInterval = std::chrono::milliseconds(50);  // how often a node checks whether to stop
-constexpr Duration kStopStep = std::chrono::milliseconds(10);           // polling interval during a graceful stop
-// A stopping node stays this long after it has led, to reject the writes that followers have already forwarded to it.
-// With Multi-Paxos, they cannot resend a write without that rejection.
-constexpr Duration kLeaderLinger = std::chrono::milliseconds(500);
 
 /// A fork in a group of which this member knows no leader. A side with a leader is never given up.
 std::optional<peer::Divergence> fork_to_give_up(const group::Host& host) {
@@ -56,13 +39,6 @@ std::optional<peer::Divergence> fork_to_give_up(const group::Host& host) {
     }
   }
   return std::nullopt;
-}
-
-Result<std::size_t> count_set_aside(env::FileSystem& files) {
-  const Result<std::vector<std::string>> names = files.list("");
-  QUORATE_TRY(names);
-  return static_cast<std::size_t>(
-      std::ranges::count_if(*names, [](const std::string& name) { return name.starts_with(kQuarantined); }));
 }
 
 void warn_of_new_cluster(const MemberOptions& member, ClusterId cluster, EventLog& log) {
@@ -118,7 +94,7 @@ cluster::LogFacts Daemon::log_facts() const {
     Result<cluster::CurrentMembers> logged = read_logged_members(options_.member, identity_);
     return {.current = std::move(logged).value_or(cluster::CurrentMembers()),
             .records = ended_,
-            .stores_set_aside = count_set_aside(*resources_.files).value_or(0)};
+            .stores_set_aside = records_.count_set_aside().value_or(0)};
   }
   cluster::LogFacts facts = node_->log_facts();
   add_listed_names(facts.current, options_.member);
@@ -180,7 +156,7 @@ Status Daemon::open_node(const cluster::StartSettings& settings) {
   Result<node::NodeOptions> options = node_options();
   QUORATE_TRY(options);
   options->start = settings;
-  QUORATE_TRY(open_records());
+  QUORATE_TRY(records_.open(protocol_, [this](const Error& reason) { on_failed(reason); }));
   transport_ = std::make_unique<posix::TcpTransport>(loop_, kConnectTime + options->core.election_timeout);
   transport_->accept_below(admission::descriptor_ceilings(posix::descriptor_limit()).peers);
   TlsTransportOrError peers = add_peer_tls(options_.peers, options_.member.data_dir, loop_, *transport_, log_);
@@ -190,15 +166,15 @@ Status Daemon::open_node(const cluster::StartSettings& settings) {
     faults_ = std::make_unique<FaultFile>(path, resources_, *peers_, log_);
   }
   env::Transport& links = faults_ == nullptr ? *peers_ : faults_->transport();
-  const group::Environment environment{loop_, loop_,     entropy_, *resources_.files,
-                                       links, *records_, *this,    compressor_.get()};
+  const group::Environment environment{
+      loop_, loop_, entropy_, *resources_.files, links, records_.store(), *this, compressor_.get()};
   node_ = std::make_unique<node::Node>(std::move(*options), environment, static_cast<node::NodeEvents&>(*this));
   node_->history().add(history::EventKind::start, "started, version " QUORATE_VERSION);
   return open_services();
 }
 
 Result<node::NodeOptions> Daemon::node_options() {
-  const Result<std::size_t> set_aside = count_set_aside(*resources_.files);
+  const Result<std::size_t> set_aside = records_.count_set_aside();
   QUORATE_TRY(set_aside);
   node::NodeOptions options = node_options_of(options_);
   options.identity = identity_;
@@ -242,39 +218,6 @@ Result<node::NodeOptions> Daemon::node_options() {
   return options;
 }
 
-Status Daemon::open_records() {
-  // A protocol without a log needs no storage engine, because the WAL holds all of its state.
-  if (options_.replication.engine == "memory" || !protocol_.keeps_log()) {
-    records_ = std::make_unique<env::MemoryRecordStore>(memory_records_, loop_, loop_, entropy_);
-    return {};
-  }
-  env::EngineOptions engine{.has_scattered_writes = options_.replication.has_scattered_writes};
-  const node::MemoryPlan plan = node::plan_memory(options_.memory_limit_bytes);
-  engine.memtable_bytes = plan.memtable_bytes;
-  engine.block_cache_bytes = plan.block_cache_bytes;
-  if (options_.replication.disk_reserve_bytes != 0) {
-    engine.guards_space = true;
-    engine.memtable_bytes =
-        std::min<std::size_t>(engine.memtable_bytes, group::max_file_bytes(resources_.files->space("")));
-  }
-  env::EngineHooks hooks;
-  hooks.post = [task_runner = loop_.shared_task_runner()](std::function<void()> work) {
-    task_runner->post(std::move(work));
-  };
-  hooks.failed = [this](const Error& reason) {
-    read_damaged_records_ |= reason.code == ErrorCode::corrupt;
-    on_failed(reason);
-  };
-  Result<std::unique_ptr<env::RecordStore>> records =
-      env::open_rocksdb_store(options_.member.data_dir + "/" + kEngineDirectory, engine, std::move(hooks));
-  if (!records) {
-    read_damaged_records_ = records.error().code == ErrorCode::corrupt;
-    return std::unexpected(records.error());
-  }
-  records_ = std::move(*records);
-  return {};
-}
-
 /// Makes an older program refuse the directory, before it opens the storage engine and takes newer files for damage.
 void Daemon::record_cluster_version() {
   const bool is_running = resource_monitor_ != nullptr && ended_.has_value();
@@ -295,40 +238,8 @@ Status Daemon::open_services() {
     return parts;
   };
   const auto operator_calls = [this] {
-    service::OperatorCalls calls;
-    calls[std::string(kLoadCall)] = {
-        .needs_root = false,
-        .serve = [this](const Buffer&, const service::OperatorCall::Done& done) { done(load_report()); }};
-    calls[std::string(admission::kUsageCall)].check_and_serve =
-        [this](const Buffer& login, const service::OperatorCaller& caller, const service::OperatorCall::Done& done) {
-          done(usage_report(caller, login.view()));
-        };
-    calls[std::string(admission::kUsageCall)].is_polled = true;
-    calls[std::string(admission::kUsageCall)].needs_operator = false;
-    if (options_.shareable_settings) {
-      calls[std::string(kSettingsCall)] = {.needs_root = false,
-                                           .serve = [this](const Buffer&, const service::OperatorCall::Done& done) {
-                                             done(options_.shareable_settings());
-                                           }};
-    }
-    calls[std::string(kCanStopCall)] = can_stop_call(*node_);
-    add_compare_calls(*node_, calls);
-    if (protocol_.keeps_log()) {
-      calls[std::string(kDemoteCall)] = demote_call(*node_);
-      const auto reopen = [this](const group::QuorumRecovery& recovery) {
-        log_.warn("an operator recovers the cluster's quorum; this member restarts",
-                  {{"cluster", hex(recovery.cluster.value())},
-                   {"lost", join(recovery.lost, ",", [this](NodeId lost) { return node_->name_of(lost); })},
-                   {"step", recovery.is_frozen() ? "1 of 2" : "2 of 2"}});
-        node_->begin_graceful_stop();
-        next_action_ = NextAction::reopen;
-      };
-      add_recovery_calls(*node_, options_.member.force_new_cluster, reopen, calls);
-    }
-    for (ServiceFrontend* front : frontends_) {
-      front->add_operator_calls(calls);
-    }
-    return calls;
+    const auto reopen = [this](const group::QuorumRecovery& recovery) { restart_for(recovery); };
+    return operator_calls_of({*node_, options_, protocol_, admission_, frontends_}, reopen);
   };
   const ServiceContext context{.node = *node_,
                                .protocol = protocol_,
@@ -365,22 +276,23 @@ Status Daemon::open_services() {
   return node_->open(std::move(services));
 }
 
+void Daemon::restart_for(const group::QuorumRecovery& recovery) {
+  log_.warn("an operator recovers the cluster's quorum; this member restarts",
+            {{"cluster", hex(recovery.cluster.value())},
+             {"lost", join(recovery.lost, ",", [this](NodeId lost) { return node_->name_of(lost); })},
+             {"step", recovery.is_frozen() ? "1 of 2" : "2 of 2"}});
+  node_->begin_graceful_stop();
+  next_action_ = NextAction::reopen;
+}
+
 bool Daemon::has_damaged_records() const {
-  return read_damaged_records_ || (node_ != nullptr && node_->found_damaged_records());
+  return records_.is_damaged() || (node_ != nullptr && node_->found_damaged_records());
 }
 
 Status Daemon::set_records_aside(const Error& reason) {
   QUORATE_TRY(last_members_.write(log_facts().current));  // the repair may drop log entries with URLs
   close();
-  const std::string aside = kQuarantined + std::to_string(resources_.directory->incarnation().value());
-  QUORATE_TRY(resources_.files->rename(kEngineDirectory, aside));
-  QUORATE_TRY(resources_.files->sync_directory(""));
-  log_.error("the record store is damaged", {{"where", reason.text},
-                                             {"laid_aside_as", aside},
-                                             {"do",
-                                              "the other members will send a snapshot; check the disk, and delete the "
-                                              "old record store once this member is repaired"}});
-  return {};
+  return records_.set_aside(reason, log_);
 }
 
 void Daemon::close() {
@@ -391,7 +303,7 @@ void Daemon::close() {
   file_monitor_.reset();
   members_port_.reset();
   node_.reset();
-  records_.reset();
+  records_.close();
 }
 
 // ---- running --------------------------------------------------------------------------------------------
@@ -547,31 +459,6 @@ health::ServiceReport Daemon::describe_absent(GroupId group) const {
   return describe(group, products_).value_or(NodeEvents::describe_absent(group));
 }
 
-std::string Daemon::load_report() const {
-  std::vector<ServiceLoad> services;
-  for (const ServiceFrontend* front : frontends_) {
-    front->add_load(services);
-  }
-  return load_as_json(ProcessUsage::read(), services);
-}
-
-Result<std::string> Daemon::usage_report(const service::OperatorCaller& caller, ByteView login) {
-  admission::UsageRights rights{.is_root = caller.is_root};
-  for (ServiceFrontend* front : frontends_) {
-    front->add_usage_rights(caller, login, rights);
-  }
-  if (!rights.allow_any()) {
-    return fail(ErrorCode::permission_denied, "permission denied: the user needs the root role");
-  }
-  admission::UsageTables watches;
-  for (const ServiceFrontend* front : frontends_) {
-    front->add_watches(watches);
-  }
-  admission::UsageReport report = admission_.usage.report(watches);
-  rights.apply_to(report);
-  return codec::encode_message(report, admission::kUsageReportFields);
-}
-
 /// Logs at most one line per second. Evictions that are not logged are still counted in the metric.
 void Daemon::log_evicted_client(std::string_view remote, std::size_t bytes) {
   if (loop_.now() < next_eviction_log_) {
@@ -591,74 +478,7 @@ std::string Daemon::metrics_text() const {
   for (const ServiceFrontend* front : frontends_) {
     front->add_metrics(metrics);
   }
-  metrics.gauge("quorate_build_info", "Always 1. The labels are the release and the commit of this member's program.",
-                1, {{"release", QUORATE_VERSION}, {"commit", options_.commit}});
-  const health::NodeReport report = node_->health().report();
-  add_resource_metrics(metrics, report.resources);
-  add_file_metrics(metrics, report);
-  for (const health::ServiceReport& service : report.services) {
-    if (service.is_hosted && service.needs_leader) {
-      metrics.gauge("quorate_service_has_leader",
-                    "1 if every group in the service has a leader known to this member, 0 otherwise.",
-                    service.leader.is_none() ? 0 : 1, {{"service", service.name}});
-    }
-  }
-  for (const auto& hosted : node_->services()) {
-    const std::string service = hosted->name();
-    const auto serves = [this](GroupId group) {
-      const auto* const state = node_->serving().find(group);
-      return state == nullptr || state->is_serving();
-    };
-    metrics.gauge("quorate_service_serving",
-                  "0 while this member starts, is behind the others or is quarantined, 1 otherwise.",
-                  std::ranges::all_of(node_->groups_of(*hosted), serves) ? 1 : 0, {{"service", service}});
-    const health::BackupStatus backup = node_->health().backup_of(service);
-    metrics.gauge("quorate_backup_restorable_timestamp_seconds",
-                  "The latest time to which a backup can restore the service; 0 if unknown.",
-                  static_cast<double>(backup.restorable_ms()) / 1000, {{"service", service}});
-    metrics.gauge("quorate_backup_max_age_seconds", "The --max-age of the backup command; 0 if it gave none.",
-                  static_cast<double>(backup.max_age_ms()) / 1000, {{"service", service}});
-    const std::int64_t now_ms = node_->context().clock.majority_time().earliest.unix_ms;
-    for (const health::BackupTask task : health::kBackupTasks) {
-      metrics.gauge("quorate_backup_failing", "1 while a backup command reports that this task fails, 0 otherwise.",
-                    backup.failure_of(task, now_ms) != nullptr ? 1 : 0,
-                    {{"service", service}, {"task", std::string(health::task_name(task))}});
-    }
-  }
-  const group::Host& host = node_->host();
-  const consensus::CoreConfig& core = node_->options().core;
-  if (const node::ConsistencyCheck* check = node_->consistency(); check != nullptr) {
-    metrics.counter("quorate_replica_comparisons_total", "Completed comparisons in which this member took part.",
-                    static_cast<double>(check->comparisons()));
-    metrics.counter("quorate_replica_mismatches_total", "Comparisons that confirmed a difference between replicas.",
-                    static_cast<double>(check->mismatches()));
-  }
-  for (std::size_t reason = 0; reason < AuditLog::kDropReasons.size(); ++reason) {
-    metrics.counter("quorate_audit_dropped_records_total", "Records that are missing from the audit log.",
-                    static_cast<double>(audit_log_->dropped(reason)),
-                    {{"reason", std::string(AuditLog::kDropReasons[reason])}});
-  }
-  add_client_memory_metrics(metrics, client_memory_);
-  metrics.gauge("quorate_client_queued_requests",
-                "Client requests that wait in the fair queues, or behind others of their connection.",
-                static_cast<double>(admission_.waiting() + client_memory_.backlog.waiting_calls));
-  metrics.counter("quorate_client_late_requests_total",
-                  "Client requests that were refused because they would have missed their deadline.",
-                  static_cast<double>(admission_.late_count() + client_memory_.backlog.late_calls));
-  add_node_metrics(metrics, {.self = identity_.self,
-                             .version = core.version,
-                             .max_cluster_version = options_.replication.max_cluster_version,
-                             .links = host.links(),
-                             .log = host.log_stats(),
-                             .files = resources_.files->stats(),
-                             .write_times = resources_.files->write_times(),
-                             .flush_times = host.flush_times(),
-                             .heartbeat_interval = core.heartbeat_interval,
-                             .election_timeout = core.election_timeout,
-                             .damaged_places = host.recovery().damage.size(),
-                             .groups_in_repair = host.groups_in_repair(),
-                             .history = host.history(),
-                             .traces = traces_});
+  add_member_metrics(metrics, {*node_, options_, *resources_.files, *audit_log_, client_memory_, admission_, traces_});
   return metrics.text();
 }
 
@@ -697,35 +517,10 @@ void Daemon::begin_graceful_stop() {
   if (exits) {
     systemd_.stopping();
   }
-  stop_began_ = loop_.now();
   if (!is_removed_) {
     points_at_stop_ = backup_points();
   }
-  for (ServiceFrontend* front : frontends_) {
-    front->begin_graceful_stop();
-  }
-  node_->begin_graceful_stop();
-  end_when_drained(0);
-}
-
-/// Shuts the node down once leadership is transferred, requests are done and clients have disconnected, or on timeout.
-/// It waits for the clients because requests that they sent before reading GOAWAY may still arrive.
-void Daemon::end_when_drained(std::uint64_t) {
-  systemd_.note_loop_heartbeat();
-  const Duration passed = loop_.now() - stop_began_;
-  const bool has_clients = std::ranges::any_of(frontends_, &ServiceFrontend::has_clients);
-  if (node_->leads_others()) {
-    lingers_until_ = loop_.now() + kLeaderLinger;
-  }
-  const bool lingers = loop_.now() < lingers_until_ && passed < kTransferTimeout;
-  const bool awaits_requests = node_->has_pending_requests() && passed < kDrainTimeout;
-  const bool awaits_clients = has_clients && passed < kCloseTimeout;
-  if (lingers || awaits_requests || awaits_clients) {
-    (void)loop_.arm(loop_.now() + kStopStep, Callback<>::to<&Daemon::end_when_drained>(this));
-    return;
-  }
-  node_->shut_down();
-  (void)loop_.arm(loop_.now() + (has_clients ? kFlushTime : Duration()), Callback<>::to<&Daemon::leave_loop>(this));
+  graceful_stop_.emplace(loop_, *node_, frontends_, systemd_).begin();
 }
 
 Result<bool> Daemon::finish(std::unique_ptr<Daemon> daemon) {

@@ -7,19 +7,22 @@
 
 #include <atomic>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
 #include "cluster/start/start_decision.h"
-#include "env/memory/record_store.h"
 #include "env/posix/entropy.h"
 #include "env/posix/tcp_transport.h"
 #include "env/zstd/compressor.h"
+#include "group/quorum_recovery.h"
 #include "net/tls/transport.h"
 #include "server/data/backup_points.h"
 #include "server/faults/fault_file.h"
 #include "server/file_monitor.h"
+#include "server/graceful_stop.h"
+#include "server/member_records.h"
 #include "server/members/last_members.h"
 #include "server/metrics/trace_counts.h"
 #include "server/process/crash_record.h"
@@ -94,7 +97,6 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   [[nodiscard]] Status open_audit_log();
   void on_second(std::uint64_t);
   [[nodiscard]] Status open_node(const cluster::StartSettings& settings);
-  [[nodiscard]] Status open_records();
   void record_cluster_version();
   void restore_backup_points();
   [[nodiscard]] std::vector<BackupPoint> backup_points() const;
@@ -105,15 +107,10 @@ class Daemon final : private node::NodeEvents, private TraceSink {
 
   [[nodiscard]] NextAction next_action() const { return stop_requested_ ? NextAction::exit : next_action_; }
   void watch_for_stop(std::uint64_t);
-  /// The steps of a graceful stop. First, clients get GOAWAY and leadership is transferred, while in-flight requests
-  /// complete. Then the connections are closed and the loop stops.
+  void restart_for(const group::QuorumRecovery& recovery);
   void begin_graceful_stop();
-  void end_when_drained(std::uint64_t);
-  void leave_loop(std::uint64_t) { loop_.stop(); }
   void log_evicted_client(std::string_view remote, std::size_t bytes);
   [[nodiscard]] std::string metrics_text() const;
-  [[nodiscard]] std::string load_report() const;
-  [[nodiscard]] Result<std::string> usage_report(const service::OperatorCaller& caller, ByteView login);
 
   const ServerOptions& options_;
   const std::span<Product* const> products_;
@@ -136,8 +133,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
       [this](std::string_view remote, std::size_t bytes) { log_evicted_client(remote, bytes); }};
   admission::Admission admission_{loop_, loop_, &client_memory_};
   admission::ConnectionLimit connections_{[this](std::string_view host) { return client_memory_.may_keep(0, host); }};
-  env::MemoryRecords memory_records_;
-  std::unique_ptr<env::RecordStore> records_;
+  MemberRecords records_{options_, resources_, entropy_};
   std::unique_ptr<posix::TcpTransport> transport_;
   std::unique_ptr<tls::TlsTransport> peers_;  ///< wraps `transport_`
   std::unique_ptr<FaultFile> faults_;         ///< null, except in `quorate dev` nodes
@@ -149,15 +145,12 @@ class Daemon final : private node::NodeEvents, private TraceSink {
 
   Status ended_;  ///< an error: the node has failed, or could not be opened
   std::atomic<bool> stop_requested_{false};
-  Instant stop_began_{};
+  std::optional<GracefulStop> graceful_stop_;  ///< set once the stop has begun
   std::vector<BackupPoint> points_at_stop_;
-  /// A former leader that is stopping keeps running until this time.
-  Instant lingers_until_{};
   Instant next_eviction_log_{};
   NextAction next_action_ = NextAction::exit;
   bool was_ready_ = false;
   bool is_removed_ = false;
-  bool read_damaged_records_ = false;  ///< the node failed because its records were unreadable
 };
 
 }  // namespace quorate::server
