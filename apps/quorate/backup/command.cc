@@ -5,8 +5,8 @@
 
 #include <sys/stat.h>
 
-#include "backup/old_backup.h"
 #include "backup/services.h"
+#include "backup/storage/old_backup.h"
 #include "backup/storage/repository.h"
 #include "backup/subcommands.h"
 #include "base/text.h"
@@ -225,8 +225,10 @@ int run_on_repository(const std::string& command, Run run, Options& options) {
   std::setvbuf(stdout, nullptr, _IOLBF, 0);
   std::signal(SIGPIPE, SIG_IGN);  // scratch directories must be deleted
   catch_interruptions();
-  if (run == restore_member && is_old_backup(options.repository)) {
-    const Status restored = restore_old_backup(options);
+  if (run == restore_member && backup::is_old_backup(options.repository, kOldFormats)) {
+    const Status restored =
+        backup::with_old_backup(options.repository, kOldFormats,
+                                [&options](backup::ObjectStore& store) { return restore_member(store, options); });
     return restored ? 0 : print_error(command, restored.error().text);
   }
   const Result<backup::StorePointer> store =

@@ -8,8 +8,11 @@
 
 #include "backup/service.h"
 #include "etcd/backup/adapter.h"
+#include "etcd/backup/old_format.h"
 #include "ranges/backup/adapter.h"
+#include "ranges/backup/old_format.h"
 #include "zookeeper/backup/adapter.h"
+#include "zookeeper/backup/old_format.h"
 
 namespace quorate::backup_cli {
 
@@ -22,6 +25,10 @@ inline constexpr const char* kTree = zookeeper::kBackupName;
 inline const std::array kServices{ranges::backup_service(ranges::KeySpaceKind::raw),
                                   ranges::backup_service(ranges::KeySpaceKind::transactional), etcd::backup_service(),
                                   zookeeper::backup_service()};
+
+/// The files of the backups before release 0.5.
+inline const std::array kOldFormats{ranges::old_backup_format(), zookeeper::old_backup_format(),
+                                    etcd::old_backup_format()};
 
 [[nodiscard]] inline Result<Service> find_service(const std::string& name) {
   const auto found = std::ranges::find(kServices, name, &Service::name);
