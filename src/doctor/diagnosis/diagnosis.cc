@@ -33,10 +33,6 @@ constexpr std::array kRefusingAlarms{std::pair{"alarm_corrupt"sv, "all writes"sv
                                      std::pair{"alarm_no_space"sv, "writes that add data"sv}};
 /// The members of these findings may wait for all voters.
 constexpr std::array kWaitingKinds{kRollbackFinding, kRejoinFinding, kNewestDiskFinding, "log_in_repair"sv};
-/// In the advice of a finding, the last resort follows these words.
-constexpr std::string_view kIfLost = "permanently lost: ";
-/// In the advice of a kNewestDiskFinding, the last resort begins with these words.
-constexpr std::string_view kContinueWithout = "continue without";
 /// In the advice for a refused member, these words begin the sentence on replacing it.
 constexpr std::string_view kIfReplaced = ". If ";
 
@@ -74,16 +70,6 @@ std::vector<Finding> merge_outages(const ClusterSummary& summary, const std::vec
     }
   }
   return merged;
-}
-
-/// The finding's advice for members that never return; empty if it has none.
-std::string last_resort_of(const Finding& finding) {
-  if (finding.kind == kNewestDiskFinding) {
-    const std::size_t at = finding.advice.find(kContinueWithout);
-    return at == std::string::npos ? "" : finding.advice.substr(at);
-  }
-  const std::size_t at = finding.advice.find(kIfLost);
-  return at == std::string::npos ? "" : finding.advice.substr(at + kIfLost.size());
 }
 
 /// True if the quorum needs a voter whose log is in repair. Such a voter may withhold its acknowledgments.
@@ -393,16 +379,16 @@ void Diagnoser::add_last_resort(AbsentMembers& absent) const {
   const std::string subject = all.size() == absent.members.size() ? these : summary_.names_of(all) + " are all ";
   std::string& advice = absent.problem.cause.advice;
   for (const Finding& consequence : absent.problem.consequences) {
-    if (const std::string resort = last_resort_of(consequence); !resort.empty()) {
+    if (!consequence.last_resort.empty()) {
       if (absent.prospect() == Prospect::refused && !summary_.services().front().is_available()) {
         advice = advice.substr(0, advice.find(kIfReplaced));  // that needs a leader
       }
-      advice += ". Only if " + subject + std::string(kIfLost) + resort;
+      advice += ". Only if " + subject + "permanently lost: " + consequence.last_resort;
       return;
     }
   }
   if (absent.absence) {
-    advice += ". Only if " + these + std::string(kIfLost) + "see docs/operating/membership.md#replacing-a-member";
+    advice += ". Only if " + these + "permanently lost: see docs/operating/membership.md#replacing-a-member";
   }
 }
 

@@ -49,8 +49,9 @@ class DiagnosisTest : public ::testing::Test {
       }
     }
   }
-  void add_alarm(Urgency urgency, const std::string& kind, const std::string& advice = "advice") {
-    node(1).services[1].alarms.push_back({urgency, kind, kind, "impact", advice});
+  void add_alarm(Urgency urgency, const std::string& kind, const std::string& advice = "advice",
+                 const std::string& last_resort = "") {
+    node(1).services[1].alarms.emplace_back(urgency, kind, kind, "impact", advice).last_resort = last_resort;
   }
 
   Diagnosis result() { return diagnose(ClusterSummary(reports_), evidence_); }
@@ -198,7 +199,7 @@ TEST_F(DiagnosisTest, a_disaster_recovery_requires_the_loss_of_the_members_of_al
 TEST_F(DiagnosisTest, a_recovery_of_placed_groups_requires_the_loss_of_all_absent_holders) {
   reports_ = healthy_reports(5);
   evidence_.placed = {{.replicas = 3, .holders = {NodeId(1), NodeId(2), NodeId(3)}, .symptoms = {"stuck"}}};
-  add_alarm(Urgency::now, "stuck", "start them. Only if they are permanently lost: recover");
+  add_alarm(Urgency::now, "stuck", "start them. Only if they are permanently lost: recover", "recover");
   lose(2, Reply::silence);
   lose(3, Reply::no_listener);
   EXPECT_TRUE(first().advice.ends_with("Only if n2 and n3 are all permanently lost: recover")) << first().advice;
@@ -238,11 +239,25 @@ TEST_F(DiagnosisTest, a_member_lags_because_of_its_disk_or_its_absence) {
   EXPECT_EQ(kinds(), "member_frozen");
 }
 
+TEST_F(DiagnosisTest, the_last_resort_of_an_alarm_arrives_from_members_of_both_releases) {
+  for (const Version version : {kOldestVersion, kNewestVersion}) {
+    reports_ = healthy_reports(5);
+    evidence_.placed = {{.replicas = 3, .holders = {NodeId(1), NodeId(2), NodeId(3)}, .symptoms = {"stuck"}}};
+    const bool has_field = version == kNewestVersion;
+    add_alarm(Urgency::now, "stuck", has_field ? "start them, or recover" : "start them. If permanently lost: recover",
+              has_field ? "recover" : "");
+    node(1).version = version;
+    node(1) = *decode_report(encode_report(node(1)));
+    lose(3, Reply::no_listener);
+    EXPECT_TRUE(first().advice.ends_with("Only if it is permanently lost: recover")) << first().advice;
+  }
+}
+
 TEST_F(DiagnosisTest, placed_groups_suffer_only_from_the_absence_of_their_holders) {
   reports_ = healthy_reports(5);
   evidence_.placed = {{.replicas = 3, .holders = {NodeId(1), NodeId(2), NodeId(3)}, .symptoms = {"few", "stuck"}}};
   add_alarm(Urgency::soon, "few");
-  add_alarm(Urgency::now, "stuck", "start them. Only if they are permanently lost: recover");
+  add_alarm(Urgency::now, "stuck", "start them. Only if they are permanently lost: recover", "recover");
   lose(5, Reply::no_listener);
   EXPECT_EQ(kinds(), "stuck, member_silent, few");
   lose(3, Reply::no_listener);

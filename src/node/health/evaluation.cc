@@ -98,6 +98,8 @@ std::optional<Finding> find_newest_disk(const ClusterSummary& summary) {
   const std::string command = newest->advice_to_continue.empty()
                                   ? "see docs/operating/disaster-recovery.md#if-no-leader-is-elected"
                                   : newest->advice_to_continue;
+  const std::string last_resort =
+      "continue without the writes that " + summary.name_of(newest->self) + " lacks: " + command;
   return Finding{
       .urgency = Urgency::now,
       .kind = std::string(kNewestDiskFinding),
@@ -106,10 +108,9 @@ std::optional<Finding> find_newest_disk(const ClusterSummary& summary) {
       .impact = std::string("the members wait, and keep their data") +
                 (newer.empty() ? "" : ". No disk has all writes, so back up the newer data before you continue"),
       .advice =
-          "start all members. Only if that is impossible, or no leader is elected within a minute, "
-          "continue without the writes that " +
-          summary.name_of(newest->self) + " lacks: " + command,
-      .member = newest->self};
+          "start all members. Only if that is impossible, or no leader is elected within a minute, " + last_resort,
+      .member = newest->self,
+      .last_resort = last_resort};
 }
 
 /// True if enough voters run, but one of them may withhold its vote because its log is damaged.

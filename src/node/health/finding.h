@@ -31,6 +31,8 @@ struct Finding {
   NodeId member{};        ///< none: it concerns no single member
   /// The advice names the server's flags, commands or documents, so the library does not log it. It is not encoded.
   bool is_server_advice = false;
+  /// The action for members that never return, which is also the end of `advice`. Empty if there is none.
+  std::string last_resort{};
 
   friend bool operator==(const Finding&, const Finding&) = default;
 };

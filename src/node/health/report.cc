@@ -48,6 +48,7 @@ void describe(auto& field, Is<Finding> auto& finding) {
   field(5, finding.advice);
   field(6, finding.resolved_message);
   field(7, finding.member);
+  field(8, finding.last_resort);
 }
 
 void describe(auto& field, Is<quorum::VoterWeight> auto& weight) {
@@ -161,6 +162,21 @@ struct ReportFields {
   void operator()(auto& field, auto& message) const { describe(field, message); }
 };
 
+constexpr Version kLastResortVersion = 7;
+static_assert(kOldestVersion < kLastResortVersion, "all members send Finding::last_resort: delete add_last_resorts()");
+
+/// Release 0.7 sends the last resort of an alarm only as the end of its advice.
+void add_last_resorts(NodeReport& report) {
+  constexpr std::string_view kCondition = "permanently lost: ";
+  for (ServiceReport& service : report.services) {
+    for (Finding& alarm : service.alarms) {
+      if (const std::size_t at = alarm.advice.find(kCondition); at != std::string::npos) {
+        alarm.last_resort = alarm.advice.substr(at + kCondition.size());
+      }
+    }
+  }
+}
+
 }  // namespace
 
 std::string_view resource_name(Resource resource) {
@@ -210,6 +226,9 @@ std::optional<NodeReport> decode_report(ByteView message) {
   NodeReport report;
   if (!codec::decode_into(message, report, ReportFields()) || report.self.is_none() || report.services.empty()) {
     return std::nullopt;
+  }
+  if (report.version < kLastResortVersion) {
+    add_last_resorts(report);
   }
   return report;
 }

@@ -38,13 +38,14 @@ Finding explain_lost_majority(const ClusterSummary& summary, const ServiceSummar
   for (const std::string& step : steps) {
     finding.advice += (finding.advice.empty() ? "" : "; ") + step;
   }
-  finding.advice += ". Only if they are permanently lost: " + report.recovery_advice;
+  finding.last_resort = report.recovery_advice;
   finding.is_server_advice = report.is_server_advice;
   constexpr std::string_view kPlace = "ENDPOINT";
   const std::vector<const NodeReport*> survivors = summary.survivors_of(service);
-  if (const std::size_t at = finding.advice.find(kPlace); at != std::string::npos && !survivors.empty()) {
-    finding.advice.replace(at, kPlace.size(), shell_word(survivors.front()->endpoint));
+  if (const std::size_t at = finding.last_resort.find(kPlace); at != std::string::npos && !survivors.empty()) {
+    finding.last_resort.replace(at, kPlace.size(), shell_word(survivors.front()->endpoint));
   }
+  finding.advice += ". Only if they are permanently lost: " + finding.last_resort;
   return finding;
 }
 

@@ -46,17 +46,19 @@ void diagnose_availability(const RangeStatistics& statistics, std::vector<Findin
     }
     std::ranges::sort(names);
     const std::string silent = join(names, ",");
+    const std::string last_resort =
+        silent.empty() ? "" : "`quorate range recover --lost " + shell_word(silent) + "` shows what may be lost";
     findings.push_back(
         {.urgency = Urgency::now,
          .kind = "ranges_no_majority",
          .headline = ranges_have(statistics.no_majority) + " no majority",
          .impact = "these keys can be neither read nor written; all other ranges work. A range that has a leader waits "
                    "for a snapshot, and recovers automatically",
-         .advice = silent.empty()
-                       ? "nodes were removed or rolled back: `quorate range recover` shows what may be lost"
-                       : "start " + silent + ", or repair the network. Only if they are permanently lost: " +
-                             "`quorate range recover --lost " + shell_word(silent) + "` shows what may be lost",
-         .resolved_message = "all ranges have a majority again"});
+         .advice = silent.empty() ? "nodes were removed or rolled back: `quorate range recover` shows what may be lost"
+                                  : "start " + silent +
+                                        ", or repair the network. Only if they are permanently lost: " + last_resort,
+         .resolved_message = "all ranges have a majority again",
+         .last_resort = last_resort});
   }
   if (!statistics.no_leader.empty()) {
     findings.push_back({.urgency = Urgency::now,
@@ -70,13 +72,15 @@ void diagnose_availability(const RangeStatistics& statistics, std::vector<Findin
                         .resolved_message = "all ranges have a leader again"});
   }
   if (!statistics.lost_child.empty()) {
+    const std::string last_resort = "`quorate range recover`";
     findings.push_back(
         {.urgency = Urgency::now,
          .kind = "ranges_lost_child",
          .headline = ranges_have(statistics.lost_child) + " split, but no node has reported the new range",
          .impact = "its keys can be neither read nor written; all other ranges work",
-         .advice = "start the nodes that are down. Only if they are permanently lost: `quorate range recover`",
-         .resolved_message = "all keys have a range again"});
+         .advice = "start the nodes that are down. Only if they are permanently lost: " + last_resort,
+         .resolved_message = "all keys have a range again",
+         .last_resort = last_resort});
   }
 }
 
@@ -161,13 +165,15 @@ std::set<std::string> diagnose_zones(const RangeStatistics& statistics, bool has
   for (const auto& [zone, names] : dead) {
     if (names.size() > 1) {
       zones.insert(zone);
-      findings.push_back({.kind = "node_dead",
-                          .headline = std::to_string(names.size()) + " nodes in zone " + zone +
-                                      " have been unreachable for so long that they are considered dead",
-                          .impact = has_room ? "their replicas move to other nodes" : "their replicas cannot be moved",
-                          .advice = "start " + list_of_members(names) +
-                                    ". For each that is permanently lost: `quorate range drain NODE --remove`",
-                          .resolved_message = "zone " + zone + " no longer has several dead nodes"});
+      const std::string last_resort = "`quorate range drain NODE --remove`";
+      findings.push_back(
+          {.kind = "node_dead",
+           .headline = std::to_string(names.size()) + " nodes in zone " + zone +
+                       " have been unreachable for so long that they are considered dead",
+           .impact = has_room ? "their replicas move to other nodes" : "their replicas cannot be moved",
+           .advice = "start " + list_of_members(names) + ". For each that is permanently lost: " + last_resort,
+           .resolved_message = "zone " + zone + " no longer has several dead nodes",
+           .last_resort = last_resort});
     }
   }
   return zones;
@@ -185,12 +191,13 @@ void diagnose_node(const NodeTotals& totals, bool has_room, std::vector<Finding>
                (is_stuck ? "cannot be moved" : "move to other nodes");
   }
   if (is_reported_dead(totals.node)) {
+    const std::string last_resort = (is_stuck ? "add a node with `quorate serve --join`, then " : "") + remove;
     findings.push_back({.kind = "node_dead",
                         .headline = "node " + name + " has been unreachable for so long that it is considered dead",
                         .impact = replicas,
-                        .advice = "start it. If it is permanently lost: " +
-                                  std::string(is_stuck ? "add a node with `quorate serve --join`, then " : "") + remove,
-                        .resolved_message = "node " + name + " is no longer considered dead"});
+                        .advice = "start it. If it is permanently lost: " + last_resort,
+                        .resolved_message = "node " + name + " is no longer considered dead",
+                        .last_resort = last_resort});
   } else if (totals.node.is_draining) {
     const std::string next_step = is_stuck ? "add a node with `quorate serve --join`" : "finish with " + remove;
     findings.push_back(
