@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <utility>
 
 #include <arpa/inet.h>
 #include <openssl/err.h>
@@ -25,18 +26,12 @@ struct SubjectNames {
 };
 
 SubjectNames subject_names_of(const X509& certificate, bool common_name_is_host) {
-  using Names = std::unique_ptr<GENERAL_NAMES, Deleter<&GENERAL_NAMES_free>>;
-  const Names names(
-      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(&certificate, NID_subject_alt_name, nullptr, nullptr)));
   SubjectNames found;
-  for (int i = 0; names != nullptr && i < sk_GENERAL_NAME_num(names.get()); ++i) {
-    const GENERAL_NAME* const name = sk_GENERAL_NAME_value(names.get(), i);
-    if (name->type == GEN_IPADD) {
+  for (AlternativeName& name : alternative_names_of(certificate)) {
+    if (name.is_address) {
       found.has_addresses = true;
-    } else if (name->type == GEN_DNS) {
-      const ASN1_IA5STRING* const text = name->d.dNSName;
-      found.hosts.emplace_back(reinterpret_cast<const char*>(ASN1_STRING_get0_data(text)),
-                               static_cast<std::size_t>(ASN1_STRING_length(text)));
+    } else {
+      found.hosts.push_back(std::move(name.bytes));
     }
   }
   if (common_name_is_host && found.hosts.empty() && !found.has_addresses) {
@@ -108,6 +103,24 @@ class ShownCertificate final : public env::MemberCertificate {
 };
 
 }  // namespace
+
+std::vector<AlternativeName> alternative_names_of(const X509& certificate) {
+  using Names = std::unique_ptr<GENERAL_NAMES, Deleter<&GENERAL_NAMES_free>>;
+  const Names names(
+      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(&certificate, NID_subject_alt_name, nullptr, nullptr)));
+  std::vector<AlternativeName> found;
+  for (int i = 0; names != nullptr && i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    int type = 0;
+    const void* const value = GENERAL_NAME_get0_value(sk_GENERAL_NAME_value(names.get(), i), &type);
+    if (type == GEN_DNS || type == GEN_IPADD) {
+      const auto* const text = static_cast<const ASN1_STRING*>(value);
+      found.push_back({.is_address = type == GEN_IPADD,
+                       .bytes = {reinterpret_cast<const char*>(ASN1_STRING_get0_data(text)),
+                                 static_cast<std::size_t>(ASN1_STRING_length(text))}});
+    }
+  }
+  return found;
+}
 
 std::string subject_of(const X509& certificate) {
   const BioOwner text(BIO_new(BIO_s_mem()));

@@ -13,6 +13,14 @@
 
 namespace quorate::tls {
 
+/// A host name or an IP address in a certificate's subjectAltName extension.
+struct AlternativeName {
+  bool is_address = false;
+  std::string bytes;  ///< the text of a host name, or an address in network byte order
+};
+
+/// In the certificate's order. Names of other types are left out.
+[[nodiscard]] std::vector<AlternativeName> alternative_names_of(const X509& certificate);
 /// The last common name of the subject, in UTF-8; empty if there is none.
 [[nodiscard]] std::string common_name_of(const X509& certificate);
 /// The whole subject, in RFC 2253 format.

@@ -1,12 +1,10 @@
 #include "net/tls/name_digests.h"
 
 #include <algorithm>
-#include <memory>
 #include <string>
 #include <string_view>
 
 #include <arpa/inet.h>
-#include <openssl/x509v3.h>
 
 #include "base/hash.h"
 #include "base/text.h"
@@ -34,24 +32,12 @@ std::uint64_t digest_of_address(std::string_view bytes) {
   return digest_of_name("IP=" + std::string(bytes.substr(bytes.size() - std::min(bytes.size(), sizeof(in_addr)))));
 }
 
-std::string_view bytes_of_name(const ASN1_STRING* name) {
-  return {reinterpret_cast<const char*>(ASN1_STRING_get0_data(name)),
-          static_cast<std::size_t>(ASN1_STRING_length(name))};
-}
-
 }  // namespace
 
 std::vector<std::uint64_t> name_digests_of(const X509& certificate) {
-  const std::unique_ptr<GENERAL_NAMES, Deleter<&GENERAL_NAMES_free>> names(
-      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(&certificate, NID_subject_alt_name, nullptr, nullptr)));
   std::vector<std::uint64_t> digests{digest_of_common_name(common_name_of(certificate))};
-  for (int i = 0; names != nullptr && i < sk_GENERAL_NAME_num(names.get()); ++i) {
-    int type = 0;
-    const void* const value = GENERAL_NAME_get0_value(sk_GENERAL_NAME_value(names.get(), i), &type);
-    if (type == GEN_DNS || type == GEN_IPADD) {
-      const std::string_view bytes = bytes_of_name(static_cast<const ASN1_STRING*>(value));
-      digests.push_back(type == GEN_DNS ? digest_of_host(bytes) : digest_of_address(bytes));
-    }
+  for (const AlternativeName& name : alternative_names_of(certificate)) {
+    digests.push_back(name.is_address ? digest_of_address(name.bytes) : digest_of_host(name.bytes));
   }
   return digests;
 }
