@@ -1,11 +1,11 @@
 #include "space/quota_findings.h"
 
-#include <algorithm>
 #include <chrono>
 #include <string>
 #include <vector>
 
 #include "base/size_text.h"
+#include "doctor/quota_advice.h"
 #include "space/scan.h"
 #include "terminal/progress.h"
 
@@ -46,34 +46,15 @@ std::string describe_largest_prefix(const usage::Report& report) {
   return text;
 }
 
-/// True if a NOSPACE alarm has outlived its cause: each member responds, and uses less than half of its quota.
-bool has_room_again(const std::vector<NodeResponse>& members) {
-  return !members.empty() && std::ranges::all_of(members, [](const NodeResponse& member) {
-    return member.view && member.view->node.database_bytes() < member.view->node.quota_bytes() / 2;
-  });
-}
-
 }  // namespace
 
 void name_largest_prefix(ClusterClient& cluster, doctor::Diagnosis& diagnosis) {
-  std::vector<health::Finding*> findings;
-  const auto note = [&findings](health::Finding& finding) {
-    if (finding.kind == "alarm_no_space" || finding.kind == "quota_nearly_reached") {
-      findings.push_back(&finding);
-    }
-  };
-  for (doctor::Problem& problem : diagnosis.problems) {
-    note(problem.cause);
-    std::ranges::for_each(problem.consequences, note);
-  }
+  const std::vector<health::Finding*> findings = doctor::quota_findings_in(diagnosis);
   if (findings.empty()) {
     return;
   }
   const std::vector<NodeResponse> members = cluster.query_all();
-  if (has_room_again(members)) {
-    for (health::Finding* finding : findings) {
-      finding->advice = "there is room again; run `etcdctl alarm disarm`";
-    }
+  if (doctor::advise_on_quota(findings, members) == doctor::QuotaUse::has_room_again) {
     return;
   }
   Progress progress(Progress::Style::one_line);
@@ -84,11 +65,10 @@ void name_largest_prefix(ClusterClient& cluster, doctor::Diagnosis& diagnosis) {
         return std::chrono::steady_clock::now() < deadline ? Status()
                                                            : fail(ErrorCode::busy, "the scan takes too long");
       });
-  for (health::Finding* finding : findings) {
-    if (report && report->total.bytes() > 0) {
+  if (report && report->total.bytes() > 0) {
+    for (health::Finding* finding : findings) {
       finding->impact += ". " + describe_largest_prefix(*report);
     }
-    finding->advice = "`quorate usage` shows what takes the space; " + finding->advice;
   }
 }
 
