@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/node.h"
+#include "service/calls/member_calls.h"
 
 namespace quorate::node {
 namespace {
@@ -23,6 +24,7 @@ MemberGroup::MemberGroup(Node& node)
 Status MemberGroup::open() {
   QUORATE_TRY(node_.start_group(*this, {.id = kGroup, .is_quiet = false, .members = this}, state_machine_, engine_));
   engine_.attach(node_.host().replica(kGroup));
+  node_.calls().connect_old_queries(engine_.transport());
   report_version();
   return {};
 }
@@ -64,13 +66,6 @@ std::uint64_t MemberGroup::decide(std::uint8_t kind, ByteView /*request*/) const
     listing_until_ = context_.clock.now() + context_.config.election_timeout / 2;
   }
   return 0;
-}
-
-bool MemberGroup::handle_member_query(service::Request& query) {
-  if (respond_) {
-    context_.finish(query, service::Response{.body = respond_(query.bytes.view())});
-  }
-  return respond_ != nullptr;
 }
 
 bool MemberGroup::may_list_more() const {

@@ -50,12 +50,8 @@ class MemberGroup final : public Service,
   [[nodiscard]] bool may_list_more() const;
   /// Sets the callback that the state machine calls synchronously after each change of the member table.
   void watch(std::function<void()> changed) { changed_ = std::move(changed); }
-
-  /// Sends a query to the function that `member` has passed to serve_queries(). Fails while that member catches up.
-  void query(NodeId member, Buffer query, Instant deadline, service::ResponseCallback to) {
-    engine_.query_member(member, std::move(query), deadline, to);
-  }
-  void serve_queries(std::function<Buffer(ByteView query)> respond) { respond_ = std::move(respond); }
+  /// True once this member has caught up after its start, until it stops. It needs no leader after that.
+  [[nodiscard]] bool has_caught_up() const { return !context_.is_stopped && context_.serving().has_caught_up(); }
 
  private:
   // ClusterMembers
@@ -70,7 +66,6 @@ class MemberGroup final : public Service,
   [[nodiscard]] bool is_linked(NodeId member) const override;
 
   // ServiceState
-  bool handle_member_query(service::Request& query) override;
   [[nodiscard]] std::optional<Version> first_version_of(std::uint8_t kind, ByteView request) const override;
   [[nodiscard]] std::uint64_t decide(std::uint8_t kind, ByteView request) const override;
   [[nodiscard]] bool has_started(NodeId member) const override {
@@ -88,7 +83,6 @@ class MemberGroup final : public Service,
   service::RequestEngine engine_{context_};
   cluster::MemberStateMachine state_machine_;
   std::function<void()> changed_ = [] {};
-  std::function<Buffer(ByteView)> respond_;
   /// The time until which may_list_more() stays true. This covers the interval in which a list_group() command is
   /// proposed but not yet in the log.
   mutable Instant listing_until_{};

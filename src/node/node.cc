@@ -315,12 +315,13 @@ service::GroupContext Node::group_context_of(const GroupSpec& group) {
 }
 
 Status Node::start_group(const Service& owner, const GroupSpec& group, group::StateMachine& state_machine,
-                         group::GroupEvents& events) {
-  GroupObserver::Subject subject{.group = group.id, .is_quiet = group.is_quiet};
+                         group::GroupEvents& events, service::MemberCalls* calls) {
+  GroupObserver::Subject subject{.group = group.id, .is_quiet = group.is_quiet, .calls = calls};
   if (std::ranges::none_of(groups_, [&owner](const auto& one) { return one.second.owner == &owner; })) {
     subject.elections = &elections_of(owner);
   }
   if (calls_ == nullptr) {
+    QUORATE_ASSERT(calls == nullptr, "the first group carries the calls of the node", group.id);
     open_calls(group.id);
     subject.calls = calls_.get();
   }
@@ -355,7 +356,7 @@ void Node::open_calls(GroupId carrier) {
 }
 
 Status Node::start_following_group(const Service& owner, const GroupSpec& group, service::ReplicatedService& service) {
-  QUORATE_TRY(start_group(owner, group, service.state_machine(), service.events()));
+  QUORATE_TRY(start_group(owner, group, service.state_machine(), service.events(), service.member_calls()));
   service.attach(host_->replica(group.id));
   member_sync_.add({group.id, owner.name(), service, host_->replica(group.id), config_of(group).core.quorum_sizes});
   return {};

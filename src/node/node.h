@@ -108,9 +108,10 @@ class Node final : public NodeAccess, private group::HostEvents {
   /// gets a leader only if a majority of its initial members start it too.
   [[nodiscard]] Status start_following_group(const Service& owner, const GroupSpec& group,
                                              service::ReplicatedService& service);
-  /// Starts a group that manages its own membership, or whose membership is fixed.
+  /// Starts a group that manages its own membership, or whose membership is fixed. For `calls`, see
+  /// service::ReplicatedService::member_calls().
   [[nodiscard]] Status start_group(const Service& owner, const GroupSpec& group, group::StateMachine& state_machine,
-                                   group::GroupEvents& events);
+                                   group::GroupEvents& events, service::MemberCalls* calls = nullptr);
   /// Like start_group(), for a protocol without a log.
   [[nodiscard]] Status start_cells(const Service& owner, GroupId group, group::CellStateMachine& state_machine,
                                    group::CellEvents& events);
@@ -134,6 +135,8 @@ class Node final : public NodeAccess, private group::HostEvents {
   /// The dedicated membership group, available once the services are being opened. Null if a service owns the
   /// membership, or if the membership is fixed.
   [[nodiscard]] MemberGroup* member_group() const { return member_group_; }
+  /// The calls on the channel of the first group with a log, which must have been started.
+  [[nodiscard]] service::MemberCalls& calls() const { return *calls_; }
   /// The groups with ids of 2^32 and above that have records in the storage engine, in ascending order. Does no I/O.
   /// May be called once the node has begun to open its services.
   [[nodiscard]] std::vector<GroupId> groups_with_records() const;

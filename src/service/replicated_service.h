@@ -18,6 +18,8 @@
 
 namespace quorate::service {
 
+class MemberCalls;  // service/calls/member_calls.h
+
 class ReplicatedService {
  public:
   virtual ~ReplicatedService() = default;
@@ -25,6 +27,8 @@ class ReplicatedService {
   [[nodiscard]] virtual group::StateMachine& state_machine() = 0;
   /// The listener to which the owner must pass the events of the group's replica.
   [[nodiscard]] virtual group::GroupEvents& events() = 0;
+  /// The calls on the group's channel, which the owner must offer each message first. Null if there are none.
+  [[nodiscard]] virtual MemberCalls* member_calls() { return nullptr; }
   /// Connects the service to its replica. Call before Host::start().
   virtual void attach(group::Replica& replica) = 0;
 

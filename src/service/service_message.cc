@@ -15,7 +15,7 @@ bool is_known(const Item& item) {
     case ItemKind::propose:
     case ItemKind::propose_in_term: return item.detail != 0;
     case ItemKind::refuse: return item.detail >= 1 && item.detail <= static_cast<std::uint8_t>(Refusal::busy);
-    case ItemKind::query: return item.detail >= 1 && item.detail <= static_cast<std::uint8_t>(QueryKind::own_state);
+    case ItemKind::query: return item.detail >= 1 && item.detail <= static_cast<std::uint8_t>(QueryKind::member_change);
     case ItemKind::response: return item.detail == 0;
     case ItemKind::hello: return true;
   }

@@ -28,8 +28,7 @@ struct MessageHead {
 enum class ItemKind : std::uint8_t {
   propose = 1,          ///< to the leader: append this write
   refuse = 2,           ///< from the leader: the write was not appended, and never will be
-  query = 3,            ///< to the leader: a renewal, a TTL query, or a membership change;
-                        ///< to any member: a query of its local state
+  query = 3,            ///< to the leader: a renewal, a TTL query, or a membership change
   response = 4,         ///< the response to a query
   propose_in_term = 5,  ///< to the leader: append this write, but only as the leader of `term`
   /// The first item of a hello message, or of the reply to one. It announces that the sender understands every ItemKind
@@ -38,7 +37,7 @@ enum class ItemKind : std::uint8_t {
 };
 
 enum class Refusal : std::uint8_t { not_leader = 1, busy = 2 };
-enum class QueryKind : std::uint8_t { renew = 1, time_to_live = 2, member_change = 3, own_state = 4 };
+enum class QueryKind : std::uint8_t { renew = 1, time_to_live = 2, member_change = 3 };
 
 /// One item. `kind` decides which fields are used.
 struct Item {

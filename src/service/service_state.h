@@ -36,10 +36,6 @@ class ServiceState {
   /// never calls RequestEngine::read() need not override it.
   virtual void serve(Request& read) { QUORATE_UNREACHABLE("this service has no reads", read.number); }
 
-  /// Serves another member's query of this member's state: calls EngineContext::finish() now or later. False if the
-  /// service has no such queries.
-  virtual bool handle_member_query(Request& /*query*/) { return false; }
-
   /// The first version that can apply this command (base/version.h); nothing if this binary does not know it. A
   /// client's write waits until the cluster has that version.
   [[nodiscard]] virtual std::optional<Version> first_version_of(std::uint8_t kind, ByteView request) const = 0;

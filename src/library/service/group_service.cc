@@ -43,6 +43,7 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
   // service::ReplicatedService
   [[nodiscard]] group::StateMachine& state_machine() override { return apply_queue_; }
   [[nodiscard]] group::GroupEvents& events() override { return engine_; }
+  [[nodiscard]] service::MemberCalls* member_calls() override { return &leader_tasks_.calls(); }
   void attach(group::Replica& replica) override { engine_.attach(replica); }
   Ticket change_members(service::MemberChange change, Instant deadline, service::ResponseCallback to) override {
     return engine_.change_members(std::move(change), deadline, to);
@@ -87,16 +88,14 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
   void close_state_machine() override { apply_queue_.close_state_machine(); }
   void stop_serving(const v1::Error& reason) override;
   void erase(std::function<void()> done) override { apply_queue_.erase(std::move(done)); }
-  [[nodiscard]] std::uint64_t last_sequence() const override { return engine_.last_sequence(); }
+  [[nodiscard]] std::uint64_t last_sequence() const override {
+    return std::max(engine_.last_sequence(), leader_tasks_.last_call());
+  }
   [[nodiscard]] StateMachineStatus status() const override { return apply_queue_.status(); }
   [[nodiscard]] NodeId announced_leader() const override { return announcer_.leader(); }
 
  private:
   // service::ServiceState
-  bool handle_member_query(service::Request& question) override {
-    leader_tasks_.respond(question);
-    return true;
-  }
   [[nodiscard]] std::optional<Version> first_version_of(std::uint8_t kind, ByteView /*request*/) const override {
     return kind == kOperationsKind ? std::optional<Version>(0) : std::nullopt;
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <iterator>
 #include <ranges>
 #include <string>
@@ -15,6 +16,20 @@ namespace {
 
 constexpr int kSweepsPerElectionTimeout = 10;
 
+/// The messages are urgent, because a response must not wait behind the commands that its sender forwards.
+service::CallChannel group_channel_of(service::EngineContext& context) {
+  const auto send = [&context](NodeId to, Buffer message) {
+    return !context.is_stopped && context.replica->send_urgent_service_message(to, std::move(message));
+  };
+  return {.self = context.self,
+          .incarnation = context.incarnation,
+          .clock = context.clock,
+          .loop = context.loop,
+          .cluster_version = [&context] { return context.replica->cluster_version(); },
+          .send = send,
+          .first_number = context.config.first_sequence};
+}
+
 }  // namespace
 
 LeaderTasks::LeaderTasks(service::EngineContext& context, service::RequestEngine& engine, const ApplyQueue& apply_queue,
@@ -23,10 +38,14 @@ LeaderTasks::LeaderTasks(service::EngineContext& context, service::RequestEngine
       engine_(engine),
       apply_queue_(apply_queue),
       survey_(survey),
+      calls_(group_channel_of(context)),
       transfers_({.clock = context.clock,
                   .loop = context.loop,
                   .sweep_interval = context.config.election_timeout / kSweepsPerElectionTimeout},
-                 Transfers::OnSweep::to<&LeaderTasks::advance>(this)) {}
+                 Transfers::OnSweep::to<&LeaderTasks::advance>(this)) {
+  calls_.connect_old_queries(engine.transport());
+  calls_.serve<HostCall>(std::bind_front(&LeaderTasks::respond, this));
+}
 
 void LeaderTasks::transfer(NodeId to, Done<void> done, Duration timeout) {
   transfers_.add({.target = to, .timeout = timeout}, context_.clock.now() + timeout, std::move(done));
@@ -63,7 +82,7 @@ void LeaderTasks::begin_poll() {
   const consensus::Membership hosts = context_.replica->status().membership;
   for (const NodeId member : std::views::keys(previous_versions_)) {
     if (hosts.contains(member)) {
-      send_query(member, NodeId());
+      call_host(member, {});
     } else if (apply_queue_.is_running()) {
       survey_.ask_for_version(context_.group, member);
     }
@@ -89,16 +108,24 @@ void LeaderTasks::advance(std::uint64_t, Transfers::Call& transfer, service::Cal
     fail_with(v1::ErrorCode::not_done, "that member did not become the leader of " + group_text(context_.group) +
                                            " within " +
                                            std::to_string(transfer.timeout / std::chrono::milliseconds(1)) + " ms");
-  } else if (now >= transfer.next_attempt && !leader.is_none() &&
-             (leader == context_.self || engine_.can_query(leader))) {
+  } else if (now >= transfer.next_attempt && !leader.is_none() && request_transfer(leader, transfer.target)) {
     // The leader accepts no commands during a transfer attempt, which lasts one election timeout. So leave another
     // election timeout between attempts, in which commands can proceed.
     transfer.was_requested = true;
-    context_.replica->note_chosen_leader(transfer.target);
     transfer.next_attempt = now + 2 * context_.config.election_timeout;
-    leader == context_.self ? context_.replica->transfer_leadership(transfer.target)
-                            : send_query(leader, transfer.target);
   }
+}
+
+bool LeaderTasks::request_transfer(NodeId leader, NodeId successor) {
+  const bool is_leader = leader == context_.self;
+  if (!is_leader && !call_host(leader, {.successor = successor})) {
+    return false;
+  }
+  context_.replica->note_chosen_leader(successor);
+  if (is_leader) {
+    context_.replica->transfer_leadership(successor);
+  }
+  return true;
 }
 
 void LeaderTasks::shut_down() {
@@ -107,31 +134,27 @@ void LeaderTasks::shut_down() {
   transfers_.shut_down();
 }
 
-// ---- queries between members ----------------------------------------------------------------------------------
+// ---- calls between members ------------------------------------------------------------------------------------
 
-void LeaderTasks::send_query(NodeId member, NodeId successor) {
-  if (member != context_.self) {
-    codec::Writer query;
-    query.u64(successor.value());
-    engine_.query_member(member, query.take_buffer(), context_.clock.now() + context_.config.election_timeout,
-                         service::ResponseCallback::to<&LeaderTasks::on_response>(this, member.value()));
-  }
+bool LeaderTasks::call_host(NodeId host, const HostCall::Request& request) {
+  const Instant deadline = context_.clock.now() + context_.config.election_timeout;
+  return calls_.call<HostCall>(call_scope_, host, request, deadline,
+                               [this, host](std::optional<std::uint32_t> version) {
+                                 if (version) {
+                                   on_version(host, *version);
+                                 }
+                               });
 }
 
-void LeaderTasks::respond(service::Request& query) {
-  const NodeId successor(codec::Reader(query.bytes.view()).u64());
-  if (!successor.is_none() && context_.leadership.is_leader()) {
-    context_.replica->transfer_leadership(successor);
+void LeaderTasks::respond(const service::Caller<HostCall>& caller, const HostCall::Request& request) {
+  if (context_.is_stopped || !context_.serving().has_caught_up()) {
+    calls_.refuse(caller);
+    return;
   }
-  codec::Writer version;
-  version.u32(apply_queue_.is_running() ? version_ : 0);
-  context_.finish(query, service::Response{.body = version.take_buffer()});
-}
-
-void LeaderTasks::on_response(std::uint64_t member, const service::Response& response) {
-  if (response.outcome == service::Outcome::ok) {
-    on_version(NodeId(member), codec::Reader(response.body.view()).u32());
+  if (!request.successor.is_none() && context_.leadership.is_leader()) {
+    context_.replica->transfer_leadership(request.successor);
   }
+  calls_.respond(caller, apply_queue_.is_running() ? version_ : 0);
 }
 
 void LeaderTasks::on_version(NodeId member, std::uint32_t version) {

@@ -16,10 +16,23 @@
 
 #include "env/timer.h"
 #include "library/service/apply_queue.h"
+#include "service/calls/member_calls.h"
 #include "service/engine/request_engine.h"
 #include "service/pending_calls.h"
 
 namespace quorate::library {
+
+/// Asks a host of the group for the highest version that it allows. The response is 0 if no state machine runs there.
+struct HostCall {
+  static constexpr std::uint32_t kId = 9;
+  static constexpr Version kFirstVersion = 6;
+  struct Request {
+    NodeId successor{};  ///< if the host leads, it transfers its leadership to this member; may be none
+  };
+  using Response = std::uint32_t;
+  static constexpr auto kRequestFields = [](auto& field, auto& request) { field(1, request.successor); };
+  static constexpr auto kResponseFields = [](auto& field, auto& version) { field(1, version); };
+};
 
 class LeaderTasks {
  public:
@@ -34,9 +47,9 @@ class LeaderTasks {
   void transfer(NodeId to, Done<void> done, Duration timeout);
   /// Call when the leader, the members or the state machine's status may have changed.
   void on_changed();
-  /// Responds to another member with the allowed version (0 if no state machine is running). If the query names a
-  /// successor and this member leads, also transfers leadership to it.
-  void respond(service::Request& query);
+  /// The calls on the group's channel.
+  [[nodiscard]] service::MemberCalls& calls() { return calls_; }
+  [[nodiscard]] std::uint64_t last_call() const { return calls_.last_number(); }
   [[nodiscard]] std::size_t transfers() const { return transfers_.size(); }
   void shut_down();
 
@@ -53,8 +66,10 @@ class LeaderTasks {
   void poll_members(std::uint64_t);
   void begin_poll();
   void advance(std::uint64_t, Transfers::Call& transfer, service::CallStatus status);
-  void send_query(NodeId member, NodeId successor);
-  void on_response(std::uint64_t member, const service::Response& response);
+  /// These two return false if the request was definitely not sent.
+  bool request_transfer(NodeId leader, NodeId successor);
+  bool call_host(NodeId host, const HostCall::Request& request);
+  void respond(const service::Caller<HostCall>& caller, const HostCall::Request& request);
   /// The versions that the other members of the group and the cluster allow; 0 for those without a response.
   [[nodiscard]] std::map<NodeId, std::uint32_t> versions_of_others() const;
   void raise_version();
@@ -63,6 +78,8 @@ class LeaderTasks {
   service::RequestEngine& engine_;
   const ApplyQueue& apply_queue_;
   VersionSurvey& survey_;
+  service::MemberCalls calls_;
+  service::CallScope call_scope_;
   std::uint32_t version_ = 1;
   Transfers transfers_;
   /// The allowed version of each member that responded to the last poll; 0 if it runs no state machine.

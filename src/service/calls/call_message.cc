@@ -12,7 +12,12 @@ constexpr ByteView kCallMarker = "\xC2";
 
 constexpr auto kCallMessageFields = [](auto& field, auto& message) {
   field.in_order(message.call, message.is_response, message.incarnation, message.number, message.body);
+  field.if_set(6, message.is_refusal);
 };
+
+CallMessage empty_response_to(const CallMessage& request) {
+  return {.call = request.call, .is_response = true, .incarnation = request.incarnation, .number = request.number};
+}
 
 }  // namespace
 
@@ -27,12 +32,15 @@ Buffer encode_call_response(const CallMessage& request, Buffer body) {
   if (request.has_old_encoding) {
     return encode_old_response(request, body.view());
   }
-  const CallMessage response{.call = request.call,
-                             .is_response = true,
-                             .incarnation = request.incarnation,
-                             .number = request.number,
-                             .body = std::move(body)};
+  CallMessage response = empty_response_to(request);
+  response.body = std::move(body);
   return codec::encode_to_buffer(response, kCallMessageFields, kCallMarker);
+}
+
+Buffer encode_call_refusal(const CallMessage& request) {
+  CallMessage refusal = empty_response_to(request);
+  refusal.is_refusal = true;
+  return codec::encode_to_buffer(refusal, kCallMessageFields, kCallMarker);
 }
 
 std::optional<CallMessage> decode_call_message(const Buffer& bytes) {

@@ -21,12 +21,16 @@ struct CallMessage {
   Incarnation incarnation{};  ///< the caller's, also in a response
   std::uint64_t number = 0;   ///< unique for that incarnation; 0 in a notification
   Buffer body{};
+  bool is_refusal = false;  ///< a response without a body
   bool has_old_encoding = false;
+  std::uint64_t old_ticket = 0;  ///< in a received old query: the number of its item, which the response repeats
 };
 
 [[nodiscard]] Buffer encode_call_request(const CallMessage& request);
 /// A response has the encoding of its request, which the caller is sure to understand.
 [[nodiscard]] Buffer encode_call_response(const CallMessage& request, Buffer body);
+/// `request` must not have the old encoding.
+[[nodiscard]] Buffer encode_call_refusal(const CallMessage& request);
 /// Understands both encodings. Returns nullopt for any other message, and for a malformed one.
 [[nodiscard]] std::optional<CallMessage> decode_call_message(const Buffer& bytes);
 

@@ -17,7 +17,7 @@
 //   1. A call ends once: with the first response of the called member to this call of this incarnation, or without one.
 //   2. No handler or callback runs inside call(), notify() or respond(), even if a member calls itself.
 //   3. Nothing is sent again. The network may lose or duplicate a request, so a handler must be idempotent.
-// One object serves a channel for a whole incarnation. Owned by the channel's owner, on the loop.
+// One object serves a channel at a time. Owned by the channel's owner, on the loop.
 
 #include <cstdint>
 #include <functional>
@@ -35,6 +35,8 @@
 
 namespace quorate::service {
 
+class ServiceTransport;
+
 struct CallChannel {
   NodeId self;
   Incarnation incarnation;
@@ -43,6 +45,9 @@ struct CallChannel {
   std::function<Version()> cluster_version;
   /// Sends to another member. Returns false if the message was definitely not sent.
   std::function<bool(NodeId to, Buffer message)> send;
+  /// Calls get numbers above this one. An object that replaces another within one incarnation must continue after
+  /// MemberCalls::last_number(), or old responses would end its calls.
+  std::uint64_t first_number = 0;
 };
 
 /// Owns calls, such as those of one round. When it is destroyed or replaced, their callbacks no longer run.
@@ -69,7 +74,8 @@ class MemberCalls {
   explicit MemberCalls(CallChannel channel);
 
   /// Returns false if the request was definitely not sent: `to` is unreachable, or the cluster version lacks the call.
-  /// Otherwise `done` gets a std::optional<Call::Response>, which is empty at `deadline` or for a malformed response.
+  /// Otherwise `done` gets a std::optional<Call::Response>, which is empty at `deadline`, after a refusal, or for a
+  /// malformed response.
   template <class Call, class Done>
   bool call(const CallScope& scope, NodeId to, const typename Call::Request& request, Instant deadline,
             const Done& done) {
@@ -101,11 +107,20 @@ class MemberCalls {
   }
   template <class Call>
   void respond(const Caller<Call>& caller, const typename Call::Response& response) {
-    send(caller.node, encode_call_response(caller.message, encode_response_body<Call>(response)));
+    send_response(caller.node, caller.message, encode_response_body<Call>(response));
+  }
+  /// Ends the call without a response. If the request's encoding has no refusals, the call ends at its deadline.
+  template <class Call>
+  void refuse(const Caller<Call>& caller) {
+    send_response(caller.node, caller.message, std::nullopt);
   }
 
   /// Returns false if `bytes` are not the message of a call, and so belong to another user of the channel.
   bool on_message(NodeId from, const Buffer& bytes);
+  /// Required for the calls that release 0.7 sends through the request engine of the channel's group (old_encoding.h).
+  void connect_old_queries(ServiceTransport& transport);
+
+  [[nodiscard]] std::uint64_t last_number() const { return last_number_; }
 
  private:
   using RequestHandler = std::function<void(NodeId from, const CallMessage& message)>;
@@ -114,13 +129,16 @@ class MemberCalls {
     NodeId to;
     Instant deadline;
     std::weak_ptr<char> scope;
-    std::function<void(const Buffer* body)> done;  ///< gets null at the deadline
+    std::function<void(const Buffer* body)> done;  ///< gets null at the deadline, or after a refusal
   };
 
   bool send_request(NodeId to, std::uint32_t call_id, Version first_version, std::uint64_t number, Buffer body);
+  /// Without a body, it sends a refusal.
+  void send_response(NodeId to, const CallMessage& request, std::optional<Buffer> body);
   bool send(NodeId to, Buffer bytes);
   void await(std::uint64_t number, Awaited awaited);
   void add_handler(std::uint32_t call_id, RequestHandler handler);
+  void receive(NodeId from, const CallMessage& message);
   void on_response(NodeId from, const CallMessage& response);
   void end(std::uint64_t number, const Buffer* body);
   void deliver_own(std::uint64_t);
@@ -128,7 +146,8 @@ class MemberCalls {
 
   const CallChannel channel_;
   std::map<std::uint32_t, RequestHandler> handlers_;
-  std::uint64_t last_number_ = 0;
+  ServiceTransport* old_transport_ = nullptr;  ///< see connect_old_queries()
+  std::uint64_t last_number_ = channel_.first_number;
   std::map<std::uint64_t, Awaited> awaited_;
   std::set<std::pair<Instant, std::uint64_t>> deadlines_;  ///< of `awaited_`, with the numbers
   std::vector<Buffer> own_;                                ///< the messages from this member to itself

@@ -168,6 +168,15 @@ TEST_P(MemberCallsTest, AMalformedRequestIsDroppedAndAMalformedResponseEndsItsCa
   EXPECT_EQ(one.results, Results{"a: none"});
 }
 
+TEST_P(MemberCallsTest, ARefusalEndsItsCallAtOnceIfTheEncodingHasRefusals) {
+  one.ask(two, "a");
+  two.calls.refuse(two.held.at("a"));
+  EXPECT_EQ(one.calls.on_message(two.self, two.sent), GetParam() >= kFirstVersionWithCalls);
+  EXPECT_EQ(one.results.empty(), GetParam() < kFirstVersionWithCalls);
+  loop.pass(1s);
+  EXPECT_EQ(one.results, Results{"a: none"});
+}
+
 TEST_P(MemberCallsTest, OtherMessagesAreLeftToTheChannel) {
   ASSERT_TRUE(one.calls.notify<TextCall>(two.self, "a"));
   const ByteView message = one.sent.view();

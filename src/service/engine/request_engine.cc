@@ -190,44 +190,6 @@ Ticket RequestEngine::query_expiry(RequestKind how, Buffer query, Instant deadli
   return ticket;
 }
 
-Ticket RequestEngine::query_member(NodeId member, Buffer query, Instant deadline, ResponseCallback to) {
-  if (context_.is_stopped || !transport_.can_send(member)) {
-    return refuse(Outcome::timed_out_connection, {}, to);
-  }
-  Request* added =
-      context_.requests.add(RequestKind::read, std::move(query), context_.clock.now(), deadline, /*is_internal=*/true);
-  QUORATE_ASSERT(added != nullptr, "internal requests are always accepted", context_.group);
-  added->to = to;
-  added->is_local = true;
-  added->stage = Stage::forwarded;
-  added->sent_to = member;
-  added->attempt = context_.requests.new_attempt();
-  transport_.send(member, {.kind = ItemKind::query,
-                           .detail = static_cast<std::uint8_t>(QueryKind::own_state),
-                           .number = added->number,
-                           .attempt = added->attempt,
-                           .bytes = added->bytes.view()});
-  const Ticket ticket = added->number;
-  arm_timers();
-  return ticket;
-}
-
-/// Serves another member's query from the local state. Refuses it while this member is still catching up.
-void RequestEngine::on_member_query(NodeId from, Incarnation incarnation, const Item& item, const Buffer& message) {
-  Request* added = context_.serving().has_caught_up()
-                       ? context_.accept_query(RequestKind::read, from, incarnation, item, message)
-                       : nullptr;
-  if (added == nullptr) {
-    context_.refuse_query(from, incarnation, item, Refusal::busy);
-    return;
-  }
-  added->is_local = true;
-  added->stage = Stage::reading;
-  if (!context_.state.handle_member_query(*added)) {
-    context_.finish(*added, Outcome::failed);
-  }
-}
-
 Ticket RequestEngine::move_leader(NodeId to, Instant deadline, ResponseCallback to_whom) {
   if (context_.is_stopped) {
     return refuse(Outcome::stopped, {}, to_whom);
@@ -426,10 +388,6 @@ void RequestEngine::on_item(NodeId from, Incarnation incarnation, const Item& it
     writes_.on_forwarded(from, incarnation, item);
     return;
   }
-  if (item.kind == ItemKind::query && item.detail == static_cast<std::uint8_t>(QueryKind::own_state)) {
-    on_member_query(from, incarnation, item, message);
-    return;
-  }
   if (item.kind == ItemKind::query) {
     const bool is_change = item.detail == static_cast<std::uint8_t>(QueryKind::member_change);
     is_change ? member_changer_.on_query(from, incarnation, item, message)
@@ -443,13 +401,6 @@ void RequestEngine::on_item(NodeId from, Incarnation incarnation, const Item& it
   if (request->kind == RequestKind::member_change) {
     item.kind == ItemKind::refuse ? member_changer_.on_refused(*request, item)
                                   : member_changer_.on_response(*request, item);
-    return;
-  }
-  if (request->kind == RequestKind::read) {  // a query to one specific member
-    if (request->attempt == item.attempt) {
-      context_.finish(*request, item.kind == ItemKind::refuse ? Response{.outcome = Outcome::failed}
-                                                              : Response{.body = message.slice_of(item.bytes)});
-    }
     return;
   }
   const bool is_write = request->kind == RequestKind::write;
@@ -477,10 +428,6 @@ void RequestEngine::on_not_sent(NodeId to, const Item& item) {
   if (request->kind == RequestKind::member_change) {
     member_changer_.on_refused(*request, item);
     arm_timers();
-    return;
-  }
-  if (request->kind == RequestKind::read) {
-    context_.finish(*request, Outcome::timed_out_connection);
     return;
   }
   request->kind == RequestKind::write ? writes_.on_not_sent(*request, item) : expiry_.on_refused(*request, item);

@@ -60,11 +60,6 @@ class RequestEngine final : public group::GroupEvents, private ServiceTransportE
   /// Renews a lease or session if `how` is RequestKind::renew, or queries its TTL if it is RequestKind::time_to_live.
   /// ServiceState::id_in() extracts the lease or session id from `query`.
   Ticket query_expiry(RequestKind how, Buffer query, Instant deadline, ResponseCallback to);
-  /// Queries the local state of `member`. Fails immediately if this node has not yet completed the transport's
-  /// handshake with it; see can_query().
-  Ticket query_member(NodeId member, Buffer query, Instant deadline, ResponseCallback to);
-  /// True if the hello exchange with `member` is complete, so that it can be queried. Otherwise sends it a hello.
-  [[nodiscard]] bool can_query(NodeId member) { return transport_.can_send(member); }
   /// Completes when a read with this consistency could be served, but reads no data.
   Ticket barrier_read(ReadConsistency from, Instant deadline, ResponseCallback to);
   Ticket move_leader(NodeId to, Instant deadline, ResponseCallback to_whom);
@@ -86,6 +81,8 @@ class RequestEngine final : public group::GroupEvents, private ServiceTransportE
   [[nodiscard]] std::uint64_t last_sequence() const {
     return std::max(context_.requests.last_sequence(), transport_.last_sequence());
   }
+  /// For MemberCalls::connect_old_queries().
+  [[nodiscard]] ServiceTransport& transport() { return transport_; }
   /// A request is pending until its callback is called, or until it is abandoned.
   [[nodiscard]] bool is_pending(Ticket ticket) const { return context_.requests.find(ticket) != nullptr; }
   [[nodiscard]] std::size_t pending() const { return context_.requests.size(); }
@@ -154,7 +151,6 @@ class RequestEngine final : public group::GroupEvents, private ServiceTransportE
   void note_caught_up();
   Ticket add_read(RequestKind kind, std::uint8_t operation, Buffer request, ReadConsistency from, Instant deadline,
                   ResponseCallback to);
-  void on_member_query(NodeId from, Incarnation incarnation, const Item& item, const Buffer& message);
   /// Called when the ReadIndex of a membership change, or of a lease or session request, has succeeded.
   void on_confirmed(std::uint64_t, Request& request);
   /// Starts the timers if something waits for them. Call it after any step that may have made a request wait.

@@ -25,10 +25,8 @@ MemberGroups::MemberGroups(node::Node& node, GroupConfig config, Hooks hooks)
 
 Status MemberGroups::open() {
   node_.member_group()->watch([this] { schedule_tick(Duration()); });
-  node_.member_group()->serve_queries([this](ByteView query) {
-    const std::optional<Buffer> version = versions_.respond(query);
-    return version ? *version : survey_.respond(query);
-  });
+  versions_.serve();
+  survey_.serve();
   report_problems(0);
   return hosted_.open();
 }
