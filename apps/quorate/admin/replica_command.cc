@@ -80,15 +80,15 @@ class ReplicaComparer {
   /// Tries the group's members in turn as the coordinator. A member that has failed comes last.
   Report compare(GroupId id, Group& group) {
     std::ranges::stable_sort(group.endpoints, {}, [this](const std::string& one) { return failures_[one]; });
+    cluster_.set_endpoints(group.endpoints);
     Report report;
-    for (const std::string& endpoint : group.endpoints) {
+    cluster_.try_each([&](const std::string& endpoint) {
       const Result<Report> result = compare_at(endpoint, id, group.name);
       report = result ? *result : Report{.outcome = Report::Outcome::not_compared, .detail = result.error().text};
-      if (report.outcome != Report::Outcome::not_compared) {
-        break;
-      }
-      ++failures_[endpoint];
-    }
+      const bool has_failed = report.outcome == Report::Outcome::not_compared;
+      failures_[endpoint] += has_failed ? 1 : 0;
+      return !has_failed;
+    });
     return report;
   }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <iterator>
 #include <optional>
 #include <thread>
 #include <utility>
@@ -55,8 +56,8 @@ std::vector<const NodeResponse*> members_to_scan(const std::vector<NodeResponse>
   return found;
 }
 
-Result<usage::Page> fetch_usage_page(ClusterClient& cluster, const std::string& endpoint, const ScannedService& scanned,
-                                     const usage::Request& request) {
+Result<usage::Page> fetch_usage_page(client::FailoverClient& cluster, const std::string& endpoint,
+                                     const ScannedService& scanned, const usage::Request& request) {
   const Result<std::string> response =
       cluster
           .call(endpoint, scanned.method,
@@ -76,22 +77,30 @@ Result<usage::Page> fetch_usage_page(ClusterClient& cluster, const std::string& 
 /// Chooses the member for each page.
 class PageFetcher {
  public:
-  PageFetcher(ClusterClient& cluster, std::vector<const NodeResponse*> members, const ScannedService& scanned)
-      : cluster_(cluster), members_(std::move(members)), scanned_(scanned) {}
+  PageFetcher(client::FailoverClient cluster, std::vector<const NodeResponse*> members, const ScannedService& scanned)
+      : cluster_(std::move(cluster)), members_(std::move(members)), scanned_(scanned) {
+    std::vector<std::string> endpoints;
+    std::ranges::transform(members_, std::back_inserter(endpoints), &NodeResponse::endpoint);
+    cluster_.set_endpoints(std::move(endpoints));
+  }
 
   /// Tries each member, beginning with the current one. Returns the first error.
   Result<usage::Page> fetch(usage::Request& request) {
     const auto deadline = std::chrono::steady_clock::now() + kMaxUsageStall;
     for (;; std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
       std::vector<Error> errors;
-      for (; errors.size() < members_.size(); current_ = (current_ + 1) % members_.size()) {
-        Result<usage::Page> page = fetch_usage_page(cluster_, members_[current_]->endpoint, scanned_, request);
-        if (page) {
-          follow(*page, request);
-          return page;
+      Result<usage::Page> page;
+      const bool has_page = cluster_.try_each([&](const std::string& endpoint) {
+        page = fetch_usage_page(cluster_, endpoint, scanned_, request);
+        if (!page) {
+          errors.push_back(page.error());
+          request.accepts_follower = true;
         }
-        errors.push_back(page.error());
-        request.accepts_follower = true;
+        return page.has_value();
+      });
+      if (has_page) {
+        follow(*page, request);
+        return page;
       }
       if (!std::ranges::contains(errors, ErrorCode::busy, &Error::code) ||
           std::chrono::steady_clock::now() > deadline) {
@@ -109,16 +118,15 @@ class PageFetcher {
     const auto leader = std::ranges::find(members_, page.next_member.value(),
                                           [](const NodeResponse* member) { return member->view->node.id(); });
     if (leader != members_.end()) {
-      current_ = static_cast<std::size_t>(leader - members_.begin());
+      cluster_.set_position(static_cast<std::size_t>(leader - members_.begin()));
     }
     // During an election, two members may name each other.
     request.accepts_follower |= leader == members_.end() || idle_redirects_ > members_.size();
   }
 
-  ClusterClient& cluster_;
+  client::FailoverClient cluster_;  ///< has the endpoints of `members_`, in their order
   const std::vector<const NodeResponse*> members_;
   const ScannedService& scanned_;
-  std::size_t current_ = 0;
   std::size_t idle_redirects_ = 0;  ///< consecutive pages without progress
 };
 

@@ -89,20 +89,27 @@ Result<std::string> FailoverClient::call_reachable(std::string_view path, std::s
   return std::unexpected(std::move(error));
 }
 
-Result<std::string> FailoverClient::call_any(std::string_view path, std::string_view request) {
-  Error error = no_endpoint();
-  for (std::size_t tried = 0; tried < endpoints_.size(); ++tried) {
-    connections_.erase(current());
-    Result<std::string> response = call_current(path, request);
-    if (response) {
-      connections_.erase(current());
-      return response;
-    }
-    if (replaces(response.error(), error)) {
-      error = std::move(response.error());
+bool FailoverClient::try_each(const std::function<bool(const std::string& endpoint)>& attempt) {
+  for (std::size_t tried = 0; tried < endpoints_.size(); ++tried, use_next()) {
+    if (attempt(current())) {
+      return true;
     }
   }
-  return std::unexpected(std::move(error));
+  return false;
+}
+
+Result<std::string> FailoverClient::call_any(std::string_view path, std::string_view request) {
+  Result<std::string> result = std::unexpected(no_endpoint());
+  try_each([&](const std::string& endpoint) {
+    connections_.erase(endpoint);
+    Result<std::string> response = call(endpoint, path, request);
+    connections_.erase(endpoint);
+    if (response || replaces(response.error(), result.error())) {
+      result = std::move(response);
+    }
+    return result.has_value();
+  });
+  return result;
 }
 
 Result<std::string> FailoverClient::change(std::string_view path, std::string_view request) {

@@ -3,7 +3,7 @@
 // The caller says, by the function that it chooses, whether a request may be sent twice.
 //
 // Invariants:
-//   1. Only call_any() sends a request again that a node may have applied.
+//   1. Only call_any() and try_each() send a request again that a node may have applied.
 //   2. A call tries each endpoint at most once, in a circle from the current one. retry.h says when to call again.
 //   3. A failed call closes its connection.
 // Blocking. Owned by its caller, on one thread.
@@ -47,6 +47,10 @@ class FailoverClient {
   /// Like call_current(), but first skips the nodes that accept no connection.
   [[nodiscard]] Result<std::string> call_reachable(std::string_view path, std::string_view request);
 
+  /// For work that is safe to repeat, and needs several calls or a look at the response: runs `attempt` for one
+  /// endpoint after the other, until it returns true. That endpoint stays current. `attempt` reaches it with call().
+  bool try_each(const std::function<bool(const std::string& endpoint)>& attempt);
+
   // ---- These open a new connection, because the node may have closed an old one unnoticed.
 
   /// For a request that is safe to repeat: calls one node after the other, until one succeeds. The error of a node that
@@ -61,6 +65,8 @@ class FailoverClient {
   [[nodiscard]] std::size_t position() const { return position_; }
   /// There must be an endpoint.
   [[nodiscard]] const std::string& current() const { return endpoints_[position_]; }
+  /// Makes the endpoint with this index current. The connections stay open.
+  void set_position(std::size_t position) { position_ = position; }
   /// Closes the connection to the current endpoint, and makes the next one current.
   void use_next();
   /// Appends `endpoint`, unless it is known.

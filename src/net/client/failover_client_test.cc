@@ -53,6 +53,21 @@ TEST_F(FailoverClientTest, EveryCallFailsWithoutEndpoints) {
   }
 }
 
+TEST_F(FailoverClientTest, AnAttemptRunsOnceForEachNodeUntilItSucceeds) {
+  FailoverClient client = client_of();
+  std::string wanted = "a";
+  const auto attempt = [&](const std::string& node) { return client.call(node, "/path", "") == wanted; };
+  client.set_position(1);
+  EXPECT_TRUE(client.try_each(attempt));
+  EXPECT_EQ(received(), "b c a ");
+  EXPECT_TRUE(client.try_each(attempt));
+  EXPECT_EQ(received(), "a ");
+  EXPECT_EQ(connections_, 3) << "the connection to the current node is kept";
+  wanted = "none";
+  EXPECT_FALSE(client.try_each(attempt));
+  EXPECT_EQ(received(), "a b c ");
+}
+
 TEST_F(FailoverClientTest, ACallToOneNodeKeepsItsConnectionUntilItFails) {
   FailoverClient client = client_of();
   EXPECT_EQ(client.call("b", "/path", ""), "b");
