@@ -1,11 +1,25 @@
 #include "net/client/rpc_client.h"
 
 #include <tuple>
+#include <utility>
 
 #include <gtest/gtest.h>
 
 namespace quorate::client {
 namespace {
+
+TEST(Endpoint, AnErrorDoesNotQuoteThePassword) {
+  const std::pair<std::string, std::string> rows[] = {
+      {"https://user:secret@host:2379", "https://user:***@host:2379"},
+      {"user:secret@host:2379", "user:***@host:2379"},
+      {"http://user:se:c@r/et@host", "http://user:***@host"},
+      {"http://user@host:port", "http://user@host:port"},
+  };
+  for (const auto& [given, shown] : rows) {
+    const std::string text = Endpoint::parse(given).error().text;
+    EXPECT_TRUE(text.starts_with("endpoint `" + shown + "`: ") && !text.contains("secret")) << text;
+  }
+}
 
 TEST(RpcClient, TranslatesRefusalsToCodes) {
   using enum ErrorCode;

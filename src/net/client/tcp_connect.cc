@@ -58,6 +58,16 @@ Result<Socket> with_tls(Socket socket, const Endpoint& endpoint) {
   return socket;
 }
 
+/// Masks the password of "scheme://user:password@host". It may contain any character, so it ends at the last '@'.
+std::string with_masked_password(std::string_view text) {
+  const std::size_t colon = text.find(':', text.size() - env::without_scheme(text).size());
+  const std::size_t at = text.rfind('@');
+  if (at == std::string_view::npos || colon > at) {
+    return std::string(text);
+  }
+  return std::string(text.substr(0, colon)) + ":***" + std::string(text.substr(at));
+}
+
 }  // namespace
 
 Result<Endpoint> Endpoint::parse(std::string_view text, const Security& security) {
@@ -65,7 +75,7 @@ Result<Endpoint> Endpoint::parse(std::string_view text, const Security& security
   if (!url || (!url->is_unix() && url->port == 0)) {
     const std::string rule =
         !url && text.contains(':') ? url.error().text : "must be host:port, as in 127.0.0.1:2379, or unix:PATH";
-    return fail(ErrorCode::invalid, "endpoint `" + std::string(text) + "`: " + rule);
+    return fail(ErrorCode::invalid, "endpoint `" + with_masked_password(text) + "`: " + rule);
   }
   Endpoint endpoint =
       url->is_unix() ? Endpoint{.socket_path = url->host} : Endpoint{.host = url->host, .port = url->port};
