@@ -57,6 +57,7 @@ step(build/other-clients all  LOCK compiler NEEDS build/go-clients RUN build_oth
 step(build/etcd          all  LOCK compiler RUN go build -C bench/peers -buildvcs=false -o ${root}/build/peers/ ./etcd)
 step(build/newest        all  LOCK compiler NEEDS fetch/newest RUN build_newest)
 step(build/last-release  all  LOCK compiler RUN build_last_release)
+step(build/last-library  all  LOCK compiler NEEDS build/last-release RUN build_last_library)
 
 # ---- Unit tests. Some use real threads and clocks.
 
@@ -218,6 +219,7 @@ foreach(protocol IN LISTS protocols)
 endforeach()
 step(upgrade/stored-data all NEEDS build/server build/last-release ${clients} RUN with_peers upgrade_stored_data)
 step(upgrade/snapshots all NEEDS build/server build/last-release ${clients} RUN with_peers upgrade_snapshots)
+step(upgrade/library all NEEDS build/library build/last-library RUN upgrade_library)
 step(upgrade/held-version all NEEDS build/server build/last-release ${clients} RUN with_peers upgrade_with_held_version)
 
 require_steps(${short_list} ${slow_modules})

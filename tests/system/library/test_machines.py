@@ -15,6 +15,8 @@ SPARE_MIB = 128  # the most memory that a member may use beside its state
 
 
 class Member(Program):
+    program = BUILT / "member/member"
+
     def __init__(self, name, directory):
         super().__init__(name, directory)
         self.address = f"127.0.0.1:{free_ports(1)[0]}"
@@ -23,7 +25,7 @@ class Member(Program):
     def start(self, **options):
         """The options stay for later starts."""
         self.options.update(options)
-        return self.run(BUILT / "member/member", f"name={self.name}", *(f"{name}={value}" for name, value in self.options.items()))
+        return self.run(self.program, f"name={self.name}", *(f"{name}={value}" for name, value in self.options.items()))
 
     def attempt(self, call, group=1):
         """The code, which may be "ok", and the value or the error's text."""
