@@ -19,7 +19,7 @@ from register_client import Register
 from zookeeper_tree import Tree
 
 #: The commit whose binary wrote the data of each version.
-COMMITS = {1: "19a05fb", 2: "026a5621", 3: "271f0f6d", 4: "595b31a0", 5: "ef252480", 6: "fb179a3e"}
+COMMITS = {1: "19a05fb", 2: "026a5621", 3: "271f0f6d", 4: "595b31a0", 5: "ef252480", 6: "fb179a3e", 7: "7ae525a7"}
 PASSWORD = "secret"
 REGISTER_KEYS = [b"engine", b"log", b"never proposed"]
 
@@ -37,10 +37,10 @@ class Scenario:
 
 
 SCENARIOS = [
-    Scenario("one", range(1, 7), size=1),
-    Scenario("three", range(1, 7)),
-    Scenario("register", range(1, 7), consensus="paxos"),
-    Scenario("multipaxos", range(1, 7), consensus="multipaxos"),
+    Scenario("one", range(1, 8), size=1),
+    Scenario("three", range(1, 8)),
+    Scenario("register", range(1, 8), consensus="paxos"),
+    Scenario("multipaxos", range(1, 8), consensus="multipaxos"),
     Scenario("stores-of-one", range(1, 3), size=1, stores=3),
     Scenario("stores-of-three", range(1, 3), stores=3),
     Scenario("version-0", range(6, 7), started=2),

@@ -29,7 +29,7 @@ from zookeeper_tree import Tree
 FOR_EVERY_PROTOCOL = False
 
 FORMATS = pathlib.Path(__file__).resolve().parent / "formats"
-RELEASES = ["0.5", "0.6", "0.7"]
+RELEASES = ["0.5", "0.6", "0.7", "0.8"]
 ADVERTISED = "http://127.0.0.1:2380"  # part of the member's identity; never connected to
 PARTS = ("engine", "log")  # the first is written before a clean stop, and the second before a kill
 ACL = [make_acl("world", "anyone", read=True, create=True)]

@@ -20,10 +20,9 @@ from stored_clusters import COMMITS, PASSWORD, SCENARIOS, StoredCluster, call, r
 FOR_EVERY_PROTOCOL = False
 
 BY_NAME = {scenario.name: scenario for scenario in SCENARIOS}
-NEWEST = max(COMMITS)
 OLDEST_PEER = 6
 WAITS = "the migration waits for other members"
-CLUSTER_VERSION = 7  # of this build; NEWEST is that of the newest stored data
+CLUSTER_VERSION = 7  # of this build
 
 
 def stored_cluster(tmp_path, version, name):
@@ -68,7 +67,7 @@ def test_a_stopped_cluster_opens(tmp_path, version, name):
 
 
 def test_a_cluster_at_version_0_opens_and_rises_without_its_third_founder(tmp_path):
-    stored = stored_cluster(tmp_path, NEWEST, "version-0")
+    stored = stored_cluster(tmp_path, 6, "version-0")
     with stored.cluster as cluster:
         cluster.start()
         assert stored.read() == stored.expected()

@@ -14,7 +14,7 @@ import pytest
 from archives import ARCHIVES, pack, unpack
 from library_members import BUILT, Program, killed_at_end, read_counter
 
-VERSIONS = [3, 4, 5, 6]
+VERSIONS = [3, 4, 5, 6, 7]
 
 
 def start(program, folder, names):
