@@ -104,12 +104,11 @@ def check_units(root):
 
 
 def check_manual(folder):
-    """Every page that the manual links to is there. Source files and their READMEs are not."""
+    """Every relative link of the manual resolves."""
     pages = [*folder.glob("*.md"), *folder.glob("docs/**/*.md")]
-    linked = {(page.parent / name).resolve() for page in pages for name in re.findall(r"\]\(([\w./-]+\.md)[#)]", page.read_text())}
-    wanted = {page for page in linked if page.parent == folder or page.is_relative_to(folder / "docs")}
-    assert folder / "SECURITY.md" in wanted
-    assert not [page for page in wanted if not page.is_file()]
+    linked = {(page.parent / name).resolve() for page in pages for name in re.findall(r"\]\(([\w./-]+)[#)]", page.read_text())}
+    assert folder / "SECURITY.md" in linked
+    assert not [target for target in linked if not target.exists()]
 
 
 def test_debian_package(tmp_path):
