@@ -131,6 +131,7 @@ set(clients fetch/peers build/go-clients)
 step(readme gate LONG LOCK local-cluster NEEDS build/server RUN run_document README.md --without "./dev test")
 step(tour   gate LONG LOCK local-cluster NEEDS build/server RUN run_document docs/start/tour.md --without "./dev build")
 step(guides gate LONG LOCK local-cluster NEEDS build/server fetch/peers RUN with_peers verify_guides)
+step(upgrade/last-manual all LONG LOCK local-cluster NEEDS build/server fetch/peers RUN with_peers verify_last_manual)
 
 set(nemesis NEEDS build/server ${clients} RUN python3 tests/system/nemesis/run.py --minutes 1.2 --restores 4 --no-skips)
 step(nemesis gate LONG ${nemesis})
