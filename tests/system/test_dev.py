@@ -89,6 +89,11 @@ def test_up_down_and_up_again_keeps_the_data(directory):
     assert Client(again["n3"][2]).range(b"greeting").kvs[0].value == b"hello"
 
 
+def test_the_printed_python_samples_run(directory):
+    samples = re.findall(r"^  (python3 -c .*)$", dev(directory, "up").stdout, re.M)
+    assert [subprocess.check_output(sample, shell=True, text=True, timeout=60) for sample in samples] == ["b'v'\n", "committed\n"]
+
+
 def test_the_page_play_runs_beside_the_nodes(directory):
     def address():
         output = dev(directory, "up").stdout

@@ -108,15 +108,17 @@ void print_what_next(const Cluster& cluster, const std::string& program) {
     print_format(stdout, "  zkCli.sh -server %s create /greeting hello\n", trees.c_str());
   }
   if (const NodePlan& first = members.front(); first.tikv_port != 0) {
+    // The client needs an event loop, and Python no longer creates one by itself.
+    constexpr const char* kImports = "import asyncio, tikv_client; asyncio.set_event_loop(asyncio.new_event_loop())";
     print_format(stdout,
-                 "  python3 -c \"import tikv_client; c = tikv_client.RawClient.connect(['%s']); c.put(b'k', b'v'); "
+                 "  python3 -c \"%s; c = tikv_client.RawClient.connect(['%s']); c.put(b'k', b'v'); "
                  "print(c.get(b'k'))\"\n",
-                 first.tikv_address().c_str());
+                 kImports, first.tikv_address().c_str());
     if (first.txn_port != 0) {
       print_format(stdout,
-                   "  python3 -c \"import tikv_client; t = tikv_client.TransactionClient.connect(['%s']).begin(); "
+                   "  python3 -c \"%s; t = tikv_client.TransactionClient.connect(['%s']).begin(); "
                    "t.put(b'a', b'1'); t.put(b'z', b'2'); t.commit(); print('committed')\"\n",
-                   first.txn_address().c_str());
+                   kImports, first.txn_address().c_str());
     }
     print_format(stdout, "  %s range split --key-space raw --count 100\n", quorate.c_str());
     print_format(stdout, "  %s range list-nodes    # repeat until the leaders are spread\n", quorate.c_str());
