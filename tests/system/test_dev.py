@@ -91,7 +91,8 @@ def test_up_down_and_up_again_keeps_the_data(directory):
 
 def test_the_printed_python_samples_run(directory):
     samples = re.findall(r"^  (python3 -c .*)$", dev(directory, "up").stdout, re.M)
-    assert [subprocess.check_output(sample, shell=True, text=True, timeout=60) for sample in samples] == ["b'v'\n", "committed\n"]
+    outputs = [subprocess.check_output(sample, shell=True, text=True, timeout=60) for sample in samples]
+    assert [output.splitlines()[-1] for output in outputs] == ["b'v'", "committed"]  # the client logs its connections first
 
 
 def test_the_page_play_runs_beside_the_nodes(directory):
