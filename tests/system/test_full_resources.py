@@ -124,6 +124,7 @@ def test_a_member_without_inodes_says_so(tmp_path):
             short, other, _ = cluster.nodes
             short.extra_flags = [*short.extra_flags, "--leader-priority=0"]
             cluster.start()
+            wait_for(lambda: cluster.leader() is not short, 60, "another member leads")  # an exhausted leader refuses writes
             for number in range(os.statvfs(disk.parent).f_favail - 100):
                 (disk.parent / f"other{number}").touch()
             wait_for(lambda: gauge(short, "full", "inodes"), 60, "the member notices")
