@@ -127,6 +127,7 @@ def metrics():
         parts += [f"## {title}", table(["metric", "type", "description"], [[f"`{name}`", left.pop(name), meanings[name]] for name in names])]
     return page("Metrics", "A healthy member exports these metrics at `/metrics`.\n"
                 "Some appear only if you use TLS, the ZooKeeper API, ranges, the register, `--metrics=extensive` or tracing.\n"
+                "A standby that follows etcd has [five more](../etcd/moving-from-etcd.md#starting-the-standby).\n"
                 "A few have a different meaning than in [etcd](../operating/monitoring.md#metrics-and-alerts) or in\n"
                 "[ZooKeeper](../zookeeper/README.md#metrics).", *parts)
 
