@@ -1,4 +1,4 @@
-"""Measures one build, and writes docs/start/benchmarks.md with its pictures. This takes half an hour on two idle cores.
+"""Measures one build, and writes docs/start/benchmarks.md with its pictures. This takes an hour on two idle cores.
 
 Each job runs another benchmark's script. Its results are saved in build/bench, in a folder named after the checksum of the programs and
 the scale. A later run of the same build measures only what is missing. A job that fails is shown as not measured.
@@ -30,7 +30,7 @@ from processes import BINARY
 SAVED = ROOT / "build" / "bench"
 ONLY_WHEN_NAMED = "huge"  # it needs about 45 GB of disk
 TIMEOUT_SECONDS = 400  # of a job at scale 1, except the following
-LONG_TIMEOUT_SECONDS = {"huge": 7200}
+LONG_TIMEOUT_SECONDS = {"huge": 7200, "etcd-suites": 3600, "zookeeper-suites": 3600}
 
 
 def jobs(scale):
@@ -57,6 +57,8 @@ def jobs(scale):
         "many-groups": f"library --row=many-groups --rounds=1 --groups={size.groups} --milliseconds={max(100, int(2000 * scale))} --idle-seconds=3",
         "large": f"large_store --gigabytes={size.large_gb:g} --row=start --row=list --row=backup --row=hash --row=member",
         "huge": f"large_store --gigabytes={size.huge_gb:g} --alone --memory-gib={size.memory_gib} --row=start",
+        "etcd-suites": "conformance etcd",
+        "zookeeper-suites": "conformance zookeeper",
     }
 
 

@@ -136,12 +136,21 @@ def large_store(report, size):
                             Metric("disk space", "fill: disk, GB", "GB"), *restart))
 
 
+def conformance(report):
+    yield "## Conformance suites"
+    yield ("`./dev check conformance etcd --peer` and `./dev check conformance zookeeper` run other projects' tests on Quorate and on the original.\n"
+           "Subtests count as tests. A test that fails unexpectedly runs once more, alone.")
+    yield report.suites(("etcd-suites/common", "etcd: `common`"), ("etcd-suites/e2e", "etcd: a part of `e2e`"),
+                        ("zookeeper-suites/kazoo", "kazoo"), ("zookeeper-suites/go", "go-zookeeper: integration tests"))
+    yield "[The suites' page](../../tests/compat/README.md) says which tests run, and where the reasons for the failures are listed."
+
+
 def write(setup, results):
     """Returns the report with all files. `results` has those of each job."""
     report = Report(results, f"Quorate {setup['commit']} on {setup['cores']} cores, {setup['date']}.")
     size = sizes(setup["scale"])
     sections = [*etcd(report, size), *zookeeper(report, size), *ranges(report, size), *libraries(report, size, setup["libraries"]),
-                *background(report, size), *large_store(report, size)]
+                *background(report, size), *large_store(report, size), *conformance(report)]
     losses = ["## Where Quorate loses", "\n".join(report.losses) or "In none of the measured rows."]
     report.files["start/benchmarks.md"] = "\n\n".join([*introduction(report, setup), *losses, *sections]) + "\n"
     return report

@@ -105,6 +105,14 @@ class Report:
             lines.append([what, *self.compared(what, during, *sides, "without that work", MAX_SLOWDOWN)])
         return table(["Work", "p99 during it", "p99 without it", "Ratio"], lines)
 
+    def suites(self, *suites):
+        """A table of passed tests, with exact counts. A suite is a source and a title."""
+        lines = []
+        for source, what in suites:
+            counts = self.series(source, Metric("passed", "passed", ""))
+            lines.append([what, *(f"{counts[name][0]:,}" if name in counts else cell([], "") for name in ("original", "Quorate"))])
+        return table(["Suite", "Pass on the original", "Of these, pass on Quorate"], lines)
+
     def picture(self, name, description, *comparisons):
         """Draws a bar chart, and returns the Markdown that shows it."""
         panels = []

@@ -1,4 +1,4 @@
-"""The pictures of the benchmark page."""
+"""The pictures and tables of the benchmark page."""
 
 import unittest
 from xml.etree import ElementTree
@@ -26,3 +26,11 @@ class PictureTest(unittest.TestCase):
         svg = picture()
         [median] = (one for one in svg if one.text == "2.00 µs")
         self.assertLess(float(median.get("x")), float(bars_of(svg)[1].get("x")))
+
+
+class SuitesTest(unittest.TestCase):
+    def test_counts_are_not_rounded_and_a_missing_job_is_reported(self):
+        report = Report({"job": {"suite": {"quorate": [{"passed": 1233}], "original": [{"passed": 1234}]}}}, "")
+        lines = report.suites(("job/suite", "run"), ("other/suite", "not run")).splitlines()[2:]
+        self.assertEqual(lines, ["| run | 1,234 | 1,233 |", "| not run | not measured | not measured |"])
+        self.assertEqual(report.missing, {"other"})
