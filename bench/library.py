@@ -23,7 +23,7 @@ BUILT = ROOT / "build" / "peers"
 PROGRAM = ROOT / "build" / "release" / "bench" / "library_node"
 OURS = ("quorate", "quorate on the loop")
 WITH_MANY_GROUPS = (*OURS, "dragonboat")
-VERSIONS = "dragonboat v4, hashicorp/raft 1.7.2, libraft 0.15"
+VERSIONS = "dragonboat v4, hashicorp/raft 1.8.0, libraft 0.15"
 
 
 def programs():
