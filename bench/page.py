@@ -40,10 +40,10 @@ def jobs(scale):
 
     size = page_text.sizes(scale)
     return {
-        **rows("beside_etcd", 3, 0.5, "put-1"),
-        **rows("beside_etcd", 3, 0.3, "put-1000", "kill", "stop"),
-        **rows("beside_etcd", 1, 0.5, "range-h2load", "watch"),
-        **rows("beside_etcd", 1, 1, "put-16k", "slow-sync", "slow-sync-full"),
+        **rows("beside_etcd", 3, 5, "put-1"),
+        **rows("beside_etcd", 3, 1, "put-1000", "range-h2load", "watch", "slow-sync-full"),
+        **rows("beside_etcd", 3, 0.3, "kill", "stop"),
+        **rows("beside_etcd", 1, 1, "put-16k", "slow-sync"),
         "flush": f"beside_etcd --row=flush --alone --scale={scale:g}",
         "catch-up": f"beside_etcd --row=catch-up --alone --scale={size.catch_up_gib:g}",
         "zookeeper": f"beside_zookeeper --warm --pairs=2 --scale={0.2 * scale:g}",
