@@ -38,7 +38,7 @@ constexpr std::array<OldForm, 8> kOldForms{{
 }};
 
 const OldForm& old_form_of(const CallMessage& request) {
-  const auto* const form = std::ranges::find(kOldForms, request.call, &OldForm::call);
+  const auto form = std::ranges::find(kOldForms, request.call, &OldForm::call);
   QUORATE_ASSERT(form != kOldForms.end(), "a call that release 0.7 lacks has a later first version", request.call);
   return *form;
 }
@@ -153,8 +153,8 @@ constexpr std::array<OldQueryForm, 3> kOldQueryForms{{
 
 /// Null if the call is not an old query.
 const OldQueryForm* find_old_query(std::uint64_t call) {
-  const auto* const form = std::ranges::find(kOldQueryForms, call, &OldQueryForm::call);
-  return form == kOldQueryForms.end() ? nullptr : form;
+  const auto form = std::ranges::find(kOldQueryForms, call, &OldQueryForm::call);
+  return form == kOldQueryForms.end() ? nullptr : &*form;
 }
 
 constexpr auto kOldValueFields = [](auto& field, auto& values) {
