@@ -6,7 +6,7 @@
 
 namespace quorate::etcd {
 
-inline constexpr std::string_view kServerVersion = "3.7.3";
+inline constexpr std::string_view kServerVersion = "3.7.5";
 inline constexpr std::string_view kClusterVersion = "3.7.0";
 inline constexpr std::string_view kStorageVersion = "3.7.0";
 

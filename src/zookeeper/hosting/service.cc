@@ -33,7 +33,7 @@ namespace quorate::zookeeper {
 namespace {
 
 /// The version that `srvr` and `envi` report. Clients parse it, including the date.
-constexpr std::string_view kZookeeperVersion = "3.9.5-quorate, built on 2026-02-11 20:18 UTC";
+constexpr std::string_view kZookeeperVersion = "3.9.6-quorate, built on 2026-09-03 19:29 UTC";
 
 service::AuditSink audit_sink_of(const server::ServiceContext& context, const ZookeeperSettings& settings) {
   return settings.writes_audit_log || context.is_audited ? context.audit_log.sink() : service::AuditSink();

@@ -217,7 +217,7 @@ TEST_F(ApiTest, ReportsItsStatus) {
   service.core.leader = NodeId();
   const auto status = message<pb::StatusResponse>(unary("/etcdserverpb.Maintenance/Status", pb::StatusRequest()));
   EXPECT_EQ(status.header().revision(), 33);
-  EXPECT_EQ(status.version(), "3.7.3");
+  EXPECT_EQ(status.version(), "3.7.5");
   EXPECT_EQ(status.dbsize(), 16'384 + 12'345);  // never 0: clients divide by it
   EXPECT_EQ(status.raftindex(), 42U);
   EXPECT_EQ(status.raftappliedindex(), 41U);

@@ -12,7 +12,7 @@ import os
 import pathlib
 import sys
 
-from suites import HERE, QUORATE_REPORTS, ROOT, VERSION, GoZookeeper, Kazoo, System
+from suites import HERE, ROOT, VERSION, GoZookeeper, Kazoo, System
 
 sys.path.insert(0, str(HERE.parent))
 
@@ -89,7 +89,7 @@ def main(arguments):
              if not any(exceptions.reason(heading, name) for heading in left_out)
              and (not options.tests or any(text in name for text in options.tests))]
     systems = [System("quorate", {"PATH": f"{HERE}:{os.environ['PATH']}", "QUORATE_BINARY": str(options.binary.resolve()),
-                                  "ZOOKEEPER_CLASSPATH": "none", "ZOOKEEPER_VERSION": QUORATE_REPORTS})]
+                                  "ZOOKEEPER_CLASSPATH": "none"})]
     if not options.quick:
         # A server of a test runs for seconds, so that its compiler must not take longer than the test.
         systems.append(System("zookeeper", {"ZOOKEEPER_CLASSPATH": f"{options.jars.resolve()}/*",

@@ -15,7 +15,6 @@ HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[3]
 BUILD = ROOT / "build" / "conformance" / "zookeeper"
 VERSION = "3.9.6"  # of the ZooKeeper that bench/peers/zookeeper/pom.xml names
-QUORATE_REPORTS = "3.9.5"  # the version of ZooKeeper in Quorate's response to `envi`
 
 
 class System:
