@@ -64,6 +64,8 @@ def package_last_release(release, folder):
     release.run("tar", "-C", folder, "-xf", folder / "sources.tar")
     for script in ("package", "sbom.py"):  # its own do not know the runtime libraries of this compiler
         shutil.copy(ROOT / "packaging" / script, folder / "packaging")
+    # The test has no network, so it takes the etcdctl whose modules today's image has fetched.
+    shutil.copytree(ROOT / "packaging/etcd_tools", folder / "packaging/etcd_tools", dirs_exist_ok=True)
     shutil.copy(ROOT / "build/earlier" / commit / "quorate", folder)
     shutil.copy("/bin/false", folder / "quorate-sim")
     release.run(folder / "packaging/package", folder, "last", "image")
