@@ -64,9 +64,10 @@ class Member:
         }
 
     def start(self):
+        python = os.path.realpath(sys.executable)  # Patroni starts it again as USER, who may not follow a link through root's home
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(
-                as_user([sys.executable, str(self.programs.patroni), str(self.directory / "config")]), stdout=log,
+                as_user([python, str(self.programs.patroni), str(self.directory / "config")]), stdout=log,
                 stderr=log, stdin=subprocess.DEVNULL, cwd="/", start_new_session=True,
                 env={**os.environ, "PYTHONPATH": str(self.programs.modules), "PYTHONDONTWRITEBYTECODE": "1", "HOME": "/"})
 
