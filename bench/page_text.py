@@ -59,7 +59,7 @@ def etcd(report, size):
         ("slow-sync-full", "Slow syncs, 1,000 clients", RATE))
     yield "Written bytes include the background work after the last put. Slow syncs take 4 ms longer, as on a network volume; those rows use small values."
     yield "### Small values and failover"
-    yield "Values have 256 bytes. Each run lasts a few seconds at most."
+    yield "Values have 256 bytes, and each run lasts seconds."
     yield report.versus(
         "etcd", ("put-1", "Sequential puts", P50, CPU), ("put-1000", "1,000 concurrent puts", RATE, CPU),
         ("range-h2load", "1,000 concurrent linearizable reads (`h2load`)", RATE), ("watch", "Events for 1,000 watchers", RATE),
