@@ -342,6 +342,10 @@ void ClientConnection::on_reconfigured(const Reconfiguration::Result& result) {
   run();
 }
 
+bool ClientConnection::is_connecting_for(Duration time) const {
+  return connecting_ != 0 && node_.tree.now() - requested_ >= time;
+}
+
 bool ClientConnection::is_closing_session() const {
   return !operations_.empty() && operations_.front().operation == std::to_underlying(Operation::close_session) &&
          operations_.front().ticket != 0;

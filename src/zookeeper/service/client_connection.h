@@ -92,6 +92,8 @@ class ClientConnection final : public ZnodeConnection {
   void end(DisconnectReason reason);
 
   [[nodiscard]] std::int64_t session() const { return session_; }  ///< 0 until it is connected
+  /// True if it has waited at least this long for its session to be opened or resumed.
+  [[nodiscard]] bool is_connecting_for(Duration time) const;
   /// True if the client's close_session request is in progress.
   [[nodiscard]] bool is_closing_session() const;
 
@@ -173,7 +175,7 @@ class ClientConnection final : public ZnodeConnection {
   bool is_running_ = false;
 
   Instant heard_;      ///< when the client last showed that it is alive
-  Instant requested_;  ///< when the last session renewal was requested
+  Instant requested_;  ///< when the session, or its last renewal, was requested
   Instant confirmed_;  ///< when the last successful session renewal was requested
   Ticket renewal_ = 0;
   bool awaits_confirmation_ = false;  ///< complete_connect() waits for the renewal

@@ -187,6 +187,31 @@ TEST(znode_sessions, opening_one_may_take_as_long_as_a_write_if_a_leader_is_know
   EXPECT_EQ(next.closed, DisconnectReason::unavailable);
 }
 
+TEST(znode_sessions, opening_one_is_given_up_in_time_if_the_leader_is_lost_meanwhile) {
+  service::ServedGroups served;
+  ZnodeConfig config;
+  config.served_groups = &served;
+  test::Cluster cluster(config);
+  const auto tick_after = [&](Duration time) {
+    cluster.pass(time);
+    served.by_id.at(GroupId(1))->on_tick({});  // node 3 has registered last
+  };
+  const test::TestClient connected(cluster, 3, {.timeout_ms = 40'000});
+  cluster.commits = false;
+  const test::TestClient early(cluster, 3);
+  tick_after(config.time_to_connect);
+  EXPECT_EQ(early.closed, std::nullopt) << "there is a leader";
+
+  const test::TestClient late(cluster, 3);
+  cluster.lose_leader();
+  tick_after(config.time_to_connect / 2);
+  EXPECT_EQ(early.closed, DisconnectReason::unavailable);
+  EXPECT_EQ(late.closed, std::nullopt) << "an election takes less";
+  tick_after(config.time_to_connect / 2);
+  EXPECT_EQ(late.closed, DisconnectReason::unavailable);
+  EXPECT_EQ(connected.closed, std::nullopt);
+}
+
 TEST(znode_sessions, one_whose_watches_never_fit_expires_unless_another_server_has_room) {
   for (const bool moves : {false, true}) {
     test::Cluster cluster;

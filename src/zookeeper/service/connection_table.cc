@@ -1,6 +1,7 @@
 #include "zookeeper/service/connection_table.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorate::zookeeper {
 
@@ -40,6 +41,20 @@ void ConnectionTable::end_all(DisconnectReason reason) {
   for (const auto& [number, connection] : connections_) {
     numbers.push_back(number);
   }
+  end_each(std::move(numbers), reason);
+}
+
+void ConnectionTable::end_connecting(Duration min_time) {
+  std::vector<std::uint64_t> numbers;
+  for (const auto& [number, connection] : connections_) {
+    if (connection->is_connecting_for(min_time)) {
+      numbers.push_back(number);
+    }
+  }
+  end_each(std::move(numbers), DisconnectReason::unavailable);
+}
+
+void ConnectionTable::end_each(std::vector<std::uint64_t> numbers, DisconnectReason reason) {
   std::ranges::sort(numbers);  // a deterministic order, independent of the hash table
   for (const std::uint64_t number : numbers) {
     call<&ClientConnection::end>(number, reason);

@@ -34,6 +34,8 @@ class ConnectionTable {
   void release(std::uint64_t number);
   void end_read_only();
   void end_all(DisconnectReason reason);
+  /// Closes the connections that have waited for their session for at least `min_time`.
+  void end_connecting(Duration min_time);
 
   [[nodiscard]] ClientConnection* find(std::uint64_t number) const {
     const auto found = connections_.find(number);
@@ -70,6 +72,7 @@ class ConnectionTable {
       (connection->*Method)(args...);
     }
   }
+  void end_each(std::vector<std::uint64_t> numbers, DisconnectReason reason);
   void destroy_released(std::uint64_t);
 
   service::EngineContext& context_;

@@ -27,14 +27,14 @@ Buffer tool_reply(tree::ErrorCode error, ByteView body) {
 }  // namespace
 
 ReplicatedTree::ReplicatedTree(const ZnodeConfig& config, const service::GroupContext& context,
-                               tree::StoreObserver& observer, Callback<> group_changed, Callback<> send_clients_away)
+                               tree::StoreObserver& observer, Callback<> group_changed, Callback<> serving_tick)
     : config_(config),
       context_(config, context.group, context.self, context.incarnation, context.clock, context.loop, context.traces,
                *this),
       engine_(context_),
       store_(context.group, context.records, observer, config.version, config.hash_key, config.max_deferred_saves),
       group_changed_(group_changed),
-      send_clients_away_(send_clients_away) {}
+      serving_tick_(serving_tick) {}
 
 void ReplicatedTree::attach(group::Replica& replica) {
   attached_ = now();
@@ -48,12 +48,6 @@ void ReplicatedTree::on_group_changed() {
     leadership_tracker_.update(context_.leadership, status.last, status.commit, now());
   }
   group_changed_();
-}
-
-void ReplicatedTree::on_serving_tick() {
-  if (context_.sends_clients_away()) {
-    send_clients_away_();
-  }
 }
 
 bool ReplicatedTree::lacks_votes() const {

@@ -20,9 +20,9 @@ namespace quorate::zookeeper {
 class ReplicatedTree final : private service::ServiceState {
  public:
   /// `group_changed` is called when this node becomes the leader or loses its leader, or the membership changes.
-  /// `send_clients_away` is called repeatedly while all connections must be closed.
+  /// `serving_tick`: see ServiceState::on_serving_tick().
   ReplicatedTree(const ZnodeConfig& config, const service::GroupContext& context, tree::StoreObserver& observer,
-                 Callback<> group_changed, Callback<> send_clients_away);
+                 Callback<> group_changed, Callback<> serving_tick);
 
   void attach(group::Replica& replica);
   [[nodiscard]] const ZnodeConfig& config() const { return config_; }
@@ -67,7 +67,7 @@ class ReplicatedTree final : private service::ServiceState {
   [[nodiscard]] bool slows_clients() const override { return true; }
   [[nodiscard]] std::uint64_t decide(std::uint8_t kind, ByteView request) const override;
   void on_group_changed() override;
-  void on_serving_tick() override;
+  void on_serving_tick() override { serving_tick_(); }
   [[nodiscard]] std::vector<service::Expiring> expiring() const override;
   [[nodiscard]] std::optional<std::int64_t> id_in(ByteView question) const override {
     return tree::session_of(question);
@@ -86,7 +86,7 @@ class ReplicatedTree final : private service::ServiceState {
   service::RequestEngine engine_;
   tree::Store store_;
   const Callback<> group_changed_;
-  const Callback<> send_clients_away_;
+  const Callback<> serving_tick_;
   std::vector<Ticket> paused_queries_;
   Instant attached_;  ///< when the service started
   // For stats().

@@ -27,7 +27,7 @@ struct ZnodeConfig : service::ServiceConfig {
   /// Clients get a session timeout between these two.
   std::chrono::milliseconds min_session_timeout = std::chrono::seconds(4);
   std::chrono::milliseconds max_session_timeout = std::chrono::seconds(40);
-  /// A client that connects while no leader is known is disconnected after this time, and tries another server. This is
+  /// While no leader is known, a connecting client is disconnected after this time, and tries another server. This is
   /// long enough to cover a leader election. With a leader, opening a session may take as long as a write.
   Duration time_to_connect = std::chrono::seconds(2);
   /// After this time without a leader, the server accepts read-only clients. Duration::max(): never.

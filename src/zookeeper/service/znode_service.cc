@@ -88,8 +88,8 @@ class ZnodeServiceImpl final : public ZnodeService, private tree::StoreObserver 
   void on_saved(std::int64_t zxid) override { tree_.on_saved(zxid); }
 
   void on_group_changed(std::uint64_t);
-  /// The clients resume their sessions and watches on another server.
-  void send_clients_away(std::uint64_t) { table_.end_all(DisconnectReason::unavailable); }
+  /// Sends clients away that would wait in vain. They resume their sessions and watches on another server.
+  void on_serving_tick(std::uint64_t);
   void stop_timers();
   /// Opens a read-only connection. Returns null if this client cannot be served in read-only mode.
   [[nodiscard]] ZnodeConnection* connect_read_only(const ZnodeConnect& request,
@@ -126,7 +126,7 @@ class ZnodeServiceImpl final : public ZnodeService, private tree::StoreObserver 
 
 ZnodeServiceImpl::ZnodeServiceImpl(const ZnodeConfig& config, const service::GroupContext& context)
     : tree_(config, context, *this, Callback<>::to<&ZnodeServiceImpl::on_group_changed>(this),
-            Callback<>::to<&ZnodeServiceImpl::send_clients_away>(this)),
+            Callback<>::to<&ZnodeServiceImpl::on_serving_tick>(this)),
       reconfiguration_(tree_.context(), tree_.engine(), store_, config_, auditor_.get(),
                        [this](std::uint64_t number, const Reconfiguration::Result& result) {
                          if (ClientConnection* const connection = table_.find(number)) {
@@ -145,6 +145,14 @@ void ZnodeServiceImpl::on_group_changed(std::uint64_t) {
   config_node_.check();
   if (tree_.context().leadership.has_leader()) {
     table_.end_read_only();
+  }
+}
+
+void ZnodeServiceImpl::on_serving_tick(std::uint64_t) {
+  if (tree_.context().sends_clients_away()) {
+    table_.end_all(DisconnectReason::unavailable);
+  } else if (!tree_.context().leadership.has_leader()) {
+    table_.end_connecting(config_.time_to_connect);  // the leader may have been lost after they arrived
   }
 }
 
