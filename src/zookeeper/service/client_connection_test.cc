@@ -180,14 +180,9 @@ TEST(znode_sessions, opening_one_may_take_as_long_as_a_write_if_a_leader_is_know
   cluster.settle();
   EXPECT_NE(client.session.id, 0);
   EXPECT_EQ(client.closed, std::nullopt);
-
-  cluster.lose_leader();
-  const test::TestClient next(cluster, 2);
-  cluster.pass(ZnodeConfig().time_to_connect + std::chrono::milliseconds(200));
-  EXPECT_EQ(next.closed, DisconnectReason::unavailable);
 }
 
-TEST(znode_sessions, opening_one_is_given_up_in_time_if_the_leader_is_lost_meanwhile) {
+TEST(znode_sessions, opening_one_is_given_up_in_time_if_there_is_no_leader) {
   service::ServedGroups served;
   ZnodeConfig config;
   config.served_groups = &served;
@@ -204,11 +199,14 @@ TEST(znode_sessions, opening_one_is_given_up_in_time_if_the_leader_is_lost_meanw
 
   const test::TestClient late(cluster, 3);
   cluster.lose_leader();
+  const test::TestClient last(cluster, 3);
   tick_after(config.time_to_connect / 2);
   EXPECT_EQ(early.closed, DisconnectReason::unavailable);
   EXPECT_EQ(late.closed, std::nullopt) << "an election takes less";
+  EXPECT_EQ(last.closed, std::nullopt);
   tick_after(config.time_to_connect / 2);
   EXPECT_EQ(late.closed, DisconnectReason::unavailable);
+  EXPECT_EQ(last.closed, DisconnectReason::unavailable);
   EXPECT_EQ(connected.closed, std::nullopt);
 }
 

@@ -107,10 +107,8 @@ Ticket ClientWrites::submit(std::uint64_t connection, CommandKind kind, Buffer c
   if (kind == CommandKind::write_batch) {
     tree_.context().trace(service::TracePoint::writes_batched, command.size());
   }
-  const bool awaits_election = kind == CommandKind::connect && !tree_.context().leadership.has_leader();
-  const Instant deadline = awaits_election ? tree_.now() + tree_.config().time_to_connect : Instant::max();
   const Ticket ticket =
-      tree_.engine().write(std::to_underlying(kind), std::move(command), deadline,
+      tree_.engine().write(std::to_underlying(kind), std::move(command), Instant::max(),
                            service::ResponseCallback::to<&ClientWrites::on_response>(this, connection));
   sent_.push_back({ticket, connection});
   return ticket;

@@ -152,7 +152,7 @@ void ZnodeServiceImpl::on_serving_tick(std::uint64_t) {
   if (tree_.context().sends_clients_away()) {
     table_.end_all(DisconnectReason::unavailable);
   } else if (!tree_.context().leadership.has_leader()) {
-    table_.end_connecting(config_.time_to_connect);  // the leader may have been lost after they arrived
+    table_.end_connecting(config_.time_to_connect);
   }
 }
 

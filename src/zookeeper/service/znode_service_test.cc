@@ -514,16 +514,6 @@ TEST(znode_service, refuses_strangers_and_clients_from_the_future) {
   EXPECT_EQ(client.closed, std::nullopt);
 }
 
-TEST(znode_service, sends_a_client_away_if_there_is_no_leader) {
-  Cluster cluster;
-  cluster.lose_leader();
-  const TestClient client(cluster, 3);
-  cluster.pass(seconds(1));
-  EXPECT_EQ(client.closed, std::nullopt) << "an election takes less";
-  cluster.pass(seconds(2));
-  EXPECT_EQ(client.closed, DisconnectReason::unavailable);
-}
-
 TEST(znode_service, tells_nothing_to_clients_while_the_leader_does_not_hear_of_them) {
   Cluster cluster;
   TestClient client(cluster, 3);
