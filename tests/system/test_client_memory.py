@@ -88,7 +88,7 @@ def test_stalled_clients_make_way_and_a_small_client_stays(node, kind):
     client = Client(node.endpoint)
     client.put(b"large", bytes(PART))
     before = cut_offs(node)
-    links = [kind(node) for _ in range(HOLDERS if kind is incomplete_websocket else 4)]
+    links = [kind(node) for _ in range(4)]
     wait_for(lambda: client.put(b"large", bytes(PART), timeout=30) and cut_offs(node) > before, 30, "a cut-off")
     assert small.ask(3, text("/") + b"\0", "")[2] == 0
     await_release(node, links)

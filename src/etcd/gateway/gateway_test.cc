@@ -63,7 +63,8 @@ class Calls : public rpc::Handler {
 class UpgradedConnection : public rpc::Upgradable {
  public:
   void upgrade(const rpc::HttpResponse&, std::shared_ptr<rpc::WebSocket> given) override { socket = given; }
-  void set_reading(bool) override {}
+  void on_frames_read() override {}
+  void on_message_read() override {}
   rpc::ServerLimits limits() const override { return {}; }
   void respond(rpc::HttpResponse) override {}
   void set_producer(rpc::HttpProducer*) override {}

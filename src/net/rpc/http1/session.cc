@@ -64,9 +64,15 @@ class Http1Session::Responder : public Upgradable {
       session_->upgrade(head, std::move(socket));
     }
   }
-  void set_reading(bool reads) override {
+  void on_frames_read() override {
     if (session_ != nullptr) {
-      session_->output_.set_reading(reads);
+      session_->reserve_if_large(session_->socket_->reader().held_bytes());
+      session_->update_reading();
+    }
+  }
+  void on_message_read() override {
+    if (session_ != nullptr) {
+      session_->reserved_bytes_ = 0;
     }
   }
   [[nodiscard]] ServerLimits limits() const override {
@@ -135,8 +141,9 @@ void Http1Session::read_waiting() {
 }
 
 void Http1Session::update_reading() {
-  const bool pauses = awaits_reservation_ || waiting_.size() > kMaxWaitingBytes;
-  if (pauses != std::exchange(is_paused_, pauses) && socket_ == nullptr) {
+  const bool is_full = socket_ != nullptr ? socket_->is_full() : waiting_.size() > kMaxWaitingBytes;
+  const bool pauses = awaits_reservation_ || is_full;
+  if (pauses != std::exchange(is_paused_, pauses)) {
     output_.set_reading(!pauses);
   }
 }
@@ -182,25 +189,37 @@ void Http1Session::refuse(int status, std::string_view text) {
   is_closing_ = true;
 }
 
+std::size_t Http1Session::announced_bytes() const {
+  return socket_ != nullptr ? socket_->reader().announced_bytes() : parser_.announced_bytes();
+}
+
+void Http1Session::reserve_if_large(std::size_t held_bytes) {
+  const bool has_asked = awaits_reservation_ || reserved_bytes_ > 0;
+  if (output_.memory() == nullptr || has_asked || held_bytes <= admission::kGuaranteedBytes) {
+    return;
+  }
+  if (output_.reserve(announced_bytes())) {
+    reserved_bytes_ = announced_bytes();
+  } else {
+    awaits_reservation_ = true;
+  }
+}
+
 void Http1Session::reserve_request() {
-  const ClientMemory* const memory = output_.memory();
-  if (memory == nullptr || reserved_bytes_ > 0 || parser_.held_bytes() <= admission::kGuaranteedBytes) {
+  const std::size_t held = parser_.held_bytes();
+  reserve_if_large(held);
+  if (!awaits_reservation_ || held <= admission::kGuaranteedBytes) {
     return;
   }
-  if (!awaits_reservation_ && output_.reserve(parser_.announced_bytes())) {
-    reserved_bytes_ = parser_.announced_bytes();
-    return;
-  }
-  awaits_reservation_ = true;
   update_reading();
-  if (!memory->may_buffer(parser_.held_bytes(), env::host_of(output_.remote()))) {
+  if (!output_.memory()->may_buffer(held, env::host_of(output_.remote()))) {
     refuse(503, admission::kNoMemoryForRequest);
   }
 }
 
 void Http1Session::on_reserved() {
   awaits_reservation_ = false;
-  reserved_bytes_ = parser_.announced_bytes();
+  reserved_bytes_ = announced_bytes();
   update_reading();
 }
 
@@ -292,14 +311,19 @@ std::size_t Http1Session::unsent_bytes() {
 }
 
 MemoryUse Http1Session::memory_use() const {
+  if (socket_ != nullptr) {
+    const std::size_t held = std::max(socket_->reader().held_bytes(), reserved_bytes_) + socket_->waiting_bytes();
+    return {.kept = held - reserved_bytes_ + passed_bytes_ + socket_->taken_bytes(),
+            .reserved = reserved_bytes_,
+            .responses = out_.size(),
+            .incomplete = awaits_reservation_ ? 0 : held};
+  }
   const std::size_t request_bytes = std::max(parser_.held_bytes() + passed_bytes_, reserved_bytes_);
-  const std::size_t socket_bytes = socket_ != nullptr ? socket_->held_bytes() : 0;
-  const std::size_t taken_bytes = socket_ != nullptr ? socket_->taken_bytes() : 0;
   const bool waits_for_client = responder_ == nullptr && !awaits_reservation_;
-  return {.kept = request_bytes - reserved_bytes_ + waiting_.size() + socket_bytes + taken_bytes,
+  return {.kept = request_bytes - reserved_bytes_ + waiting_.size(),
           .reserved = reserved_bytes_,
           .responses = out_.size(),
-          .incomplete = waits_for_client ? request_bytes : socket_bytes};
+          .incomplete = waits_for_client ? request_bytes : 0};
 }
 
 void Http1Session::resume_producer() {
@@ -325,7 +349,7 @@ bool Http1Session::flush() {
 }
 
 bool Http1Session::check_timeouts(Instant now) {
-  if (socket_ != nullptr && !socket_->check_timeouts(now)) {
+  if (socket_ != nullptr && !socket_->check_timeouts(now, is_paused_)) {
     return false;
   }
   if (waiting_.size() > kMaxWaitingBytes && responder_ != nullptr && responder_->is_long_lived) {

@@ -44,9 +44,13 @@ class Http1Session {
   void read_requests(std::string_view input);
   /// Continues with the bytes that have waited, if the handler may get a request.
   void read_waiting();
-  /// Pauses or resumes the socket. A WebSocket does that by itself.
+  /// Pauses or resumes the socket.
   void update_reading();
   void refuse(int status, std::string_view text);
+  /// The most bytes that the incomplete request or WebSocket message can have at its end.
+  [[nodiscard]] std::size_t announced_bytes() const;
+  /// Asks for the memory of that request or message, of which `held_bytes` are buffered.
+  void reserve_if_large(std::size_t held_bytes);
   /// Reserves the memory of a large request that is incomplete. Reading pauses until that is granted.
   void reserve_request();
   void keep_for_later(std::string_view bytes);
@@ -69,7 +73,7 @@ class Http1Session {
   std::size_t passed_bytes_ = 0;          ///< the body size of the request that is being handled
   std::string waiting_;                   ///< bytes that arrived after that request, parsed once it is complete
   std::shared_ptr<WebSocket> socket_;     ///< set after an upgrade
-  std::size_t reserved_bytes_ = 0;        ///< for the current request, until its response begins
+  std::size_t reserved_bytes_ = 0;        ///< for a request until its response begins, or for an incomplete message
   bool awaits_reservation_ = false;
   bool is_paused_ = false;  ///< by update_reading()
   std::string out_;

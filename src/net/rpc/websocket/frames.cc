@@ -1,5 +1,6 @@
 #include "net/rpc/websocket/frames.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace quorate::rpc {
@@ -28,6 +29,16 @@ std::size_t bytes_of_long_length(std::size_t short_length) {
 bool FrameReader::has_head() const {
   return head_.size() >= kFixedHeadBytes &&
          head_.size() == kFixedHeadBytes + bytes_of_long_length(short_length_of(head_)) + kMaskBytes;
+}
+
+std::size_t FrameReader::announced_bytes() const {
+  if (!is_in_message_) {
+    return 0;
+  }
+  const bool is_in_last_frame = has_head() && !is_control() && is_last();
+  const std::uint64_t left = is_in_last_frame ? length_ - taken_ : UINT64_MAX;
+  return message_.size() +
+         static_cast<std::size_t>(std::min<std::uint64_t>(left, max_message_bytes_ - message_.size()));
 }
 
 FrameReader::Event FrameReader::next(ByteView& input, std::string& content) {

@@ -31,6 +31,8 @@ class FrameReader {
   /// True between messages: no frame or message is partly received.
   [[nodiscard]] bool at_boundary() const { return head_.empty() && !is_in_message_; }
   [[nodiscard]] std::size_t held_bytes() const { return memory_of_request(message_); }
+  /// The most bytes that the incomplete message can have at its end; 0 if there is none.
+  [[nodiscard]] std::size_t announced_bytes() const;
 
  private:
   [[nodiscard]] bool has_head() const;

@@ -92,6 +92,7 @@ void WebSocket::read_frames() {
       case FrameReader::Event::needs_more: break;
       case FrameReader::Event::message:
         incomplete_since_.reset();
+        connection_->on_message_read();
         if (!drops_messages_) {
           message_ = std::move(content);
         }
@@ -107,8 +108,10 @@ void WebSocket::read_frames() {
       incomplete_since_.reset();
     }
   }
-  connection_->set_reading(input_.size() - input_read_ <= kMaxUnparsedBytes);
+  connection_->on_frames_read();
 }
+
+bool WebSocket::is_full() const { return input_.size() - input_read_ > kMaxUnparsedBytes; }
 
 std::optional<std::string> WebSocket::take_message() {
   read_frames();
@@ -123,9 +126,9 @@ void WebSocket::drop_messages() {
   read_frames();
 }
 
-bool WebSocket::check_timeouts(Instant now) {
+bool WebSocket::check_timeouts(Instant now, bool is_paused) {
   // We are not waiting for the client if no message is incomplete, or if received input is still unparsed.
-  if (reader_.at_boundary() || input_read_ < input_.size()) {
+  if (is_paused || reader_.at_boundary() || input_read_ < input_.size()) {
     incomplete_since_.reset();
     return true;
   }

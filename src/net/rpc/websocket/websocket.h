@@ -30,8 +30,11 @@ class Upgradable : public HttpResponder {
   /// Sends the head with status 101. From now on add() sends its bytes as they are, end() closes the connection, and
   /// `socket` receives the client's bytes.
   virtual void upgrade(const HttpResponse& head, std::shared_ptr<WebSocket> socket) = 0;
-  /// Pauses or resumes reading from the connection; see env::Stream::set_reading().
-  virtual void set_reading(bool reads) = 0;
+  /// The WebSocket has parsed what it can. The connection reserves memory for a large message that is incomplete, and
+  /// pauses or resumes reading.
+  virtual void on_frames_read() = 0;
+  /// A message is complete, and needs its reservation no longer.
+  virtual void on_message_read() = 0;
   [[nodiscard]] virtual ServerLimits limits() const = 0;
 };
 
@@ -65,11 +68,17 @@ class WebSocket final : public HttpResponder, private HttpProducer {
   // ---- for the connection
   void receive(std::string_view bytes);
   /// Returns false if a message from the client has stayed incomplete for longer than the message timeout.
-  [[nodiscard]] bool check_timeouts(Instant now);
+  /// `is_paused`: the connection does not read, so the time does not count.
+  [[nodiscard]] bool check_timeouts(Instant now, bool is_paused);
   /// Closes the WebSocket because the server stops, unless the handler has taken a message and so must end it itself.
   void shut_down();
-  [[nodiscard]] std::size_t held_bytes() const {
-    return input_.size() + reader_.held_bytes() + (message_ ? memory_of_request(*message_) : 0);
+  /// True if so much input is unparsed that reading must pause.
+  [[nodiscard]] bool is_full() const;
+  /// It holds the incomplete message.
+  [[nodiscard]] const FrameReader& reader() const { return reader_; }
+  /// The input, and the complete message that waits for the handler.
+  [[nodiscard]] std::size_t waiting_bytes() const {
+    return input_.size() + (message_ ? memory_of_request(*message_) : 0);
   }
   /// The size of the message that the handler has. It may keep that until it asks for the next one.
   [[nodiscard]] std::size_t taken_bytes() const { return taken_bytes_; }

@@ -7,9 +7,11 @@
 
 #include <gtest/gtest.h>
 
+#include "net/rpc/client_memory.h"
 #include "net/rpc/connection/sniffing_connection.h"
 #include "net/rpc/h2_client_for_test.h"
 #include "net/rpc/service_for_test.h"
+#include "simulator/fakes/loop.h"
 
 namespace quorate::rpc {
 namespace {
@@ -59,8 +61,18 @@ class WebSocketTest : public ::testing::Test, public HttpHandler, public HttpPro
 
   struct Socket : testing::TestOutput {
     void set_reading(bool now_reads) override { reads = now_reads; }
+    ClientMemory* memory() const override { return accounts; }
+    bool reserve(std::size_t size) override {
+      reservations.push_back(size);
+      return grants_reservations;
+    }
     bool reads = true;
+    ClientMemory* accounts = nullptr;
+    bool grants_reservations = true;
+    std::vector<std::size_t> reservations;  ///< those that were asked for
   };
+  fakes::TestLoop loop;
+  ClientMemory memory{64U << 20, loop, loop, {}};
   testing::TestHandler handler;
   Socket output;
   std::shared_ptr<WebSocket> socket;
@@ -90,6 +102,43 @@ TEST_F(WebSocketTest, AMessageCountsUntilTheHandlerAsksForTheNext) {
   EXPECT_LT(connection->memory_use().incomplete, kLimit);
   ASSERT_FALSE(socket->take_message().has_value());
   EXPECT_LT(connection->memory_use().kept, kLimit);
+}
+
+TEST_F(WebSocketTest, ALargeMessageWaitsForItsMemory) {
+  constexpr std::size_t kSize = 60'000;
+  const std::string frame = masked(Opcode::text, std::string(kSize, 'x'));
+  output.accounts = &memory;
+  output.grants_reservations = false;
+  connect(handshake + frame.substr(0, 1000));
+  EXPECT_TRUE(output.reads && output.reservations.empty()) << "a few bytes block nobody";
+
+  send(frame.substr(1000, 19'000));
+  EXPECT_EQ(output.reservations, std::vector{kSize});
+  EXPECT_FALSE(output.reads);
+  EXPECT_EQ(connection->memory_use().incomplete, 0U) << "the client waits for the server";
+  EXPECT_TRUE(connection->check_timeouts({}) && connection->check_timeouts(Instant{} + std::chrono::hours(1)));
+
+  connection->on_reserved();
+  EXPECT_TRUE(output.reads);
+  EXPECT_EQ(connection->memory_use().reserved, kSize);
+  EXPECT_GE(connection->memory_use().incomplete, kSize);
+  send(frame.substr(20'000));
+  EXPECT_EQ(messages, std::vector{std::string(kSize, 'x')});
+  EXPECT_EQ(connection->memory_use().reserved, 0U);
+}
+
+TEST_F(WebSocketTest, EachMessageInFragmentsReservesTheLimit) {
+  output.accounts = &memory;
+  connect(handshake);
+  const std::string first = masked(Opcode::text, std::string(20'000, 'x'), false);
+  const std::string last = masked(Opcode::continuation, "x");
+  send(first);
+  EXPECT_EQ(connection->memory_use().reserved, kLimit);
+  send(last + first);
+  EXPECT_EQ(output.reservations, (std::vector{kLimit, kLimit}));
+  send(last);
+  EXPECT_EQ(messages.size(), 2U);
+  EXPECT_EQ(connection->memory_use().reserved, 0U);
 }
 
 TEST_F(WebSocketTest, OtherVersionsAreRefused) {
