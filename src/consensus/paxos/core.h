@@ -116,6 +116,7 @@ class PaxosCore final : public consensus::CellCore {
   void query_voters(bool is_probe);
   void check_recovery();
   void write_recovered_state();
+  void rewrite_after_damage(const Buffer& name, Cell& cell);
   void finish_recovery();
   void on(NodeId from, const RecoveryRequest& message);
   void on(NodeId from, const RecoveryResponse& message);

@@ -113,6 +113,7 @@ void PaxosCore::on(NodeId from, const RecoveryResponse& message) {
   for (const ReportedCell& one : message.cells) {
     const auto cell = cells_.find(one.cell);
     if (cell != cells_.end() && cell->second.decided) {
+      rewrite_after_damage(cell->first, cell->second);
       continue;
     }
     const Buffer name = Buffer::copy_of(one.cell);
@@ -161,10 +162,19 @@ void PaxosCore::write_recovered_state() {
       cell.value = found.value;
       write(name, cell);
     }
+    rewrite_after_damage(name, cell);
   }
   recovery_write_ = output_.issued();
   emit(CancelTimer{TimerKind::heartbeat});
   trace(TracePoint::state_recovered, recovery.ballot.round);
+}
+
+/// Once the loss is recorded, the log takes damage in its older part for repaired, even if that damage is new. So a
+/// reported cell that has survived there is written again (docs/internals/formats/log.md#damage).
+void PaxosCore::rewrite_after_damage(const Buffer& name, Cell& cell) {
+  if (is_damaged() && cell.written.is_none()) {
+    write(name, cell);
+  }
 }
 
 /// Ends recovery if the recovered state is durable. The replica may then vote again.
