@@ -13,12 +13,13 @@ namespace quorate::health {
 
 namespace {
 
-/// True for a service with a log of which no member knows a leader. Ranges have a recovery of their own.
+/// True for a service with a log of which no member knows a working leader. A leader that has not responded may be one.
+/// Ranges have a recovery of their own.
 bool is_leaderless(const ClusterSummary& summary, const ServiceSummary& service) {
   bool has_one_log = &service == &summary.services().front();
   for (const NodeReport& node : summary.reports()) {
     if (const ServiceReport* const its = node.find_service(*service.report)) {
-      if (!its->leader.is_none()) {
+      if (its->has_working_leader() || (!its->leader.is_none() && summary.report_of(its->leader) == nullptr)) {
         return false;
       }
       has_one_log |= !its->log.last.index.is_none();
@@ -27,7 +28,7 @@ bool is_leaderless(const ClusterSummary& summary, const ServiceSummary& service)
   return has_one_log && service.report->needs_leader && service.report->is_hosted;
 }
 
-/// The members with the newest copy of a service. A member that follows a leader reports no log, and counts
+/// The members with the newest copy of a service. A member that follows a working leader reports no log, and counts
 /// as newer. `members` is not empty.
 std::vector<const NodeReport*> with_newest_data(const std::vector<const NodeReport*>& members,
                                                 const ServiceSummary& service) {
@@ -35,7 +36,7 @@ std::vector<const NodeReport*> with_newest_data(const std::vector<const NodeRepo
   std::vector<cluster::Candidate> candidates;
   for (const NodeReport* node : members) {
     const ServiceReport* const its = node->find_service(*service.report);
-    if (its != nullptr && !its->leader.is_none()) {
+    if (its != nullptr && its->has_working_leader()) {
       newest.push_back(node);
     }
     candidates.push_back({.log = its != nullptr ? its->log : cluster::LogCopy()});

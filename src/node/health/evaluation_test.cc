@@ -303,6 +303,10 @@ TEST_F(RulesTest, WithoutALeaderAfterARollbackTheNewestDiskIsNamed) {
   EXPECT_EQ(newest_disk().member, NodeId(2));
   tree(1).leader = NodeId(1);
   EXPECT_EQ(newest_disk().member, NodeId());
+  tree(1).awaits_first_commit = true;
+  EXPECT_EQ(newest_disk().member, NodeId(2)) << "that leader commits nothing";
+  tree(1).leader = NodeId(4);
+  EXPECT_EQ(newest_disk().member, NodeId()) << "n1 may only lag behind a leader that has not responded";
 }
 
 TEST_F(RulesTest, TheNewestDiskIsChosenByAllServices) {
@@ -331,6 +335,7 @@ TEST_F(RulesTest, a_report_is_decoded_as_it_was_encoded_also_with_later_fields) 
   tree(1).limits = {{"what", 1, "who", "setting"}};
   tree(1).alarms = {{Urgency::later, "kind", "headline", "means", "advice", "over"}};
   tree(1).progress = {{NodeId(2), LogIndex(3), true}};
+  tree(1).awaits_first_commit = true;
   tree(1).membership.weights = {{1, NodeId(2), 3}};
   tree(1).elections = {{Term(4), NodeId(2), ElectionCause::restarted, std::chrono::seconds(5)}};
   node(1).peers[0].saturated_percent = 60;

@@ -104,6 +104,7 @@ void describe(auto& field, Is<ServiceReport> auto& service) {
   field(34, service.log.lineage.runs);
   field.if_set(35, service.log.has_independent_slots);
   field(36, service.log.uncommitted);
+  field.if_set(37, service.awaits_first_commit);
 }
 
 void describe(auto& field, Is<ResourceUsage> auto& usage) {

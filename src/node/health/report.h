@@ -112,13 +112,19 @@ struct ServiceReport {
   NodeId leader{};
   Term term{};
   LogIndex commit{};
-  /// Only set while a service with one log has no leader. The encoding has what the choice of the newest copy reads.
+  /// True if this member knows of no committed entry of the leader's term. After a rollback, a leader may never get
+  /// one.
+  bool awaits_first_commit = false;
+  /// Only set while a service with one log has no working leader. The encoding has what the choice of the newest copy
+  /// reads.
   cluster::LogCopy log{};
   consensus::Membership membership{};
   std::vector<Progress> progress{};
   /// The age of the last restorable point that was reported to this process.
   std::optional<Duration> backup_age{};
   std::vector<Election> elections{};  ///< the recent ones of the first group; see ElectionLog
+
+  [[nodiscard]] bool has_working_leader() const { return !leader.is_none() && !awaits_first_commit; }
 
   friend bool operator==(const ServiceReport&, const ServiceReport&) = default;
 };

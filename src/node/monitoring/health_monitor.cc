@@ -10,6 +10,7 @@
 #include "cluster/recovery/log_copy.h"
 #include "group/conditions/condition_monitor.h"
 #include "group/range_groups.h"
+#include "group/replica/log_reader.h"
 #include "node/consistency/consistency_check.h"
 #include "node/monitoring/history_report.h"
 
@@ -45,6 +46,11 @@ std::vector<health::ResourceUsage> data_resources(const group::ConditionMonitor&
       usage_of(health::Resource::inodes, conditions.inodes())};
   std::erase_if(resources, [](const health::ResourceUsage& usage) { return usage.limit == 0 && !usage.is_full; });
   return resources;
+}
+
+bool awaits_first_commit(group::Replica& replica) {
+  const consensus::CoreStatus status = replica.status();
+  return group::LogReader::of(replica).history().lineage.term_at(status.commit) != status.term;
 }
 
 }  // namespace
@@ -232,7 +238,10 @@ health::ServiceReport HealthMonitor::describe(const Service& service, const std:
   report.leader = status.leader;
   report.term = status.term;
   report.commit = status.commit;
-  if (report.needs_leader && report.leader.is_none() && groups.size() == 1) {
+  report.awaits_first_commit = !report.leader.is_none() && std::ranges::any_of(groups, [this](GroupId group) {
+    return awaits_first_commit(node_.host().replica(group));
+  });
+  if (report.needs_leader && !report.has_working_leader() && groups.size() == 1) {
     report.log = cluster::survey_log(node_.host().replica(shown));
   }
   report.membership = std::move(status.membership);

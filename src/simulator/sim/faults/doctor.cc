@@ -56,13 +56,13 @@ std::string check_newest_disk(const Cluster& cluster, GroupId group, const Serve
   return {};
 }
 
-/// The group of the first service of which no member knows a leader. None if that service has several groups, because
-/// their logs have no common order.
+/// The group of the first service of which no member knows a working leader. None if that service has several groups,
+/// because their logs have no common order.
 GroupId leaderless_group(const std::vector<health::NodeReport>& reports, const Server& member) {
   for (const health::ServiceReport& service : reports.front().services) {
     const auto knows_leader = [&service](const health::NodeReport& report) {
       const health::ServiceReport* const its = report.find_service(service);
-      return its != nullptr && !its->leader.is_none();
+      return its != nullptr && its->has_working_leader();
     };
     if (service.is_hosted && service.needs_leader && std::ranges::none_of(reports, knows_leader)) {
       const std::vector<GroupId> groups = member.node().groups_of(*member.find_service(service.name));
