@@ -53,6 +53,10 @@ std::string CopyCheck::check(const Descriptor& range) {
   std::vector<NodeId> holders;
   for (const NodeId voter : range.voters) {
     const Server& server = cluster_.server(voter);
+    if (server.is_member() && server.host().recovery().lost_frames) {
+      without_records_.insert(
+          server.id());  // it may have lost a range whole, and so has no replica that reports damage
+    }
     const bool is_excused = !server.is_member() || server.id() != voter || without_records_.contains(voter);
     if (is_excused || key_space_of(server, kind_of(range.id)).range_table().replaced.contains(range.id) ||
         has(server, range.id, applied_[range.id])) {

@@ -53,11 +53,12 @@ void SteadinessCheck::exempt(GroupId group, Duration time) {
 
 void SteadinessCheck::on_core_effect(const ReplicaId& replica, const consensus::Effect& effect,
                                      const consensus::Core& /*core*/) {
-  if (const auto* const trace = std::get_if<consensus::Trace>(&effect);
-      trace != nullptr && trace->event.name.ends_with(".transfer_started")) {
+  const auto* const trace = std::get_if<consensus::Trace>(&effect);
+  const std::string_view event = trace != nullptr ? trace->event.name : "";
+  if (event.ends_with(".transfer_started")) {
     exempt(replica.group, {});
   }
-  if (std::holds_alternative<consensus::InstallSnapshot>(effect)) {
+  if (std::holds_alternative<consensus::InstallSnapshot>(effect) || event.ends_with(".snapshot_adopted")) {
     last_snapshots_[replica] = cluster_.now();
   }
   const auto* const change = std::get_if<consensus::RoleChanged>(&effect);
