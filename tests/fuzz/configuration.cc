@@ -1,5 +1,7 @@
 // Parses arbitrary text as zoo.cfg with JVM flags, as a JAAS file, as java.env, and as the values of Quorate's flags.
 
+#include <cstdlib>
+
 #include <netdb.h>
 
 #include "etcd/hosting/jwt.h"
@@ -25,7 +27,8 @@ void run(ByteView input) {
   const std::string data_dir = myid.substr(0, myid.rfind('/'));
   ServerOptions options;
   zookeeper::ZookeeperSettings settings;
-  (void)zookeeper::apply_zookeeper_config(write_file("zoo.cfg", text(input) + "\n\ndataDir=" + data_dir), input,
+  setenv("SERVER_JVMFLAGS", std::string(input).c_str(), 1);
+  (void)zookeeper::apply_zookeeper_config(write_file("zoo.cfg", text(input) + "\n\ndataDir=" + data_dir),
                                           {options, settings});
   (void)zookeeper::parse_jaas_config(input, "Server");
   (void)zookeeper::run_assignments(input, {}, [](const std::string& name) { return std::optional(name); });
