@@ -34,7 +34,7 @@ RangeClient Survivors::client_at(const std::string& endpoint) const {
   if (security.login != nullptr) {
     security.login = security.login->without_token();
   }
-  return {endpoint, std::move(security), client_.timeout()};
+  return {endpoint, security, client_.timeout()};
 }
 
 /// Each call has a new connection, because the members restart between them.

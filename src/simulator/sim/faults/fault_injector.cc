@@ -184,6 +184,7 @@ Duration FaultInjector::duration(int election_timeouts) {
 
 const Server& FaultInjector::other_than(const Server& server) {
   const std::vector<Server*> others = cluster_.servers([&server](const Server& one) { return &one != &server; });
+  // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): the cluster owns each server
   return others.empty() ? server : *others[detail(1, others.size()) - 1];
 }
 
