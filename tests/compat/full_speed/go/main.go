@@ -18,6 +18,7 @@ import (
 	"sync"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc/codes"
@@ -177,7 +178,8 @@ func keepLeases(client *clientv3.Client) {
 	time.Sleep(max(0, time.Until(end)))
 }
 
-// Time-outs are expected here, and counted; anything else would mean that the connection was cut.
+// Time-outs are expected here, and so are refusals of puts that would miss their deadline. Both are counted; anything else would
+// mean that the connection was cut.
 func beImpatient(client *clientv3.Client) {
 	for i := 0; i < impatient; i++ {
 		key := fmt.Sprintf("impatient/%d", i)
@@ -190,6 +192,10 @@ func beImpatient(client *clientv3.Client) {
 				return nil
 			}
 			time.Sleep(patience / 3)
+			if errors.Is(err, rpctypes.ErrTooManyRequests) {
+				count("refused as too late", 1)
+				return nil
+			}
 			return err
 		})
 	}
