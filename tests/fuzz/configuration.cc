@@ -27,9 +27,11 @@ void run(ByteView input) {
   const std::string data_dir = myid.substr(0, myid.rfind('/'));
   ServerOptions options;
   zookeeper::ZookeeperSettings settings;
-  setenv("SERVER_JVMFLAGS", std::string(input).c_str(), 1);
+  std::string flags = "SERVER_JVMFLAGS=" + std::string(input);
+  putenv(flags.data());  // setenv() would keep each input for ever
   (void)zookeeper::apply_zookeeper_config(write_file("zoo.cfg", text(input) + "\n\ndataDir=" + data_dir),
                                           {options, settings});
+  unsetenv("SERVER_JVMFLAGS");
   (void)zookeeper::parse_jaas_config(input, "Server");
   (void)zookeeper::run_assignments(input, {}, [](const std::string& name) { return std::optional(name); });
   (void)parse_duration(input);
