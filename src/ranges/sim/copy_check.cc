@@ -54,8 +54,8 @@ std::string CopyCheck::check(const Descriptor& range) {
   for (const NodeId voter : range.voters) {
     const Server& server = cluster_.server(voter);
     if (server.is_member() && server.host().recovery().lost_frames) {
-      without_records_.insert(
-          server.id());  // it may have lost a range whole, and so has no replica that reports damage
+      // It may have lost a whole range, and then has no replica that reports the damage.
+      without_records_.insert(server.id());
     }
     const bool is_excused = !server.is_member() || server.id() != voter || without_records_.contains(voter);
     if (is_excused || key_space_of(server, kind_of(range.id)).range_table().replaced.contains(range.id) ||
