@@ -31,6 +31,7 @@ TEST(OperatorMessages, ARangeNeedsADescriptorButNoStep) {
   RangeList list;
   list.ranges.emplace_back();
   EXPECT_FALSE(decode_range_list(encode_call(list)));
+  EXPECT_FALSE(decode_range_list("\x0A\x02\x08\x01")) << "a number in the place of the descriptor";
   list.ranges[0].descriptor.id = RangeId(7);
   const std::optional<RangeList> decoded = decode_range_list(encode_call(list));
   ASSERT_TRUE(decoded);
