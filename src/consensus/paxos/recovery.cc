@@ -169,8 +169,8 @@ void PaxosCore::write_recovered_state() {
   trace(TracePoint::state_recovered, recovery.ballot.round);
 }
 
-/// Once the loss is recorded, the log takes damage in its older part for repaired, even if that damage is new. So a
-/// reported cell that has survived there is written again (docs/internals/formats/log.md#damage).
+/// After a loss, the log ignores all damage before its record of that loss, even damage that happens later. So a cell
+/// that has survived in that part must be written again (docs/internals/formats/log.md#damage).
 void PaxosCore::rewrite_after_damage(const Buffer& name, Cell& cell) {
   if (is_damaged() && cell.written.is_none()) {
     write(name, cell);

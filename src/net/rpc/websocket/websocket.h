@@ -74,7 +74,7 @@ class WebSocket final : public HttpResponder, private HttpProducer {
   void shut_down();
   /// True if so much input is unparsed that reading must pause.
   [[nodiscard]] bool is_full() const;
-  /// It holds the incomplete message.
+  /// The reader, which holds the incomplete message.
   [[nodiscard]] const FrameReader& reader() const { return reader_; }
   /// The input, and the complete message that waits for the handler.
   [[nodiscard]] std::size_t waiting_bytes() const {
