@@ -109,9 +109,13 @@ TEST(FieldList, ChecksWhatAListRequires) {
   const std::string bytes = FieldWriter().bytes(3, truncates_to_green).bytes(3, "").number(2, 1).take();
   EXPECT_EQ(decode_message<Line>(bytes, kLineFields).value_or(Line()).dots.size(), 1U);
 
-  const auto needs_age = [](auto& field, auto& /*dot*/) { field.require_field(3); };
+  const auto needs_age = [](auto& field, auto& dot) {
+    field(3, dot.age);
+    field.require_field(3);
+  };
   EXPECT_FALSE(decode_message<Dot>("", needs_age));
   EXPECT_TRUE(decode_message<Dot>(FieldWriter().number(3, 0).take(), needs_age));
+  EXPECT_FALSE(decode_message<Dot>(FieldWriter().bytes(3, "").take(), needs_age));
 }
 
 struct StrictDotFields {

@@ -132,14 +132,7 @@ class ListDecoder {
     check(values.size() <= max);
   }
   void require_field(std::uint32_t number) {
-    require([this, number] {
-      for (FieldReader field(bytes_); field.next();) {
-        if (field.number() == number) {
-          return true;
-        }
-      }
-      return false;
-    });
+    require([this, number] { return (taken_ & bit_of(number)) != 0; });
   }
 
  private:
@@ -166,7 +159,14 @@ class ListDecoder {
     if constexpr (rules_of<Fields>().refuses_other_wire_types) {
       check(field_.type() == type);
     }
-    return field_.type() == type;
+    if (field_.type() != type) {
+      return false;
+    }
+    taken_ |= bit_of(number);
+    return true;
+  }
+  [[nodiscard]] static std::uint64_t bit_of(std::uint32_t number) {
+    return number < 64 ? std::uint64_t{1} << number : 0;
   }
   /// Empty if the field is missing.
   [[nodiscard]] ByteView last_bytes_of(std::uint32_t number) const {
@@ -217,6 +217,7 @@ class ListDecoder {
   const Buffer* block_;
   FieldReader field_;
   std::uint32_t number_ = kEnd;
+  std::uint64_t taken_ = 0;  ///< the numbers of the fields that an entry has taken, as bits
   bool is_valid_ = true;
   bool has_alternative_ = false;  ///< a message has at most one variant
 };

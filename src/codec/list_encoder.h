@@ -121,7 +121,8 @@ class ListEncoder {
   /// A message is malformed as soon as `values` has more than `max` elements. This bounds the decoder's memory.
   template <class Values>
   void limit(const Values& /*values*/, std::size_t /*max*/) {}
-  /// A message without this field is malformed.
+  /// A message is malformed unless it has this field with the right wire type. Only for numbers below 64, and not for
+  /// the fields of nested().
   void require_field(std::uint32_t /*number*/) {}
 
  private:

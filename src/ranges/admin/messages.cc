@@ -53,7 +53,7 @@ constexpr auto kListQueryFields = [](auto& field, auto& query) {
 };
 constexpr auto kRangeReportFields = [](auto& field, auto& range) {
   field(1, range.descriptor, kDescriptorFields);
-  field.require([&] { return !range.descriptor.id.is_none(); });
+  field.require_field(1);
   field(2, range.left);
   field(3, range.leader);
   field(4, range.size_bytes);
