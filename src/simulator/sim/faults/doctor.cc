@@ -12,10 +12,10 @@ namespace {
 
 using Recency = std::pair<Term, LogIndex>;
 
-/// The highest term of the replica's entries up to `last`, and that index.
-Recency recency_up_to(const LogTracker& logs, const ReplicaId& replica, LogIndex last) {
+/// The highest term of the replica's entries from `first` to `last`, and the index `last`.
+Recency recency_of(const LogTracker& logs, const ReplicaId& replica, LogIndex first, LogIndex last) {
   Term highest;
-  for (LogIndex index = logs.base_of(replica); index <= last; index = index.next()) {
+  for (LogIndex index = first; index <= last; index = index.next()) {
     highest = std::max(highest, logs.term_at(replica, index));
   }
   return {highest, last};
@@ -39,16 +39,21 @@ std::string check_newest_disk(const Cluster& cluster, GroupId group, const Serve
   if (has_log_in_repair(named)) {
     return "I-24: doctor names the disk of " + named.name() + ", whose log is in repair";
   }
+  if (!named.has_checked_cores) {
+    return {};  // `logs` does not know its log
+  }
   const ReplicaId chosen{named.id().value(), group};
-  const Recency newest = recency_up_to(logs, chosen, logs.last_of(chosen).index);
+  const Recency newest = recency_of(logs, chosen, logs.base_of(chosen), logs.last_of(chosen).index);
   for (const Server* other : cluster.members()) {
     if (!other->host().has_group(group) || has_log_in_repair(*other)) {
       continue;
     }
     const ReplicaId replica{other->id().value(), group};
-    const LogIndex last = cluster.settings().factory.ids_identify_prefix ? logs.last_of(replica).index
-                                                                         : other->host().status(group).commit;
-    if (const Recency its = recency_up_to(logs, replica, last); its > newest) {
+    // If terms do not rise, the highest one may be in a slot that `named` has discarded.
+    const bool terms_rise = cluster.settings().factory.ids_identify_prefix;
+    const LogIndex first = std::max(logs.base_of(replica), terms_rise ? LogIndex() : logs.base_of(chosen));
+    const LogIndex last = terms_rise ? logs.last_of(replica).index : other->host().status(group).commit;
+    if (const Recency its = recency_of(logs, replica, first, last); its > newest) {
       return "I-24: doctor names the disk of " + named.name() + ", where group " + std::to_string(group.value()) +
              " ends at " + recency_text(newest) + ", but " + other->name() + " has " + recency_text(its);
     }

@@ -61,6 +61,9 @@ std::map<LogIndex, LoggedPayload> logged_payloads(Disk& disk, GroupId group) {
       continue;
     }
     segment.bytes = (*file)->read(0, (*file)->size().value_or(0)).value_or("");
+    if (segment.bytes.size() < wal::kSegmentHeaderBytes) {
+      continue;  // half prepared, or unreadable
+    }
     if (const auto header = wal::decode_segment_header(ByteView(segment.bytes).substr(0, wal::kSegmentHeaderBytes))) {
       segment.log_id = header->log_id;
       segments.insert_or_assign(header->sequence, std::move(segment));
