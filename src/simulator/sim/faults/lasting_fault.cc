@@ -336,6 +336,8 @@ class LastingFault {
   }
 
   void stall_all_engines() {
+    // A disk that hung just before is noticed some ticks later, and then counts as slow until it has recovered.
+    cluster_.run_for(2 * group::ConditionMonitor::kTicksToRecover * timeout());
     begin("stalled engines on all servers", "sim.lasting_stalled_engines");
     for (Server* one : cluster_.servers()) {
       one->set_engine({.stalled = true, .accepts_small_writes = random_.chance(1, 2)});
