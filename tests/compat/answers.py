@@ -8,7 +8,6 @@ made that file, from a new etcd 3.7.3 that is alone in its cluster.
 import pathlib
 import queue
 import sys
-import time
 
 import grpc
 from google.protobuf.unknown_fields import UnknownFieldSet
@@ -16,6 +15,7 @@ from google.protobuf.unknown_fields import UnknownFieldSet
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
 
 from etcd_client import Client, pb  # noqa: E402
+from processes import CALL_SECONDS, wait_until  # noqa: E402
 
 #: Fields that differ between two clusters or over time. Only the type of their value is written down.
 KINDS = {
@@ -116,7 +116,7 @@ class Questions:
         stream = self.client.channel.unary_stream(
             "/etcdserverpb.Maintenance/Snapshot", request_serializer=lambda message: message.SerializeToString(),
             response_deserializer=pb.SnapshotResponse.FromString)
-        pieces = list(stream(pb.SnapshotRequest(), timeout=20))
+        pieces = list(stream(pb.SnapshotRequest(), timeout=CALL_SECONDS))
         pieces[0].remaining_bytes = 0  # as many as the database is larger than one message
         self.note(f"Snapshot, {when}, first message", pieces[0])
         self.note(f"Snapshot, {when}, last message", pieces[-1])
@@ -206,10 +206,7 @@ def is_settled(status):
 
 def transcript(endpoint):
     questions = Questions(endpoint)
-    deadline = time.monotonic() + 30
-    while not is_settled(questions.client.status()):
-        assert time.monotonic() < deadline, "the node does not settle"
-        time.sleep(0.05)
+    wait_until(lambda: is_settled(questions.client.status()), "the node settles")
     questions.state("new cluster")
     questions.keys()
     questions.watches()

@@ -8,8 +8,12 @@ made that file, from a new etcd 3.7.3 that is alone in its cluster.
 import base64
 import http.client
 import json
+import pathlib
 import sys
-import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
+
+from processes import CALL_SECONDS, wait_until  # noqa: E402
 
 #: Values that differ between two clusters or over time.
 VARIES = {"cluster_id", "member_id", "raft_term", "memberID", "leader", "raftIndex", "raftTerm", "raftAppliedIndex",
@@ -38,7 +42,7 @@ class Questions:
         self.endpoint = endpoint
         self.lines = []
 
-    def open(self, path, body, headers=None, method="POST", timeout=10):
+    def open(self, path, body, headers=None, method="POST", timeout=CALL_SECONDS):
         connection = http.client.HTTPConnection(self.endpoint, timeout=timeout)
         text = body if isinstance(body, str) else json.dumps(body)
         connection.request(method, path, text, {"Content-Type": "application/json", **(headers or {})})
@@ -120,14 +124,13 @@ class Questions:
 
     def wait_for_one_key(self, begin, end):
         """The client may hear of its deadline before its key is deleted."""
-        deadline = time.monotonic() + 10
-        while time.monotonic() < deadline:
+        def has_one_key():
             connection, answer = self.open("/v3/kv/range", {"key": base64_of(begin), "range_end": base64_of(end)})
             count = json.loads(answer.read())["count"]
             connection.close()
-            if count == "1":
-                return
-            time.sleep(0.02)
+            return count == "1"
+
+        wait_until(has_one_key, "one key is left")
 
     def locks(self):
         self.ask("/v3/lease/grant", {"ID": LEASE, "TTL": "600"}, "for locks")
@@ -160,17 +163,14 @@ class Questions:
 
 def is_settled(endpoint):
     """etcd decides the versions of the cluster and of its storage some seconds after the first start."""
-    connection = http.client.HTTPConnection(endpoint, timeout=5)
+    connection = http.client.HTTPConnection(endpoint, timeout=CALL_SECONDS)
     connection.request("GET", "/version")
     versions = json.loads(connection.getresponse().read())
     return versions["etcdcluster"] != "not_decided" and versions.get("storage") != "unknown"
 
 
 def transcript(endpoint):
-    deadline = time.monotonic() + 30
-    while not is_settled(endpoint):
-        assert time.monotonic() < deadline, "the node does not settle"
-        time.sleep(0.05)
+    wait_until(lambda: is_settled(endpoint), "the node settles")
     questions = Questions(endpoint)
     questions.keys()
     questions.refusals()

@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 
-from processes import BINARY, Cluster, free_ports, wait_for
+from processes import BINARY, HANG_SECONDS, Cluster, free_ports, wait_until
 from real_etcd import ETCD, NO_ETCD, launch_etcd
 
 FOR_EVERY_PROTOCOL = False
@@ -14,7 +14,7 @@ pytestmark = pytest.mark.parametrize("command", ["grpc-proxy", "gateway"])
 
 def test_the_refusal_names_the_way(tmp_path, command):
     (tmp_path / "etcd").symlink_to(BINARY)
-    result = subprocess.run([tmp_path / "etcd", command, "start"], capture_output=True, text=True, timeout=30)
+    result = subprocess.run([tmp_path / "etcd", command, "start"], capture_output=True, text=True, timeout=HANG_SECONDS)
     assert result.returncode == 1 and f"does not implement `{command}`. etcd's version works in front of Quorate" in result.stderr
 
 
@@ -26,12 +26,12 @@ def test_etcds_own_works_in_front_of_quorate(tmp_path, command):
         etcdctl = ["etcdctl", f"--endpoints={endpoint}"]
 
         def run(*words):
-            return subprocess.run([*etcdctl, *words], capture_output=True, text=True, timeout=30).stdout
+            return subprocess.run([*etcdctl, *words], capture_output=True, text=True, timeout=HANG_SECONDS).stdout
 
         started = [launch_etcd(command, "start", f"--endpoints={node.endpoint}", f"--listen-addr={endpoint}",
                                cwd=tmp_path, stderr=subprocess.DEVNULL)]
         try:
-            wait_for(lambda: run("put", "k", "v") == "OK\n", 60, "a write through it")
+            wait_until(lambda: run("put", "k", "v") == "OK\n", "a write through it")
             assert run("get", "k") == "k\nv\n"
             started.append(subprocess.Popen(["timeout", "60", *etcdctl, "watch", "k", "--rev=1"], stdout=subprocess.PIPE, text=True))
             assert started[-1].stdout.readline() == "PUT\n"

@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from processes import wait_for
+from processes import HANG_SECONDS, wait_until
 
 pytestmark = pytest.mark.fixed_timeout
 
@@ -108,7 +108,7 @@ TXNS = [
 ]
 
 
-def etcdctl(endpoint, command, stdin=None, timeout=30):
+def etcdctl(endpoint, command, stdin=None, timeout=HANG_SECONDS):
     return subprocess.run(
         ["etcdctl", f"--endpoints={endpoint}", "--dial-timeout=10s", *shlex.split(command)],
         input=stdin, capture_output=True, text=True, timeout=timeout, env={**os.environ, "ETCDCTL_API": "3"})
@@ -174,10 +174,10 @@ def test_keys_are_deleted_when_their_lease_expires(cluster):
     assert lease.group(2) == "8"
     assert etcdctl(endpoint, f"put mortal x --lease={lease.group(1)}").returncode == 0
     keep = subprocess.run(["etcdctl", f"--endpoints={endpoint}", "lease", "keep-alive", "--once", lease.group(1)],
-                          capture_output=True, text=True, timeout=20, env={**os.environ, "ETCDCTL_API": "3"})
+                          capture_output=True, text=True, timeout=HANG_SECONDS, env={**os.environ, "ETCDCTL_API": "3"})
     assert "keepalived with TTL(8)" in keep.stdout
     assert etcdctl(endpoint, "get mortal").stdout == "mortal\nx\n"
-    wait_for(lambda: etcdctl(endpoint, "get mortal").stdout == "", 30, "the key goes with its lease")
+    wait_until(lambda: etcdctl(endpoint, "get mortal").stdout == "", "the key goes with its lease")
 
 
 def test_cluster_commands(cluster):
@@ -223,5 +223,5 @@ def test_move_leader(cluster):
     moved = etcdctl(cluster.endpoints, f"move-leader {ids[others[0]]:x}")
     assert moved.returncode == 0, moved.stderr
     assert moved.stdout == f"Leadership transferred from {ids[leader]:x} to {ids[others[0]]:x}\n"
-    wait_for(others[0].is_leader, 10, "the target leads")
+    wait_until(others[0].is_leader, "the target leads")
     assert etcdctl(leader.endpoint, "get before").stdout == "before\nmove\n"

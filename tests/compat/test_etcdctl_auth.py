@@ -3,6 +3,7 @@
 import json
 import urllib.request
 
+from processes import CALL_SECONDS
 from test_etcdctl import error_text, etcdctl, normalise
 
 FOR_EVERY_PROTOCOL = False
@@ -146,7 +147,7 @@ def run_script(endpoints):
 def test_same_answers_as_etcd(cluster, real_etcd):
     ours = run_script([node.endpoint for node in cluster.nodes])
     theirs = run_script([real_etcd])
-    with urllib.request.urlopen(f"http://{real_etcd}/version", timeout=5) as answer:
+    with urllib.request.urlopen(f"http://{real_etcd}/version", timeout=CALL_SECONDS) as answer:
         is_old = json.load(answer)["etcdserver"] < "3.7"
     different = [(mine, its) for mine, its in zip(ours, theirs)
                  if mine != its and not (is_old and mine[0] in CHANGED_IN_3_7)]

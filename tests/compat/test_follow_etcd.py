@@ -6,7 +6,7 @@ import re
 import pytest
 
 from etcd_move import Move, SteadyLoad
-from processes import BINARY, wait_for
+from processes import BINARY, wait_until
 
 FOR_EVERY_PROTOCOL = False
 
@@ -46,14 +46,14 @@ def test_following_through_crashes_and_the_switch(tmp_path):
             move.switch()
             load.wait_for_more(50)
         client = move.client(move.standby.nodes[0])
-        wait_for(lambda: not client.range(b"short/", range_end=b"short0").kvs, 60, "leases expire again")
+        wait_until(lambda: not client.range(b"short/", range_end=b"short0").kvs, "leases expire again")
         assert client.range(b"renewed").kvs[0].value == b"still"
         assert client.status().header.cluster_id == cluster_id
         after = client.status()
         assert min(after.raftTerm, after.header.raft_term, client.range(b"any").header.raft_term) > before.raftTerm
         assert min(after.raftIndex, after.raftAppliedIndex) > before.raftIndex
         move.etcdctl("--user=bob:pw", "put", "app/x", "1")
-        wait_for(lambda: all(url in move.etcdctl("member", "list") for url in move.endpoints.split(",")), 60, "the client URLs")
+        wait_until(lambda: all(url in move.etcdctl("member", "list") for url in move.endpoints.split(",")), "the client URLs")
         assert "cannot be undone" in move.migrate("abort").finish(1)
         assert "the switch is complete" in move.cutover().finish()
 
@@ -138,7 +138,7 @@ def test_a_difference_names_its_key_and_forbids_the_switch(tmp_path):
 def test_a_promoted_follower_removes_itself(tmp_path):
     with Move(tmp_path, size=1) as move:  # etcd's quorum then includes the follower
         learner = move.follow().wait_for(r"as the learner (\w+)").group(1)
-        wait_for(lambda: "promoted" in move.etcdctl("member", "promote", learner, code=None), 60, "the promotion")
+        wait_until(lambda: "promoted" in move.etcdctl("member", "promote", learner, code=None), "the promotion")
         assert "somebody has promoted the follower" in move.follower.finish(1)
         move.assert_etcd_is_untouched()
 

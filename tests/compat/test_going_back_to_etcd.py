@@ -8,7 +8,7 @@ import signal
 
 import pytest
 
-from processes import BINARY, Cluster, Node, wait_for
+from processes import BINARY, Cluster, Node, wait_until
 from real_etcd import etcd_command
 from test_restore_runbook import FAST_ETCD, QUICK, TOOL, etcdctl, files, kill_library, put, refusal, run, run_advice, value
 
@@ -30,7 +30,7 @@ class Member(Node):
     def serves(self):
         """Starts the member. False if it exits instead of becoming healthy."""
         self.start()
-        wait_for(lambda: self.healthy() or not self.alive, 60, "it serves or exits")
+        wait_until(lambda: self.healthy() or not self.alive, "it serves or exits")
         return self.alive
 
     def serves_as_etcd(self):

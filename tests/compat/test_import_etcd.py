@@ -11,14 +11,14 @@ import pytest
 
 from etcd_client import Client, pb
 from etcd_move import Move
-from processes import BINARY, Cluster, free_ports, wait_for
+from processes import BINARY, CALL_SECONDS, HANG_SECONDS, Cluster, free_ports, wait_until
 
 FOR_EVERY_PROTOCOL = False
 
 
 def etcdctl(endpoint, *words, code=0):
     done = subprocess.run(["etcdctl", f"--endpoints={endpoint}", "--dial-timeout=20s", *map(str, words)], capture_output=True, text=True,
-                          env={**os.environ, "ETCDCTL_API": "3"}, timeout=30)
+                          env={**os.environ, "ETCDCTL_API": "3"}, timeout=HANG_SECONDS)
     assert done.returncode == code, done.stderr
     return done.stdout
 
@@ -118,7 +118,7 @@ def test_users_and_their_requests_in_the_log(tmp_path, start_etcd):
             assert int(re.search(r"(\d+) later requests", said)[1]) > 1, said
         endpoint = start_etcd(tmp_path / "etcd", peer, *flags)  # executes the same log
         before = everything(endpoint, 1, ROOT), users(endpoint)
-        with urllib.request.urlopen(f"http://{endpoint}/metrics", timeout=5) as page:
+        with urllib.request.urlopen(f"http://{endpoint}/metrics", timeout=CALL_SECONDS) as page:
             revision = int(re.search(r"^etcd_debugging_auth_revision (\d+)", page.read().decode(), re.M)[1])
         start_etcd.kill()
 
@@ -154,7 +154,7 @@ def test_needs_the_directories_of_a_majority(tmp_path, start_etcd, snapshot_coun
     with move:
         etcdctl(behind.endpoint, "put", "key", "old")
         behind.kill()
-        wait_for(lambda: "OK\n" in move.run("etcdctl", "put", "key", "new", endpoints=current.endpoint, code=None), 60, "a write succeeds")
+        wait_until(lambda: "OK\n" in move.run("etcdctl", "put", "key", "new", endpoints=current.endpoint, code=None), "a write succeeds")
     start_etcd(tmp_path / "other", free_ports(1)[0], f"--wal-dir={tmp_path / 'other.wal'}")
     start_etcd.kill()
 
@@ -191,7 +191,7 @@ def test_a_watch_goes_on_through_the_move(tmp_path, start_etcd):
                                  stderr=subprocess.DEVNULL, env={**os.environ, "ETCDCTL_API": "3"})
     try:
         # The watch begins at some revision after this; from its first event on it must miss nothing.
-        wait_for(lambda: etcdctl(endpoint, ROOT, "put", "key", "of etcd") and seen.read_text(), 30, "the watch has begun")
+        wait_until(lambda: etcdctl(endpoint, ROOT, "put", "key", "of etcd") and seen.read_text(), "the watch has begun")
         start_etcd.kill()
         with Cluster(tmp_path / "cluster", size=1) as cluster:
             node = cluster.nodes[0]
@@ -201,7 +201,7 @@ def test_a_watch_goes_on_through_the_move(tmp_path, start_etcd):
             cluster.start()
             for value in ("first", "second"):
                 etcdctl(endpoint, ROOT, "put", "key", value)
-            wait_for(lambda: seen.read_text().endswith("of etcd\nPUT\nkey\nfirst\nPUT\nkey\nsecond\n"), 30, "both events")
+            wait_until(lambda: seen.read_text().endswith("of etcd\nPUT\nkey\nfirst\nPUT\nkey\nsecond\n"), "both events")
     finally:
         watch.kill()
         watch.wait()
@@ -227,5 +227,5 @@ def test_a_member_that_is_pointed_at_etcd_names_the_way_to_move(tmp_path, start_
         ours, theirs = cluster.nodes
         start_etcd(tmp_path / "etcd", theirs.peer_port, "--heartbeat-interval=10", "--election-timeout=50")
         ours.start()
-        wait_for(lambda: "quorate import etcd" in ours.log(), 30, "the advice")
+        wait_until(lambda: "quorate import etcd" in ours.log(), "the advice")
         assert "checksum" not in ours.log()

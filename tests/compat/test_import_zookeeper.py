@@ -12,7 +12,7 @@ import pytest
 from kazoo.client import KazooClient
 from kazoo.security import make_digest_acl
 
-from processes import BINARY, Cluster, free_ports, wait_for
+from processes import BINARY, Cluster, free_ports, wait_until
 from real_zookeeper import ZookeeperServer, ensemble, running
 from zookeeper_tree import Tree
 from zookeeper_wire import OPEN_ACL, Link, acl, conversation, data, text
@@ -95,7 +95,7 @@ def test_the_tree_and_its_sessions_go_on(tmp_path):
                 said = run_import(server.data, *member_flags(cluster, node), *tree.protocol)
                 assert re.search(r"\d\d nodes, .* digest 0x", said) and "a different digest" not in said, said
             cluster.start()
-            wait_for(lambda: client.connected, 60, "the client has connected again")
+            wait_until(lambda: client.connected, "the client has connected again")
             assert client.client_id == session
             assert everything(client) == before
             assert client.create("/kept/queue/item-", sequence=True) == "/kept/queue/item-0000000003"
@@ -134,7 +134,7 @@ def test_the_newest_server_of_an_ensemble_is_taken(tmp_path):
             node.start()
         with tree.client(0, 1) as client:
             assert client.get("/kept")[0] == b"new"
-        wait_for(lambda: "wrong cluster" in bad.log(), 30, "the others refuse the member with older data")
+        wait_until(lambda: "wrong cluster" in bad.log(), "the others refuse the member with older data")
 
 
 def test_a_missing_log_of_a_whole_epoch_is_noticed(tmp_path):

@@ -10,6 +10,7 @@ from kazoo.exceptions import (BadVersionError, NoAuthError, NodeExistsError, NoN
 from kazoo.protocol.states import EventType
 from kazoo.security import make_digest_acl
 
+from processes import CALL_SECONDS
 from zookeeper_tree import running_tree
 
 
@@ -77,7 +78,7 @@ def test_watches_tell_each_change_once_and_before_the_new_data(tree, zk):  # W-0
         other.set("/watched", b"1")
         other.set("/watched", b"2")
         other.create("/watched/child")
-    events = [seen.get(timeout=10) for _ in range(3)]
+    events = [seen.get(timeout=CALL_SECONDS) for _ in range(3)]
     assert [(event.type, event.path) for event in events] == [
         (EventType.CHANGED, "/watched"), (EventType.CREATED, "/watched/child"), (EventType.CHILD, "/watched")]
     assert seen.empty()
@@ -88,11 +89,11 @@ def test_watch_recipes_follow_a_node_and_its_children(zk):
     zk.create("/followed", b"a")
     zk.DataWatch("/followed", lambda data, stat: values.put(data))
     zk.ChildrenWatch("/followed", lambda names: children.put(sorted(names)))
-    assert (values.get(timeout=10), children.get(timeout=10)) == (b"a", [])
+    assert (values.get(timeout=CALL_SECONDS), children.get(timeout=CALL_SECONDS)) == (b"a", [])
     zk.set("/followed", b"b")
-    assert values.get(timeout=10) == b"b"
+    assert values.get(timeout=CALL_SECONDS) == b"b"
     zk.create("/followed/x")
-    assert children.get(timeout=10) == ["x"]
+    assert children.get(timeout=CALL_SECONDS) == ["x"]
 
 
 def test_a_transaction_happens_completely_or_not_at_all(zk):
@@ -128,8 +129,8 @@ def test_many_requests_in_flight_are_answered_in_order(zk):
         results.append(zk.set_async("/pipelined", str(i).encode()))
         results.append(zk.get_async("/pipelined"))
     for i in range(500):
-        assert results[2 * i].get(timeout=30).version == i + 1
-        assert results[2 * i + 1].get(timeout=30)[0] == str(i).encode()
+        assert results[2 * i].get(timeout=CALL_SECONDS).version == i + 1
+        assert results[2 * i + 1].get(timeout=CALL_SECONDS)[0] == str(i).encode()
 
 
 def test_a_lock_has_one_holder(tree):
@@ -171,14 +172,14 @@ def test_a_session_moves_to_another_server_when_the_leader_is_killed(tree):  # E
         client.create("/alive", b"", ephemeral=True)
         client.create("/announced", b"old")
         client.DataWatch("/announced", lambda data, stat: values.put(data))
-        assert values.get(timeout=10) == b"old"
+        assert values.get(timeout=CALL_SECONDS) == b"old"
         tree.cluster.nodes[leader].kill()
-        assert states.get(timeout=30) == KazooState.SUSPENDED
-        assert states.get(timeout=30) == KazooState.CONNECTED
+        assert states.get(timeout=CALL_SECONDS) == KazooState.SUSPENDED
+        assert states.get(timeout=CALL_SECONDS) == KazooState.CONNECTED
         assert client.client_id == session
         other_client.retry(other_client.sync, "/alive")
         assert other_client.retry(other_client.exists, "/alive").ephemeralOwner == session[0]
         other_client.retry(other_client.set, "/announced", b"new")
-        assert values.get(timeout=30) == b"new"
+        assert values.get(timeout=CALL_SECONDS) == b"new"
     tree.cluster.nodes[leader].start()
     tree.cluster.wait_healthy()

@@ -8,6 +8,7 @@ import grpc
 import pytest
 
 from etcd_client import Client, pb
+from processes import CALL_SECONDS, HANG_SECONDS
 
 PREFIX = b"/registry/pods/"
 PREFIX_END = b"/registry/pods0"
@@ -72,7 +73,7 @@ class Watch:
     def ask_progress(self):
         self._requests.put(pb.WatchRequest(progress_request=pb.WatchProgressRequest()))
 
-    def next(self, timeout=10):
+    def next(self, timeout=CALL_SECONDS):
         return self._answers.get(timeout=timeout)
 
     def events(self, count):
@@ -225,12 +226,12 @@ def test_progress_is_answered_on_request(cluster):
         watch.create(PREFIX, PREFIX_END, 0)
         for number in range(20):
             revision = other.put(b"/registry/elsewhere", b"%d" % number).header.revision
-            deadline = time.monotonic() + 60
+            deadline = time.monotonic() + HANG_SECONDS
             answered = 0
             while answered < revision:  # a follower may have to learn of the write first; then it is asked again
                 assert time.monotonic() < deadline, f"{node.name} stays at revision {answered}"
                 watch.ask_progress()
-                answer = watch.next(timeout=5)
+                answer = watch.next(timeout=CALL_SECONDS)
                 assert answer.watch_id == -1 and not answer.events
                 answered = answer.header.revision
         watch.close()
@@ -247,7 +248,7 @@ def test_a_watch_ends_when_its_member_has_lost_the_leader(cluster):
     watch.create(PREFIX, PREFIX_END, 0)
     for node in cluster.nodes[1:]:
         node.kill()
-    error = watch.next(timeout=15)
+    error = watch.next(timeout=CALL_SECONDS)
     assert isinstance(error, grpc.RpcError)
     assert error.code() == grpc.StatusCode.UNAVAILABLE
     assert error.details() == "etcdserver: no leader"

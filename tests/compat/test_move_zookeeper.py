@@ -9,7 +9,7 @@ from kazoo.client import KazooClient
 from kazoo.exceptions import ConnectionLoss, KazooException, NodeExistsError
 from kazoo.protocol.states import KazooState
 
-from processes import BINARY, Cluster, wait_for
+from processes import BINARY, Cluster, wait_until
 from real_zookeeper import ensemble, running
 from zookeeper_tree import Tree
 
@@ -66,7 +66,7 @@ def take_over(servers, code=0):
 
 def wait_for_writes(writers, what):
     counts = [len(writer.written) for writer in writers]
-    wait_for(lambda: all(len(writer.written) > count + 20 for writer, count in zip(writers, counts)), 60, what)
+    wait_until(lambda: all(len(writer.written) > count + 20 for writer, count in zip(writers, counts)), what)
 
 
 def lose_old_leader(old, writers):
@@ -90,8 +90,8 @@ def pause_old_follower(old, servers):
 def stop_halfway(operator, writers):
     """Gives the members the order to hold all requests back, as a command that is killed after that."""
     operator.set("/quorate-move", b"stop 1")
-    wait_for(lambda: all(operator.get(f"/quorate-move/{name}")[0].startswith(b"stopped 1")
-                         for name in operator.get_children("/quorate-move")), 60, "all members have stopped")
+    wait_until(lambda: all(operator.get(f"/quorate-move/{name}")[0].startswith(b"stopped 1")
+                           for name in operator.get_children("/quorate-move")), "all members have stopped")
     wait_for_writes(writers, "the members let their clients go on")
     assert operator.get("/quorate-move")[0] == b"go 1"
 
@@ -113,7 +113,7 @@ def test_an_ensemble_is_taken_over_under_load(tmp_path, capsys):
                          f"--data-dir={node.data_dir}", f"--initial-cluster={cluster.initial_cluster()}",
                          f"--initial-cluster-token={cluster.token}", *tree.protocol], stdout=log, stderr=log))
             for node in cluster.nodes:
-                wait_for(lambda node=node: "following" in (tmp_path / f"{node.name}.import").read_text(), 60, "it follows")
+                wait_until(lambda node=node: "following" in (tmp_path / f"{node.name}.import").read_text(), "it follows")
             writers += [Writer(number, port) for number, port in enumerate(tree.ports)]
             lose_old_leader(old, writers)
             direct = KazooClient(f"127.0.0.1:{old[0].port}")

@@ -6,10 +6,12 @@ import time
 import etcd3
 import pytest
 
+from processes import CALL_SECONDS
+
 
 def connect(endpoint):
     host, port = endpoint.rsplit(":", 1)
-    return etcd3.client(host=host, port=int(port), timeout=10)
+    return etcd3.client(host=host, port=int(port), timeout=CALL_SECONDS)
 
 
 def shown(pair):
@@ -69,7 +71,7 @@ def watches(client):
         client.put("w/3", value)
     got = []
     while len(got) < 2:
-        got += [(event.key, event.value, event.prev_value) for event in seen.get(timeout=10).events]
+        got += [(event.key, event.value, event.prev_value) for event in seen.get(timeout=CALL_SECONDS).events]
     said.append(got)
     client.cancel_watch(watch_id)
     client.compact(revision + 1)
@@ -92,7 +94,7 @@ def leases_and_locks(client):
     with client.lock("mutex", ttl=20) as lock:
         said.append(lock.is_acquired())
         said.append(len(list(client.get_prefix("/locks/mutex"))))
-    said.append(client.lock("mutex", ttl=20).acquire(timeout=5))
+    said.append(client.lock("mutex", ttl=20).acquire(timeout=CALL_SECONDS))
     said.append(len(list(client.list_alarms())))
     client.defragment()
     said.append(client.status().leader is not None)

@@ -11,7 +11,7 @@ import subprocess
 import pytest
 
 from etcd_client import Client
-from processes import BINARY, Cluster, free_ports, wait_for
+from processes import BINARY, Cluster, free_ports, wait_until
 
 FOR_EVERY_PROTOCOL = False
 
@@ -121,16 +121,16 @@ def test_only_members_of_the_same_snapshot_form_a_cluster(snapshots, tmp_path):
             node.extra_flags = [f"--initial-cluster={node.name}={node.peer_url}"]  # the restore names the members
             node.start()
         for node in (first, second):
-            wait_for(node.ready, 60, "two members have the same snapshot")
+            wait_until(node.ready, "two members have the same snapshot")
             assert value(node) == b"good"
-        wait_for(lambda: "wrong cluster" in third.log(), 60, "another snapshot is refused")
+        wait_until(lambda: "wrong cluster" in third.log(), "another snapshot is refused")
         assert not third.ready()
 
         third.kill()
         shutil.rmtree(third.data_dir)
         third.extra_flags = []  # the same flags as the restore had, so the same ids
         third.start()
-        wait_for(lambda: "wrong cluster" in third.log()[third.log_start:], 60, "a member without a restore is refused")
+        wait_until(lambda: "wrong cluster" in third.log()[third.log_start:], "a member without a restore is refused")
 
         third.kill()
         shutil.rmtree(third.data_dir / "member")
@@ -153,7 +153,7 @@ def test_a_start_that_is_killed_at_any_step_is_finished_by_the_next(node, snapsh
         shutil.copy(etcd_log, wal)
         node.environment = {"LD_PRELOAD": str(library), "KILL_AFTER_RENAME": str(step)}
         node.start()
-        wait_for(lambda: node.ready() or not node.alive, 60, "it is killed, or has no more steps")
+        wait_until(lambda: node.ready() or not node.alive, "it is killed, or has no more steps")
         if node.alive:
             break
         assert node.process.returncode == -signal.SIGKILL, node.log()

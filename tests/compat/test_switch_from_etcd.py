@@ -16,7 +16,7 @@ import pytest
 
 from etcd_client import pb
 from etcd_move import Move
-from processes import BINARY, Node, free_ports, wait_for
+from processes import BINARY, Node, free_ports, wait_until
 from real_etcd import etcd_output
 
 FOR_EVERY_PROTOCOL = False
@@ -161,7 +161,7 @@ def test_a_metrics_port_that_is_taken_late_leaves_the_clients_alone(tmp_path):
             move.etcd.kill_all()
             command.finish()
             assert "cannot open a port" in move.run(BINARY, "doctor", endpoints=node.endpoint, code=1)
-        wait_for(lambda: "serving clients" in node.log(), 60, "all ports are open")
+        wait_until(lambda: "serving clients" in node.log(), "all ports are open")
         assert len(re.findall(f"serving client traffic.*{node.endpoint}", node.log())) == 1
 
 
@@ -228,12 +228,12 @@ def test_a_lock_has_one_holder_while_a_supervisor_restarts_etcd(tmp_path):
             with move.supervisor(delay=0.5):
                 for thread in threads:
                     thread.start()
-                wait_for(lambda: len(written) > 50, 60, "writes")
+                wait_until(lambda: len(written) > 50, "writes")
                 move.switch()
                 assert "has replaced answers at" in move.run(BINARY, "doctor", endpoints=move.standby.endpoints, code=1)
                 move.etcd.kill_all()
                 second = move.client(move.standby.nodes[0])
-                wait_for(lambda: not second.range(b"lock").kvs, 60, "the lock is free")
+                wait_until(lambda: not second.range(b"lock").kvs, "the lock is free")
                 freed_at = time.monotonic()
         finally:
             is_over.set()

@@ -8,7 +8,7 @@ import pytest
 
 import tikv_python
 from certificates import Authority
-from processes import wait_for
+from processes import wait_until
 from ranges import RangeCluster, go_program
 
 FOR_EVERY_PROTOCOL = False  # ranges always use Raft
@@ -73,7 +73,7 @@ def test_python_client(nodes):
             client.batch_get(list(pairs))
             errors, result = region_errors(nodes), scan()
             return region_errors(nodes) == errors and [result]
-        return wait_for(attempt, 60, "a scan during which no range moves or splits")[0]
+        return wait_until(attempt, "a scan during which no range moves or splits")[0]
 
     assert without_region_errors(lambda: client.scan(b"python/100", b"python/300", 150)) == sorted(pairs.items())[100:250]
     client.delete_range(b"python/002", b"python/398")
@@ -104,6 +104,6 @@ def test_only_certificates_with_an_allowed_name_get_in(tmp_path):
 
         assert_passes(check_as("friend"))
         assert check_as("stranger").returncode != 0
-        wait_for(lambda: "rejected connection of a TiKV client" in node.log(), 10, "a line about the refused client")
+        wait_until(lambda: "rejected connection of a TiKV client" in node.log(), "a line about the refused client")
         authority.issue("server", "server", hosts="DNS:elsewhere")  # the node reads it without a restart
-        wait_for(lambda: check_as("friend").returncode != 0, 60, "the new certificate")
+        wait_until(lambda: check_as("friend").returncode != 0, "the new certificate")

@@ -6,7 +6,7 @@ import subprocess
 import pytest
 
 import tikv_python
-from processes import wait_for
+from processes import wait_until
 from ranges import Bank, Load, RangeCluster, TxnNode, figures_of, go_program
 
 FOR_EVERY_PROTOCOL = False  # ranges always use Raft
@@ -19,7 +19,7 @@ SCENARIOS = ["timestamps", "snapshots", "conflicts", "one-phase", "async-commit"
 def nodes(tmp_path_factory):
     with RangeCluster(tmp_path_factory.mktemp("txn") / "cluster", 3, ["--range-max-bytes=1000000", "--range-split-load=0"], TxnNode) as cluster:
         cluster.start().split_at([f"{name}/m".encode() for name in [*SCENARIOS, "replicas", "python"]])
-        wait_for(lambda: all(node.cluster_version() >= 3 for node in cluster.nodes), 20, "all members know async commit")
+        wait_until(lambda: all(node.cluster_version() >= 3 for node in cluster.nodes), "all members know async commit")
         yield cluster
 
 
@@ -58,7 +58,7 @@ def test_go_client_at_its_highest_rate(nodes):
 def test_a_killed_client_leaves_no_half_transfer(nodes):
     Bank.split(nodes, 10)
     with Bank(nodes):
-        wait_for(lambda: Bank.audit(nodes) > 100, 60, "transfers")
+        wait_until(lambda: Bank.audit(nodes) > 100, "transfers")
     Bank.audit(nodes)
 
 

@@ -9,7 +9,7 @@ import pytest
 from certificates import Authority
 from etcd_client import Client
 from etcd_move import EtcdMember
-from processes import BINARY, Cluster, Node, free_ports, wait_for
+from processes import BINARY, Cluster, Node, free_ports, wait_until
 from real_zookeeper import ZookeeperServer, running
 from test_damaged_log import damage_table, put
 from test_members import etcdctl, grow, id_of, members
@@ -90,7 +90,7 @@ def test_standalone_servers_with_one_zoo_cfg_do_not_serve_two_trees(tmp_path, st
         server.end(signal.SIGTERM)
     ensemble.list(3)
     first.start()
-    wait_for(lambda: "waiting for the other servers of zoo.cfg" in first.log(), 60, "it waits")
+    wait_until(lambda: "waiting for the other servers of zoo.cfg" in first.log(), "it waits")
     assert "Mode:" not in ask(first.port, "srvr")
     start(third)
     first.wait()
@@ -105,14 +105,14 @@ def test_a_member_that_began_without_its_list_does_not_serve_beside_the_others(t
     with Cluster(tmp_path / "c", extra_flags=QUICK) as cluster:
         first, *others = cluster.nodes
         first.extra_flags = [f"--initial-cluster={first.name}={first.peer_url}"]
-        wait_for(first.start().ready, 30, "it founds a cluster of its own")
+        wait_until(first.start().ready, "it founds a cluster of its own")
         first.stop()
         first.extra_flags = []
-        wait_for(first.start().ready, 30, "nobody contradicts it")
+        wait_until(first.start().ready, "nobody contradicts it")
         for node in others:
             node.start()
         assert first.process.wait(60) == 1 and "second cluster" in first.log()
-        wait_for(lambda: all(node.ready() for node in others), 30, "the others serve")
+        wait_until(lambda: all(node.ready() for node in others), "the others serve")
         assert "second cluster" in refusal_of(first)
         shutil.rmtree(first.data_dir)
         cluster.start()
@@ -167,7 +167,7 @@ def test_a_member_that_once_ran_alone_does_not_pretend_to_have_joined(tmp_path):
         stray.stop()
         shutil.rmtree(stray.data_dir)
         stray.extra_flags = [f"--initial-cluster={stray.name}={stray.peer_url}"]
-        wait_for(stray.start().ready, 30, "it founds a cluster of its own")
+        wait_until(stray.start().ready, "it founds a cluster of its own")
         stray.stop()
         stray.extra_flags = ["--initial-cluster-state=existing"]
         assert "second cluster" in refusal_of(stray)
@@ -277,17 +277,17 @@ def test_the_list_may_follow_the_members_to_new_addresses(tmp_path, program):
         for node in cluster.nodes:
             node.start()
         for node in cluster.nodes:
-            wait_for(lambda: all(one.healthy() for one in cluster.nodes), 60, "all members are healthy")
+            wait_until(lambda: all(one.healthy() for one in cluster.nodes), "all members are healthy")
             member = id_of(cluster, node)
             [node.peer_port] = free_ports(1)
             etcdctl(cluster, "member", "update", member, f"--peer-urls={node.peer_url}")
             node.kill()
             node.start()
-        wait_for(lambda: all(one.healthy() for one in cluster.nodes), 60, "all members are healthy")
+        wait_until(lambda: all(one.healthy() for one in cluster.nodes), "all members are healthy")
         cluster.kill_all()
         for node in cluster.nodes:
             node.start()
-        wait_for(lambda: all(one.healthy() for one in cluster.nodes), 60, "all members are healthy after a restart")
+        wait_until(lambda: all(one.healthy() for one in cluster.nodes), "all members are healthy after a restart")
 
 
 def move_hosts(cluster, authority, network):
@@ -327,8 +327,8 @@ def test_all_members_return_at_new_addresses(tmp_path, change):
         restart_with("--force-new-peer-urls")
         cluster.start()
         for node in cluster.nodes:
-            wait_for(lambda node=node: "remove --force-new-peer-urls" in node.log(), 60, f"{node.name} has moved")
-        wait_for(lambda: peer_urls(cluster) == sorted(node.peer_url for node in cluster.nodes), 60, "the new URLs are stored")
+            wait_until(lambda node=node: "remove --force-new-peer-urls" in node.log(), f"{node.name} has moved")
+        wait_until(lambda: peer_urls(cluster) == sorted(node.peer_url for node in cluster.nodes), "the new URLs are stored")
         restart_with("--force-new-peer-urls")
         assert "--force-new-peer-urls is ignored" in cluster.start().nodes[0].log()
         restart_with()
@@ -345,5 +345,5 @@ def test_a_forced_member_at_a_new_address_can_be_joined(tmp_path):
         [survivor.peer_port] = free_ports(1)
         survivor.extra_flags = ["--force-new-cluster"]
         cluster.start()
-        wait_for(lambda: peer_urls(cluster) == [survivor.peer_url], 60, "it has its new URL")
+        wait_until(lambda: peer_urls(cluster) == [survivor.peer_url], "it has its new URL")
         assert_has_data(grow(cluster))

@@ -6,7 +6,7 @@ import concurrent.futures
 import struct
 import time
 
-from processes import Cluster, free_ports, wait_for
+from processes import Cluster, free_ports, wait_until
 from real_zookeeper import ZookeeperServer, running
 from zookeeper_wire import Link, conversation, text, transaction
 
@@ -43,7 +43,7 @@ def test_answers_are_those_of_zookeeper(tmp_path):
     with (running(server), Cluster(tmp_path / "cluster", size=1, extra_flags=[f"--zookeeper-listen=127.0.0.1:{port}"]) as cluster,
           concurrent.futures.ThreadPoolExecutor() as pool):
         cluster.start()
-        wait_for(lambda: accepts_sessions(port) and accepts_sessions(server.port), 60, "both serve")
+        wait_until(lambda: accepts_sessions(port) and accepts_sessions(server.port), "both serve")
         assert unusual_answers(port) == unusual_answers(server.port)
         end = time.monotonic() + SECONDS
         for number in range(CONVERSATIONS):

@@ -8,7 +8,7 @@ import threading
 
 from kazoo.security import make_digest_acl
 
-from processes import BINARY, Cluster, free_ports, wait_for
+from processes import BINARY, Cluster, free_ports, wait_until
 from real_zookeeper import ZookeeperServer, running
 from zookeeper_tree import Tree
 
@@ -80,13 +80,13 @@ def test_a_backup_is_the_tree_of_one_moment(tmp_path):
             client.create("/kept", b"here", acl=[make_digest_acl("admin", "secret", all=True)])
             kept = (*client.get("/kept"), client.get_acls("/kept")[0])
             with writing(client) as done:
-                wait_for(lambda: len(done) > 100, 60, "many writes")
+                wait_until(lambda: len(done) > 100, "many writes")
                 least = done[-1]
                 backups.save(tmp_path / "backup")
-                wait_for(lambda: done[-1] > least + 100, 60, "writes go on")
+                wait_until(lambda: done[-1] > least + 100, "writes go on")
         for node in cluster.nodes[1:]:
             node.kill()
-        wait_for(lambda: "not currently serving" in tree.ask(0, "srvr"), 60, "the majority is lost")
+        wait_until(lambda: "not currently serving" in tree.ask(0, "srvr"), "the majority is lost")
         assert backups.ask("digest admin:secret").status == 503, "as in ZooKeeper"
         assert backups.ask("digest admin:secret", "?accept=lost-writes").status == 200, "this may be all that can be saved"
     with Cluster(tmp_path / "new") as cluster:
@@ -109,7 +109,7 @@ def test_zookeeper_starts_from_a_backup(tmp_path):
         backups = Backups(tree)
         cluster.start()
         with tree.client() as client, writing(client) as done:
-            wait_for(lambda: len(done) > 100, 60, "many writes")
+            wait_until(lambda: len(done) > 100, "many writes")
             least = done[-1]
             backups.save(server.data)
     tree.ports = [server.port]

@@ -4,7 +4,7 @@ import concurrent.futures
 import contextlib
 import threading
 
-from processes import wait_for
+from processes import wait_until
 from zookeeper_tree import running_tree
 from zookeeper_wire import Link, text
 
@@ -48,14 +48,14 @@ def test_writes_sent_at_once_survive_the_death_of_the_leader_and_of_all_servers(
         with tree.client() as client:
             for writer in writers:
                 client.create(writer.path)
-        wait_for(lambda: all(node.cluster_version() >= 2 for node in tree.cluster.nodes), 20, "all members know batches")
+        wait_until(lambda: all(node.cluster_version() >= 2 for node in tree.cluster.nodes), "all members know batches")
         ends = threading.Event()
         work = [pool.submit(writer.write_until, ends) for writer in writers]
 
         def progress():
             goals = [writer.acknowledged + 20 * AT_ONCE for writer in writers]
-            wait_for(lambda: any(one.done() for one in work) or all(writer.acknowledged > goal for writer, goal in zip(writers, goals)),
-                     60, "all clients write")
+            wait_until(lambda: any(one.done() for one in work) or all(writer.acknowledged > goal for writer, goal in zip(writers, goals)),
+                       "all clients write")
 
         try:
             progress()

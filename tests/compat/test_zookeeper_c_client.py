@@ -5,7 +5,7 @@ import queue
 
 import pytest
 
-from processes import wait_for
+from processes import CALL_SECONDS, wait_until
 from zookeeper_tree import running_tree
 
 CONNECTED = 3
@@ -40,7 +40,7 @@ class Session:
         self.wait_connected()
 
     def wait_connected(self):
-        wait_for(lambda: self.library.zoo_state(self.handle) == CONNECTED, 30, "the C client is connected")
+        wait_until(lambda: self.library.zoo_state(self.handle) == CONNECTED, "the C client is connected")
 
     def identity(self):
         return self.library.zoo_client_id(self.handle)[0]
@@ -84,12 +84,12 @@ def test_the_c_client_reads_writes_and_watches_and_keeps_its_session(tree):
     assert (code, value, stat.version, stat.num_children) == (0, b"one", 0, 1)
     assert session.set(b"/c", b"two", version=7) == BAD_VERSION
     assert session.set(b"/c", b"two", version=0) == 0
-    assert session.events.get(timeout=30) == (CHANGED, b"/c")
+    assert session.events.get(timeout=CALL_SECONDS) == (CHANGED, b"/c")
     identity = session.identity()
     tree.lose_leader()
     session.wait_connected()
     # The first call may meet the connection that was lost.
-    wait_for(lambda: session.get(b"/c/alive")[0] == 0, 30, "the client is served again")
+    wait_until(lambda: session.get(b"/c/alive")[0] == 0, "the client is served again")
     assert session.get(b"/c/alive")[2].ephemeral_owner == session.identity() == identity
     assert session.children(b"/c") == [b"alive"]
     assert session.delete(b"/c/alive") == 0

@@ -26,7 +26,7 @@ from kazoo.security import ACL, Id, make_digest_acl
 
 import kerberos_realm
 from certificates import Authority
-from processes import BINARY, Cluster, free_ports, output_when_well, wait_for
+from processes import BINARY, CALL_SECONDS, Cluster, free_ports, output_when_well, wait_for, wait_until
 from zookeeper_servers import Ensemble, Server, ask, client
 from zookeeper_tree import Tree
 from zookeeper_wire import OPEN_ACL, Link, acl, data, text
@@ -66,8 +66,8 @@ def test_three_files_make_a_cluster(tmp_path, start):
             one.get("/shared")
         assert root.get("/shared")[0] == b"x"
         assert read_after_a_pause(one, first, servers) == []
-    wait_for(lambda: sorted(ask(server.port, "srvr").partition("Mode: ")[2].partition("\n")[0] for server in servers) ==
-             ["follower", "follower", "leader"], 60, "one leader and two followers")
+    wait_until(lambda: sorted(ask(server.port, "srvr").partition("Mode: ")[2].partition("\n")[0] for server in servers) ==
+               ["follower", "follower", "leader"], "one leader and two followers")
     settings = ask(third.port, "conf")
     assert "\nserverId=3\ninitLimit=10\nsyncLimit=5\nelectionAlg=3\n" in settings
     assert all(f"\n{line}:participant\n" in settings for line in lines.split()), settings
@@ -91,28 +91,28 @@ def test_an_observer_serves_clients_and_has_no_vote(tmp_path, start):
 
     def has_mode(server, mode):
         return f"Mode: {mode}\n" in ask(server.port, "srvr")
-    wait_for(lambda: has_mode(observer, "observer"), 60, "the observer has a leader")
+    wait_until(lambda: has_mode(observer, "observer"), "the observer has a leader")
     assert "\nzk_server_state\tobserver\n" in ask(observer.port, "mntr") and "\npeerType=1\n" in ask(observer.port, "conf")
     seen = []
     with client(observer, timeout=30) as one, client(*servers, timeout=30) as other:
-        wait_for(lambda: f":{ports[10]}:{ports[11]}:observer\n".encode() in one.get("/zookeeper/config")[0], 60, "the list has the observer")
+        wait_until(lambda: f":{ports[10]}:{ports[11]}:observer\n".encode() in one.get("/zookeeper/config")[0], "the list has the observer")
         session = one.client_id
         one.create("/here", b"", ephemeral=True)
         other.create("/there", b"1")
         one.sync("/there")
         assert one.get("/there", watch=seen.append)[0] == b"1"
         other.set("/there", b"2")
-        wait_for(lambda: seen, 60, "the observer's client hears of the change")
+        wait_until(lambda: seen, "the observer's client hears of the change")
 
-        wait_for(lambda: [server.end() for server in servers if has_mode(server, "leader")], 60, "the leader is killed")
+        wait_until(lambda: [server.end() for server in servers if has_mode(server, "leader")], "the leader is killed")
         one.retry(one.set, "/there", b"3")
-        wait_for(lambda: has_mode(observer, "observer"), 60, "the observer has a leader")
+        wait_until(lambda: has_mode(observer, "observer"), "the observer has a leader")
         one.set_hosts(",".join(f"127.0.0.1:{server.port}" for server in servers))
         observer.end()
         other.retry(other.set, "/there", b"4")
         assert one.retry(one.get, "/here")[1].ephemeralOwner == session[0] and one.client_id == session
         observer.start()
-        wait_for(lambda: has_mode(observer, "observer"), 60, "the observer is back")
+        wait_until(lambda: has_mode(observer, "observer"), "the observer is back")
 
 
 def test_a_server_alone_keeps_its_tree_and_never_ignores_that_of_zookeeper(tmp_path, start):
@@ -156,7 +156,7 @@ def test_an_audit_log_has_every_write(tmp_path, start):
         with pytest.raises(BadVersionError):
             link.delete("/kept", version=1)
         session = hex(link.client_id[0])
-    wait_for(lambda: "OnSessionCloseOrExpire" in server.log(), 60, "the audit log's thread has written the last record")
+    wait_until(lambda: "OnSessionCloseOrExpire" in server.log(), "the audit log's thread has written the last record")
     lines = [json.loads(line) for line in server.log().splitlines() if '"msg":"audit"' in line]
     who = {"session": session, "user": "127.0.0.1,bob", "ip": "127.0.0.1"}
     written = [{name: value for name, value in line.items() if name not in ("level", "ts", "caller", "msg", "zxid")} for line in lines]
@@ -182,17 +182,17 @@ def test_hostile_clients_are_in_the_log_and_the_metrics_but_cannot_fill_them(tmp
         assert link.socket.recv(1) == b""
     seconds = time.monotonic() - began
     time.sleep(1.1)
-    with socket.create_connection(("127.0.0.1", server.port), timeout=20) as half:
+    with socket.create_connection(("127.0.0.1", server.port), timeout=CALL_SECONDS) as half:
         half.sendall((45).to_bytes(4, "big") + bytes(10))
 
     def lines():
         return [json.loads(line) for line in server.log().splitlines() if "the connection of a ZooKeeper client ended" in line]
-    wait_for(lambda: lines()[-1]["reason"] == "only part of a request arrived", 20, "the last client is in the log")
+    wait_until(lambda: lines()[-1]["reason"] == "only part of a request arrived", "the last client is in the log")
     first, *more = lines()
     assert first["client"].startswith("127.0.0.1:") and (first["bytes"], first["limit"]) == ("2001", "2000")
     assert len(more) <= seconds + 1
     assert sum(1 + int(line["left-out"]) for line in [first, *more]) == 41
-    with urllib.request.urlopen(f"http://127.0.0.1:{metrics_port}/metrics", timeout=20) as page:
+    with urllib.request.urlopen(f"http://127.0.0.1:{metrics_port}/metrics", timeout=CALL_SECONDS) as page:
         series = re.findall(r"^quorate_zookeeper_broken_(.*)$", page.read().decode(), re.M)
     assert len(series) == 6 and set(series) >= {
         'connections_total{reason="a request is too long"} 40',
@@ -240,7 +240,7 @@ def test_flags_of_the_jvm_say_when_an_unused_container_is_deleted(tmp_path, star
     create_container = 19
     Link(server.port).ask(create_container, text("/c") + data(b"") + acl(OPEN_ACL) + (4).to_bytes(4, "big"), "bs")
     with client(server) as link:
-        wait_for(lambda: not link.exists("/c"), 30, "the container is deleted")
+        wait_for(lambda: not link.exists("/c"), 50, "the container is deleted before the default interval of 60 s is over")
 
 
 @pytest.mark.parametrize("has_line", [True, False], ids=["with its line", "without lines"])
@@ -296,7 +296,7 @@ def test_our_commands_reach_the_socket_of_a_server(tmp_path, start):
         mask = os.umask(0)
         start(server)
         os.umask(mask)
-        wait_for(lambda: "ready to serve client requests" in server.log(), 60, "all its services are ready")
+        wait_until(lambda: "ready to serve client requests" in server.log(), "all its services are ready")
         socket_path = server.folder / "data" / "etcd.sock"
         assert socket_path.stat().st_mode & 0o077 == 0, "only the server's user may connect"
         for endpoint in (f"unix:{socket_path}", f"unix://{socket_path}"):
@@ -384,7 +384,7 @@ def test_a_running_cluster_changes_to_tls_between_its_servers(tmp_path, start):
         ensemble.assert_one_cluster(3)
     context = ssl.create_default_context(cafile=authority.path("ca"))
     context.load_cert_chain(authority.path("server"), authority.path("server-key"))
-    with socket.create_connection(("127.0.0.1", ensemble.ports[1]), timeout=20) as link:
+    with socket.create_connection(("127.0.0.1", ensemble.ports[1]), timeout=CALL_SECONDS) as link:
         assert context.wrap_socket(link, server_hostname="localhost").version() == "TLSv1.3"
 
 
@@ -617,7 +617,7 @@ def test_a_ticket_of_kerberos_is_a_login(tmp_path, start, realm, monkeypatch):
         assert (error, answer) == (-115, b"\xff\xff\xff\xff")
         with pytest.raises(ConnectionError):
             link.receive()
-        wait_for(lambda: reason in server.log(), 60, f"the log says: {reason}")
+        wait_until(lambda: reason in server.log(), f"the log says: {reason}")
 
     # Java's client does not ask for a proof of the server, so the offer of layers comes at once.
     kerberos = pytest.importorskip("kerberos")
@@ -674,16 +674,16 @@ def test_weights_decide_who_can_write(tmp_path, start):
     with client(*servers) as anybody:
         anybody.create("/all", b"x")
         weights = "\ngroup.1=1:2:3\nweight.1=2\nweight.2=1\nweight.3=1\nversion="
-        wait_for(lambda: weights in anybody.get("/zookeeper/config")[0].decode(), 60, "the list of servers has the weights")
+        wait_until(lambda: weights in anybody.get("/zookeeper/config")[0].decode(), "the list of servers has the weights")
         assert_zookeeper_writes(anybody.get("/zookeeper/config")[0].decode())
-    wait_for(lambda: weights in ask(heavy.port, "conf"), 60, "conf has them too")
+    wait_until(lambda: weights in ask(heavy.port, "conf"), "conf has them too")
     light[0].end()
     with client(heavy, timeout=30) as two:
         two.retry(two.create, "/two", b"x")
     light[0].start()
     light[0].wait()
     heavy.end()
-    wait_for(lambda: not any("Mode: " in ask(server.port, "srvr") for server in light), 60, "nobody leads")
+    wait_until(lambda: not any("Mode: " in ask(server.port, "srvr") for server in light), "nobody leads")
     for _ in range(15):  # much longer than an election takes
         time.sleep(0.1)
         assert not any("Mode: " in ask(server.port, "srvr") for server in light)
@@ -714,7 +714,7 @@ def test_a_new_server_takes_over_a_weight(tmp_path, start):
         """Repeated while the members do not count as steady yet."""
         def ask():
             return subprocess.run([BINARY, "member", f"--endpoints={etcd}", *words], capture_output=True, timeout=60).returncode == 0
-        wait_for(ask, 60, f"quorate member {words}")
+        wait_until(ask, f"quorate member {words}")
 
     def roles():
         """How the members vote for the tree, as the cluster's page and `quorate member list` tell it. None while they cannot."""
@@ -732,28 +732,28 @@ def test_a_new_server_takes_over_a_weight(tmp_path, start):
         done = subprocess.run([BINARY, "doctor", f"--endpoints={etcd}"], capture_output=True, text=True, timeout=60)
         finding = "was removed, but still votes for the ZooKeeper tree: weight 1 in group 0"
         return finding in done.stdout if done.returncode in (0, 1) else None
-    wait_for(lambda: "ready to serve" in servers[2].log(), 60, "the members know the third one's name")
+    wait_until(lambda: "ready to serve" in servers[2].log(), "the members know the third one's name")
     weights = {"server.1": "weight 2 in group 0", "server.2": "weight 1 in group 0"}
-    wait_for(lambda: roles() == weights | {"server.3": "weight 1 in group 0"}, 60, "everybody sees the weights")
+    wait_until(lambda: roles() == weights | {"server.3": "weight 1 in group 0"}, "everybody sees the weights")
     servers[2].end()
     member("remove", "server.3")
-    wait_for(finds_removed_voter, 60, "the doctor finds the removed server")
+    wait_until(finds_removed_voter, "the doctor finds the removed server")
     member("add", "server.4", f"http://127.0.0.1:{ports[10]}")
     fourth = Server(tmp_path / "3", ports[9], lines[0] + lines[1] + lines[3], 4)
     fourth.flags = ["--initial-cluster-state=existing"]
     start(fourth)
-    wait_for(lambda: roles() == weights | {"server.4": "observer"}, 60, "everybody sees the observer")
+    wait_until(lambda: roles() == weights | {"server.4": "observer"}, "everybody sees the observer")
     member("promote", "server.4")
-    wait_for(lambda: any(re.search('change applied to a service.*"learners":"none"', server.log()) for server in servers), 60,
-             "the fourth server votes for the tree")
-    wait_for(lambda: finds_removed_voter() is False, 60, "the doctor sees that nobody is missing")
+    wait_until(lambda: any(re.search('change applied to a service.*"learners":"none"', server.log()) for server in servers),
+               "the fourth server votes for the tree")
+    wait_until(lambda: finds_removed_voter() is False, "the doctor sees that nobody is missing")
 
     def discards():
         text = urllib.request.urlopen(f"http://{etcd}/metrics", timeout=60).read().decode()
         return sum(map(int, re.findall(r'quorate_trace_total{trace_point="group.discards"} (\d+)', text)))
     before = discards()
     member("remove", "server.4")
-    wait_for(lambda: discards() > before, 60, "the first server discards its log")
+    wait_until(lambda: discards() > before, "the first server discards its log")
     servers[0].end()
     start(servers[0])
     servers[1].end()
@@ -783,22 +783,22 @@ def test_clients_change_the_servers(tmp_path, start):
             def ask():
                 with contextlib.suppress(NewConfigNoQuorumError):
                     return root.reconfig(**{"joining": None, "leaving": None, "new_members": None, **wanted})[0]
-            return wait_for(ask, 60, f"the servers accept {wanted}")
+            return wait_until(ask, f"the servers accept {wanted}")
         assert lines[3].encode() in change(joining=new)
         fourth = server(3, 4)
         fourth.start("--initial-cluster-state=existing")
         try:
             fourth.wait()
-            wait_for(lambda: new.encode() in anybody.get("/zookeeper/config")[0], 60, "the fourth server votes")
+            wait_until(lambda: new.encode() in anybody.get("/zookeeper/config")[0], "the fourth server votes")
             assert lines[0].encode() not in change(leaving="1")
-            wait_for(lambda: "waits until it is added again" in servers[0].log(), 60, "the first server stops serving")
+            wait_until(lambda: "waits until it is added again" in servers[0].log(), "the first server stops serving")
             anybody.retry(anybody.create, "/changed")
 
             def leaders():
-                answers = [json.load(urllib.request.urlopen(f"http://127.0.0.1:{ports[4 * i + 3]}/commands/leader", timeout=10))
+                answers = [json.load(urllib.request.urlopen(f"http://127.0.0.1:{ports[4 * i + 3]}/commands/leader", timeout=CALL_SECONDS))
                            for i in (1, 2, 3)]
                 return [answer["leader_id"] for answer in answers if answer.get("is_leader")]
-            wait_for(lambda: len(leaders()) == 1, 60, "the admin servers know one leader")
+            wait_until(lambda: len(leaders()) == 1, "the admin servers know one leader")
         finally:
             fourth.end()
 
@@ -815,8 +815,8 @@ def test_a_client_replaces_a_server_that_keeps_its_address(tmp_path, start):
         def replace():
             with contextlib.suppress(NewConfigNoQuorumError, ConnectionLoss):
                 return root.reconfig(joining=f"{ensemble.lines[1].strip()};{second.port}", leaving="2", new_members=None)
-        wait_for(replace, 60, "the servers accept the change")
-    wait_for(lambda: list((second.folder / "data").glob("quorate.removed-*")), 60, "the second server sets its data aside")
+        wait_until(replace, "the servers accept the change")
+    wait_until(lambda: list((second.folder / "data").glob("quorate.removed-*")), "the second server sets its data aside")
     ensemble.assert_one_cluster(3)
 
 
@@ -833,11 +833,11 @@ def test_servers_get_new_addresses(tmp_path, start):
         def ask():
             with contextlib.suppress(NewConfigNoQuorumError, ConnectionLoss):
                 return root.reconfig(joining=line, leaving=None, new_members=None)[0]
-        assert line.split(":participant")[0].encode() in wait_for(ask, 60, f"the servers accept {line}")
+        assert line.split(":participant")[0].encode() in wait_until(ask, f"the servers accept {line}")
 
     moved = f"server.3=127.0.0.1:{ports[9]}:{ports[10]}"
     with client(servers[0], auth_data=[("digest", "super:secret")]) as root:
-        wait_for(lambda: root.get("/zookeeper/config")[0], 60, "the servers know each other")
+        wait_until(lambda: root.get("/zookeeper/config")[0], "the servers know each other")
         join(root, f"{moved}:participant;{servers[2].port}")
         servers[2].end()
         settings = servers[2].folder / "zoo.cfg"
@@ -846,7 +846,7 @@ def test_servers_get_new_addresses(tmp_path, start):
         start(servers[2])
         assert moved.encode() in root.retry(root.get, "/zookeeper/config")[0]
     servers[0].end()
-    [leader] = wait_for(lambda: [server for server in servers[1:] if "Mode: leader" in ask(server.port, "srvr")], 60, "a leader")
+    [leader] = wait_until(lambda: [server for server in servers[1:] if "Mode: leader" in ask(server.port, "srvr")], "a leader")
     [follower] = [server for server in servers[1:] if server is not leader]
     empty = f"server.1=127.0.0.1:{ports[11]}:{ports[12]}:participant"
     with client(follower, timeout=30, auth_data=[("digest", "super:secret")]) as root:
@@ -858,4 +858,4 @@ def test_servers_get_new_addresses(tmp_path, start):
         first = Server(tmp_path / "empty", ports[13], "\n".join([empty, lines[1], moved]) + "\n", 1)
         first.flags = ["--initial-cluster-state=existing"]
         start(first)
-        wait_for(lambda: empty.encode() in root.retry(root.get, "/zookeeper/config")[0], 60, "the new server votes")
+        wait_until(lambda: empty.encode() in root.retry(root.get, "/zookeeper/config")[0], "the new server votes")

@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from processes import BINARY, free_ports, wait_for
+from processes import BINARY, free_ports, wait_until
 from zookeeper_tree import running_tree
 
 
@@ -15,7 +15,7 @@ def quorate_member(cluster, *words):
         endpoints = ",".join(node.endpoint for node in cluster.nodes if node.alive)
         done = subprocess.run([BINARY, "member", f"--endpoints={endpoints}", *words], capture_output=True, timeout=120)
         return done.returncode == 0
-    wait_for(ask, 60, f"quorate member {words}")
+    wait_until(ask, f"quorate member {words}")
 
 
 def add(tree, votes=True):
@@ -28,7 +28,7 @@ def add(tree, votes=True):
     tree.ports += free_ports(1)
     node.extra_flags += [f"--zookeeper-listen=127.0.0.1:{tree.ports[-1]}", "--zookeeper-4lw-whitelist=*", *tree.protocol]
     node.start()
-    wait_for(node.ready, 60, f"{node.name} ready; its log ends:\n{node.log()[-1500:]}")
+    wait_until(node.ready, f"{node.name} ready; its log ends:\n{node.log()[-1500:]}")
     if votes:
         quorate_member(cluster, "promote", node.name)
     return node
@@ -38,8 +38,8 @@ def wait_for_voters(tree, count):
     """Until all running members of the cluster know that so many vote for the tree."""
     for node in tree.cluster.nodes:
         if node.alive:
-            wait_for(lambda: node.metric("quorate_zookeeper_voters") == count, 60,
-                     f"{count} voters at {node.name}; its log ends:\n{node.log()[-1500:]}")
+            wait_until(lambda: node.metric("quorate_zookeeper_voters") == count,
+                       f"{count} voters at {node.name}; its log ends:\n{node.log()[-1500:]}")
 
 
 def mode(tree, node):
@@ -74,14 +74,14 @@ def test_new_members_vote_and_a_lost_one_is_replaced(tree):
         second.kill()
         client.retry(client.set, "/count", b"2")  # by one first member and the new one
         second.start()
-        wait_for(second.ready, 60, f"{second.name} ready")
+        wait_until(second.ready, f"{second.name} ready")
         add(tree)
         wait_for_voters(tree, 4)
         client.retry(client.sync, "/count")
         assert client.retry(client.get, "/count")[0] == b"2"
         assert client.client_id == session
         assert client.retry(client.exists, "/alive").ephemeralOwner == session[0]
-    assert wait_for(lambda: mode(tree, added), 60, "the new member serves") in ("leader", "follower")
+    assert wait_until(lambda: mode(tree, added), "the new member serves") in ("leader", "follower")
 
 
 def test_a_leader_that_is_removed_stops_and_another_one_leads(tree):
@@ -91,7 +91,7 @@ def test_a_leader_that_is_removed_stops_and_another_one_leads(tree):
         client.create("/kept", b"x")
         quorate_member(cluster, "remove", gone.name)
         cluster.nodes.remove(gone)
-        wait_for(lambda: not gone.alive, 60, f"{gone.name} stops by itself; its log ends:\n{gone.log()[-1500:]}")
+        wait_until(lambda: not gone.alive, f"{gone.name} stops by itself; its log ends:\n{gone.log()[-1500:]}")
         assert "this member was removed from the cluster" in gone.log()
         wait_for_voters(tree, 2)
         client.retry(client.set, "/kept", b"y")
@@ -107,7 +107,7 @@ def test_all_voters_change_at_once(tree):
         quorate_member(cluster, "set", ",".join(node.name for node in newcomers))
         cluster.nodes = newcomers
         for node in first:
-            wait_for(lambda: not node.alive, 60, f"{node.name} stops by itself; its log ends:\n{node.log()[-1500:]}")
+            wait_until(lambda: not node.alive, f"{node.name} stops by itself; its log ends:\n{node.log()[-1500:]}")
         wait_for_voters(tree, 3)
         with tree.client(3, 4, 5) as other:
             other.retry(other.sync, "/kept")

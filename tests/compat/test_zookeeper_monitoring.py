@@ -8,7 +8,7 @@ import urllib.request
 
 import pytest
 
-from processes import free_ports, wait_for
+from processes import free_ports, wait_until
 from real_zookeeper import ZookeeperServer, running
 from zookeeper_servers import Server, ask, client
 
@@ -87,7 +87,7 @@ def ours(tmp_path_factory):
             server.start()
         for server in servers:
             server.wait()
-        leader = wait_for(lambda: [i for i in range(2) if "Mode: leader" in ask(servers[i].port, "srvr")], 60, "one leads")[0]
+        leader = wait_until(lambda: [i for i in range(2) if "Mode: leader" in ask(servers[i].port, "srvr")], "one leads")[0]
         with client(servers[leader]) as one:
             use(one)
             yield ports[leader]
@@ -142,5 +142,5 @@ def test_clients_keep_their_sessions_when_connections_are_shed(ours):
                                        headers={"Authorization": "digest any:one"}, method="POST")
         with urllib.request.urlopen(order, timeout=60) as answer:
             assert json.load(answer)["connections_shed"] >= 1
-        wait_for(lambda: continued() > before, 60, "a client is back")
+        wait_until(lambda: continued() > before, "a client is back")
         assert one.retry(one.exists, "/mine") and one.client_id == session

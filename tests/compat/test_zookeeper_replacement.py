@@ -10,7 +10,7 @@ import subprocess
 import pytest
 from kazoo.exceptions import ConnectionLoss, NewConfigNoQuorumError
 
-from processes import BINARY, free_ports, wait_for
+from processes import BINARY, free_ports, wait_until
 from zookeeper_servers import Ensemble, Server, ask, client
 
 FOR_EVERY_PROTOCOL = False
@@ -53,7 +53,7 @@ def test_disks_are_replaced_in_turn(tmp_path, start):
     for server, (word, sign) in zip(ensemble.servers, [("srvr", "Mode: "), ("ruok", "imok"), ("isro", "rw")]):
         wipe(server)
         server.start()
-        wait_for(lambda: sign in ask(server.port, word), 60, f"{word} says {sign}")
+        wait_until(lambda: sign in ask(server.port, word), f"{word} says {sign}")
     ensemble.assert_one_cluster(3)
 
 
@@ -69,7 +69,7 @@ def test_the_own_line_differs_from_that_of_the_others(tmp_path, start, own_host)
     first, *others = ensemble.servers
     first.start()
     try:
-        wait_for(lambda: ask(first.port, "ruok") == "imok", 60, "the first server runs alone")
+        wait_until(lambda: ask(first.port, "ruok") == "imok", "the first server runs alone")
         start(*others)
         first.wait()
         with client(first) as link:
@@ -78,7 +78,7 @@ def test_the_own_line_differs_from_that_of_the_others(tmp_path, start, own_host)
         wipe(first)
         start(first)
         ensemble.assert_one_cluster(3)
-        wait_for(lambda: all(line.rpartition(":")[0] in config_of(first) for line in ensemble.lines), 60, "the list has the others' names")
+        wait_until(lambda: all(line.rpartition(":")[0] in config_of(first) for line in ensemble.lines), "the list has the others' names")
     finally:
         first.end()
 
@@ -87,28 +87,28 @@ def test_a_host_with_another_name_takes_the_place_of_a_dead_one(tmp_path, start)
     """The new server waits, and says why, until the others have its line."""
     ensemble = three_servers(tmp_path, start)
     *others, third = ensemble.servers
-    wait_for(lambda: "ready to serve" in third.log(), 60, "the members know the third one's name")
+    wait_until(lambda: "ready to serve" in third.log(), "the members know the third one's name")
     wipe(third)
     edit(third, "server.3=127.0.0.1", "server.3=127.0.0.3")
     third.start()
-    wait_for(lambda: "correct the line of server.3" in third.log(), 60, "the new server names the line")
+    wait_until(lambda: "correct the line of server.3" in third.log(), "the new server names the line")
     for server in others:
         edit(server, "server.3=127.0.0.1", "server.3=127.0.0.3")
     third.wait()
     ensemble.assert_one_cluster(3)
-    wait_for(lambda: "server.3=127.0.0.3" in config_of(third), 60, "the list of servers has the new host")
+    wait_until(lambda: "server.3=127.0.0.3" in config_of(third), "the list of servers has the new host")
 
 
 def test_all_hosts_get_other_names(tmp_path, start):
     ensemble = three_servers(tmp_path, start)
     for server in ensemble.servers:
-        wait_for(lambda: "ready to serve" in server.log(), 60, "the members know each other's names")
+        wait_until(lambda: "ready to serve" in server.log(), "the members know each other's names")
     for server in ensemble.servers:
         server.end(signal.SIGTERM)
         edit(server, "=127.0.0.1:", "=127.0.0.2:")
     start(*ensemble.servers)
     ensemble.assert_one_cluster(3)
-    wait_for(lambda: config_of(ensemble.servers[0]).count("=127.0.0.2:") == 3, 60, "the list of servers has the new hosts")
+    wait_until(lambda: config_of(ensemble.servers[0]).count("=127.0.0.2:") == 3, "the list of servers has the new hosts")
 
 
 def test_all_hosts_get_other_names_after_a_crash_of_a_young_ensemble(tmp_path, start):
@@ -143,7 +143,7 @@ def test_copies_with_a_file_of_their_own_are_a_separate_system(tmp_path, start, 
         assert "Mode: standalone" in ask(test.servers[0].port, "srvr")
     else:
         wanted = [line.rpartition(":")[0] for line in test.lines]
-        wait_for(lambda: all(line in config_of(test.servers[0]) for line in wanted), 60, "clients of the copies learn their addresses")
+        wait_until(lambda: all(line in config_of(test.servers[0]) for line in wanted), "clients of the copies learn their addresses")
     start(first)
     for server in ensemble.servers:
         with client(server, timeout=30) as link:
@@ -156,14 +156,14 @@ def test_two_servers_exchange_their_addresses(tmp_path, start):
     ensemble = three_servers(tmp_path, start)
     second, third = (line.strip().partition("=")[2] for line in ensemble.lines[1:])
     for server in ensemble.servers:
-        wait_for(lambda: "ready to serve" in server.log(), 60, "the members know each other's names")
+        wait_until(lambda: "ready to serve" in server.log(), "the members know each other's names")
     for server in ensemble.servers:
         server.end(signal.SIGTERM)
         edit(server, f"server.2={second}\nserver.3={third}", f"server.2={third}\nserver.3={second}")
         server.flags = [*QUICK, "--initial-cluster-state=existing"]
     start(*ensemble.servers)
     wanted = [f"server.2={third.rpartition(':')[0]}", f"server.3={second.rpartition(':')[0]}"]
-    wait_for(lambda: all(line in config_of(ensemble.servers[0]) for line in wanted), 60, "the list of servers has both addresses")
+    wait_until(lambda: all(line in config_of(ensemble.servers[0]) for line in wanted), "the list of servers has both addresses")
 
 
 def test_a_server_does_not_serve_beside_a_second_cluster_of_its_zoo_cfg(tmp_path, start):
@@ -184,7 +184,7 @@ def test_a_server_does_not_serve_beside_a_second_cluster_of_its_zoo_cfg(tmp_path
     for server in new:  # it also waits for servers that are unreachable at its start
         server.process.send_signal(signal.SIGSTOP)
     first.start()
-    wait_for(lambda: "waiting for the other servers of zoo.cfg" in first.log(), 60, "it waits")
+    wait_until(lambda: "waiting for the other servers of zoo.cfg" in first.log(), "it waits")
     for server in new:
         server.process.send_signal(signal.SIGCONT)
     assert first.process.wait(60) != 0 and first.log().count("ready to serve client requests") == 1
@@ -218,19 +218,19 @@ def test_an_operator_for_kubernetes_grows_an_ensemble(tmp_path, start):
             def attempt():
                 with contextlib.suppress(NewConfigNoQuorumError, ConnectionLoss):
                     return link.reconfig(joining=joining, leaving=leaving, new_members=None)[0].decode()
-            return wait_for(attempt, 60, f"the servers accept {joining or leaving}")
+            return wait_until(attempt, f"the servers accept {joining or leaving}")
 
         link.create("/kept", b"x")
         for number in (2, 3):
             new, file = server(number, reconfig(joining=line(number, "observer")))
             reconfig(leaving=str(number))
-            wait_for(lambda: "waits until it is added again" in new.log(), 60, "the server waits")
+            wait_until(lambda: "waits until it is added again" in new.log(), "the server waits")
             reconfig(joining=line(number, "participant"))
-            wait_for(lambda: file.read_text().count(":participant") == number, 60, f"the file of server {number} has all votes")
+            wait_until(lambda: file.read_text().count(":participant") == number, f"the file of server {number} has all votes")
             assert new.process.poll() is None
             with client(new, timeout=30) as other:
                 assert other.retry(other.get, "/kept")[0] == b"x"
-        wait_for(lambda: first_file.read_text().count(":participant") == 3, 60, "the first file has all servers")
+        wait_until(lambda: first_file.read_text().count(":participant") == 3, "the first file has all servers")
 
 
 def test_a_tree_without_a_majority_begins_again_from_one_server(tmp_path, start):
@@ -255,14 +255,14 @@ def test_a_removed_server_does_not_come_back_by_itself(tmp_path, start):
     endpoint = f"127.0.0.1:{free_ports(1)[0]}"
     first.flags = [*QUICK, f"--listen-client-urls=http://{endpoint}", f"--advertise-client-urls=http://{endpoint}"]
     start(first)
-    wait_for(lambda: "ready to serve" in third.log(), 60, "the members know the third one's name")
+    wait_until(lambda: "ready to serve" in third.log(), "the members know the third one's name")
     remove = [BINARY, "member", f"--endpoints={endpoint}", "remove", "server.3"]
-    wait_for(lambda: subprocess.run(remove, capture_output=True, timeout=60).returncode == 0, 60, "the third server is removed")
+    wait_until(lambda: subprocess.run(remove, capture_output=True, timeout=60).returncode == 0, "the third server is removed")
     assert third.process.wait(timeout=60) == 0
     third.start()
-    wait_for(lambda: "waits until it is added again" in third.log(), 60, "it says what it waits for")
+    wait_until(lambda: "waits until it is added again" in third.log(), "it says what it waits for")
     # The leader compares that list with the members a few times a second.
-    wait_for(lambda: "server.3" not in config_of(first), 60, "the list of servers has lost the third one")
+    wait_until(lambda: "server.3" not in config_of(first), "the list of servers has lost the third one")
     third.end(signal.SIGTERM)
     shutil.rmtree(third.folder / "data" / "quorate")
     start(third)
@@ -277,4 +277,4 @@ def test_a_client_that_has_seen_a_later_zxid_is_logged_and_gets_no_session(tmp_p
             link.sendall(struct.pack(">iiqiqi16x", 44, 0, 1 << 60, 40_000, 0, 16))
             assert link.recv(1) == b""
     assert "zk_global_sessions\t0\n" in ask(server.port, "mntr")
-    wait_for(lambda: "has seen a later zxid" in server.log(), 60, "a warning")
+    wait_until(lambda: "has seen a later zxid" in server.log(), "a warning")

@@ -11,7 +11,7 @@ import threading
 import pytest
 from kazoo.exceptions import KazooException
 
-from processes import wait_for
+from processes import wait_until
 from zookeeper_tree import running_tree
 
 #: A service that registers itself and then does nothing. Arguments: hosts, path.
@@ -76,7 +76,7 @@ def test_a_lock_never_has_two_holders(tree):
         for _ in range(3):
             tree.lose_leader()
             before = len(turns)
-            wait_for(lambda: len(turns) >= before + 5, 60, "the lock is taken again")
+            wait_until(lambda: len(turns) >= before + 5, "the lock is taken again")
     with tree.client() as client:
         client.sync("/entries")
         entries = [client.get(f"/entries/{name}")[0] for name in sorted(client.get_children("/entries"))]
@@ -96,10 +96,10 @@ def test_a_dead_service_disappears_and_a_living_one_stays(tree):
             living.create("/services/payment/instance_2", ephemeral=True)
             client.sync("/services/payment")
             client.ChildrenWatch("/services/payment", lambda names: lists.append(sorted(names)))
-            wait_for(lambda: lists[-1] == ["instance_1", "instance_2"], 60, "both are listed")
+            wait_until(lambda: lists[-1] == ["instance_1", "instance_2"], "both are listed")
             instance.kill()
             tree.lose_leader()
-            wait_for(lambda: lists[-1] == ["instance_2"], 60, "only the living one is listed")
+            wait_until(lambda: lists[-1] == ["instance_2"], "only the living one is listed")
             assert all("instance_2" in names for names in lists)
         # The living one has left, and no server lists it any more.
         for number in range(len(tree.ports)):
@@ -136,5 +136,5 @@ def test_every_watcher_sees_the_last_configuration(tree):
                 tree.lose_leader()
         last = next(written) - 1
         for values in seen:
-            wait_for(lambda: values[-1] == last, 60, f"a watcher sees {last}; it saw {values[-5:]}")
+            wait_until(lambda: values[-1] == last, f"a watcher sees {last}; it saw {values[-5:]}")
             assert values == sorted(values)

@@ -5,6 +5,7 @@ import os
 import subprocess
 
 from etcd_client import Client, pb
+from processes import CALL_SECONDS
 
 VALUE = b"v" * 500
 
@@ -48,7 +49,7 @@ def contents(endpoint, revision):
     kvs = []
     key = b"\0"
     while True:
-        page = client.range(key, range_end=b"\0", limit=2000, revision=revision, timeout=30)
+        page = client.range(key, range_end=b"\0", limit=2000, revision=revision, timeout=CALL_SECONDS)
         kvs += [kv.SerializeToString() for kv in page.kvs]
         if not page.more:
             break

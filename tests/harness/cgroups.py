@@ -12,7 +12,7 @@ import re
 import signal
 import threading
 
-from processes import wait_for
+from processes import wait_until
 
 _NUMBERS = itertools.count()
 
@@ -72,7 +72,7 @@ class MemoryCgroup:
     def __exit__(self, *_):
         self._is_over.set()
         self._sampler.join()
-        wait_for(self._remove, 60, f"{self.path} is removed")
+        wait_until(self._remove, f"{self.path} is removed")
 
     def used_bytes(self):
         """Anonymous memory, which the kernel cannot reclaim."""

@@ -15,7 +15,7 @@ import socket
 import subprocess
 
 from network import Network, Relay, run
-from processes import wait_for, whole_lines
+from processes import wait_until, whole_lines
 
 
 @dataclasses.dataclass
@@ -124,7 +124,7 @@ class Containers:
     def _pid(self, name):
         process = self._running[name][1]
         assert process.poll() is None, f"{name} has exited with code {process.returncode}"
-        return int(wait_for(pathlib.Path(f"/proc/{process.pid}/task/{process.pid}/children").read_text, 60, f"{name} starts"))
+        return int(wait_until(pathlib.Path(f"/proc/{process.pid}/task/{process.pid}/children").read_text, f"{name} starts"))
 
     @staticmethod
     def _in_image(container, command):

@@ -14,6 +14,8 @@ import tempfile
 
 import grpc
 
+from processes import CALL_SECONDS
+
 PROTO = pathlib.Path(__file__).resolve().parents[2] / "proto"
 
 
@@ -56,7 +58,7 @@ class Client:
     def close(self):
         self.channel.close()
 
-    def call(self, service, method, request, response_type, timeout=8.0):
+    def call(self, service, method, request, response_type, timeout=CALL_SECONDS):
         path = f"/etcdserverpb.{service}/{method}"
         if path not in self._calls:
             self._calls[path] = self.channel.unary_unary(
@@ -64,39 +66,39 @@ class Client:
                 response_deserializer=response_type.FromString)
         return self._calls[path](request, timeout=timeout, metadata=self.metadata)
 
-    def put(self, key, value, timeout=8.0, **fields):
+    def put(self, key, value, timeout=CALL_SECONDS, **fields):
         return self.call("KV", "Put", pb.PutRequest(key=key, value=value, **fields), pb.PutResponse, timeout)
 
-    def range(self, key, timeout=8.0, **fields):
+    def range(self, key, timeout=CALL_SECONDS, **fields):
         return self.call("KV", "Range", pb.RangeRequest(key=key, **fields), pb.RangeResponse, timeout)
 
-    def delete(self, key, timeout=8.0, **fields):
+    def delete(self, key, timeout=CALL_SECONDS, **fields):
         return self.call("KV", "DeleteRange", pb.DeleteRangeRequest(key=key, **fields), pb.DeleteRangeResponse, timeout)
 
-    def txn(self, request, timeout=8.0):
+    def txn(self, request, timeout=CALL_SECONDS):
         return self.call("KV", "Txn", request, pb.TxnResponse, timeout)
 
-    def compact(self, revision, physical=False, timeout=20.0):
+    def compact(self, revision, physical=False, timeout=CALL_SECONDS):
         return self.call("KV", "Compact", pb.CompactionRequest(revision=revision, physical=physical),
                          pb.CompactionResponse, timeout)
 
-    def status(self, timeout=8.0):
+    def status(self, timeout=CALL_SECONDS):
         return self.call("Maintenance", "Status", pb.StatusRequest(), pb.StatusResponse, timeout)
 
-    def hash_kv(self, revision=0, timeout=20.0):
+    def hash_kv(self, revision=0, timeout=CALL_SECONDS):
         return self.call("Maintenance", "HashKV", pb.HashKVRequest(revision=revision), pb.HashKVResponse, timeout)
 
-    def move_leader(self, member, timeout=8.0):
+    def move_leader(self, member, timeout=CALL_SECONDS):
         """To be sent to the leader."""
         return self.call("Maintenance", "MoveLeader", pb.MoveLeaderRequest(targetID=member), pb.MoveLeaderResponse, timeout)
 
-    def lease_grant(self, ttl, lease=0, timeout=8.0):
+    def lease_grant(self, ttl, lease=0, timeout=CALL_SECONDS):
         return self.call("Lease", "LeaseGrant", pb.LeaseGrantRequest(TTL=ttl, ID=lease), pb.LeaseGrantResponse, timeout)
 
-    def lease_revoke(self, lease, timeout=8.0):
+    def lease_revoke(self, lease, timeout=CALL_SECONDS):
         return self.call("Lease", "LeaseRevoke", pb.LeaseRevokeRequest(ID=lease), pb.LeaseRevokeResponse, timeout)
 
-    def lease_keep_alive(self, lease, timeout=8.0):
+    def lease_keep_alive(self, lease, timeout=CALL_SECONDS):
         """One request on a stream of its own."""
         stream = self.channel.stream_stream(
             "/etcdserverpb.Lease/LeaseKeepAlive", request_serializer=lambda message: message.SerializeToString(),

@@ -11,7 +11,7 @@ import grpc
 
 from certificates import Authority
 from etcd_client import Client, pb
-from processes import BINARY, Cluster, Node, free_ports, wait_for, whole_lines
+from processes import BINARY, HANG_SECONDS, Cluster, Node, free_ports, wait_for, wait_until, whole_lines
 from real_etcd import EtcdNode
 
 
@@ -52,7 +52,7 @@ class Command:
     def output(self):
         return whole_lines(self.path)
 
-    def wait_for(self, pattern, seconds=60):
+    def wait_for(self, pattern, seconds=HANG_SECONDS):
         """Waits for `pattern` in the output."""
         def found():
             has_ended = self.process.poll() is not None
@@ -64,7 +64,7 @@ class Command:
         except AssertionError as error:
             raise AssertionError(f"{error}\n{self.output()}") from None
 
-    def finish(self, code=0, seconds=120):
+    def finish(self, code=0, seconds=HANG_SECONDS):
         wait_for(lambda: self.process.poll() is not None, seconds, f"the end of the command that writes {self.path}")
         assert self.process.returncode == code, self.output()
         return self.output()
@@ -140,7 +140,7 @@ class Move:
         return self.run("etcdctl", *words, **options)
 
     def wait_for_writes(self):
-        wait_for(lambda: "OK\n" in self.etcdctl("put", "writable", "yes", code=None), 60, "a write succeeds")
+        wait_until(lambda: "OK\n" in self.etcdctl("put", "writable", "yes", code=None), "a write succeeds")
 
     # ---- etcd
 
@@ -149,7 +149,7 @@ class Move:
             if not node.alive:
                 node.start()
         for node in self.etcd.nodes:
-            wait_for(lambda node=node: "published local member" in node.log()[node.log_start:], 60, f"etcd's {node.name} is ready")
+            wait_until(lambda node=node: "published local member" in node.log()[node.log_start:], f"etcd's {node.name} is ready")
 
     @contextlib.contextmanager
     def supervisor(self, delay):
@@ -177,7 +177,7 @@ class Move:
                 return status.leader == status.header.member_id
             except grpc.RpcError:
                 return False
-        return wait_for(lambda: next(filter(is_leader, self.etcd.nodes), None), 60, "etcd has a leader")
+        return wait_until(lambda: next(filter(is_leader, self.etcd.nodes), None), "etcd has a leader")
 
     def add_users(self):
         for command in ("user add root:secret", "user grant-role root root", "role add app", "user add ann:pw",
@@ -196,7 +196,7 @@ class Move:
 
     def assert_etcd_is_untouched(self):
         self.wait_for_writes()
-        wait_for(lambda: self.peer_url not in self.etcdctl("member", "list"), 60, "the learner is gone")
+        wait_until(lambda: self.peer_url not in self.etcdctl("member", "list"), "the learner is gone")
         assert "CORRUPT" not in self.etcdctl("alarm", "list")
 
     # ---- the steps
@@ -224,9 +224,9 @@ class Move:
                          f"--initial-cluster-token={self.standby.token}",
                          *([f"--consensus={self.standby.consensus}"] if self.standby.consensus else [])).finish(seconds=600)
         self.standby.start()
-        wait_for(lambda: all(node.cluster_version() >= 4 for node in self.standby.nodes), 60, "the cluster version")
+        wait_until(lambda: all(node.cluster_version() >= 4 for node in self.standby.nodes), "the cluster version")
 
-    def wait_until_equal(self, seconds=60):
+    def wait_until_equal(self, seconds=HANG_SECONDS):
         """Waits for a comparison that includes everything that etcd has now."""
         revision = self.client(self.etcd_leader()).range(b"any").header.revision
 
@@ -286,7 +286,7 @@ class SteadyLoad:
 
     def wait_for_more(self, count):
         goal = self.acknowledged + count
-        wait_for(lambda: self.acknowledged >= goal, 120, f"{count} more puts")
+        wait_until(lambda: self.acknowledged >= goal, f"{count} more puts")
 
     def _put(self):
         puts = [client.channel.unary_unary("/etcdserverpb.KV/Put", response_deserializer=pb.PutResponse.FromString)

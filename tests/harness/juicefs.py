@@ -5,7 +5,7 @@ import os
 import re
 import subprocess
 
-from processes import ROOT, free_ports, wait_for
+from processes import ROOT, free_ports, wait_until
 
 PROGRAM = ROOT / "build" / "peers" / "juicefs" / "bin" / "juicefs"
 
@@ -43,7 +43,7 @@ class Volume:
         with open(self.log_path, "a") as log:
             process = subprocess.Popen(self.command("mount", *self.client_flags(), self.url, point), stdout=log, stderr=log)
         try:
-            wait_for(lambda: os.path.ismount(point) or process.poll() is not None, 60, "the volume is mounted")
+            wait_until(lambda: os.path.ismount(point) or process.poll() is not None, "the volume is mounted")
             assert os.path.ismount(point), f"juicefs mount: {self.log_path.read_text()[-2000:]}"
             yield point
         finally:

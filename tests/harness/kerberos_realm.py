@@ -5,7 +5,7 @@ import pathlib
 import socket
 import subprocess
 
-from processes import free_ports, wait_for
+from processes import free_ports, wait_until
 
 #: The programs of Debian's packages krb5-kdc and krb5-admin-server; ./dev unpacks them.
 PROGRAMS = pathlib.Path(os.environ.get("QUORATE_PEER_KERBEROS", "/"))
@@ -57,7 +57,7 @@ default = FILE:{folder}/log
         self.run("kdb5_util", "create", "-s", "-P", "master")
         self.process = subprocess.Popen([PROGRAMS / "usr/sbin/krb5kdc", "-n"], env=self.environment, stdout=subprocess.DEVNULL)
         try:
-            wait_for(lambda: self.answers(port), 60, "the KDC answers")
+            wait_until(lambda: self.answers(port), "the KDC answers")
         except BaseException:
             self.end()
             raise

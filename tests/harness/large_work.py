@@ -9,6 +9,7 @@ import time
 import grpc
 
 from etcd_client import Client, pb
+from processes import CALL_SECONDS
 
 KEYS = b"k%08d"
 BIG_KEYS = b"v%05d"
@@ -60,7 +61,7 @@ def make_small_puts(endpoint, rate=200):
     begun = time.monotonic()
     while not is_ended.is_set():
         asked = time.monotonic()
-        future = put.future(pb.PutRequest(key=b"small%d" % (len(under_way) % 100), value=b"x" * 100), timeout=20)
+        future = put.future(pb.PutRequest(key=b"small%d" % (len(under_way) % 100), value=b"x" * 100), timeout=CALL_SECONDS)
         future.add_done_callback(lambda done, asked=asked: on_done(done, asked))
         under_way.append(future)
         time.sleep(max(0.0, begun + len(under_way) / rate - time.monotonic()))

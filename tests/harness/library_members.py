@@ -8,7 +8,7 @@ import subprocess
 import threading
 import time
 
-from processes import ROOT, wait_for
+from processes import ROOT, wait_until
 
 BUILT = ROOT / "build" / "library"  # by build_with_library of ./dev
 
@@ -93,7 +93,7 @@ def repeating(*actions):
 
 def read_counter(counter):
     """The value of examples/counter, once it has a leader."""
-    return int(wait_for(lambda: re.fullmatch(r"\d+", counter.ask("")), 60, f"{counter.name} reads")[0])
+    return int(wait_until(lambda: re.fullmatch(r"\d+", counter.ask("")), f"{counter.name} reads")[0])
 
 
 def check_counter(program, directory):

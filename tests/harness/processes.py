@@ -17,7 +17,9 @@ import urllib.request
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BINARY = pathlib.Path(os.environ.get("QUORATE_BINARY", ROOT / "build" / "release" / "quorate"))
 FIXED_TIMEOUT = "--election-timeout=1000"  # without it the time-out adapts
-SLOW_DISK_SECONDS = 180  # a wait that outlasts the warning about a slow disk, which one slow sync raises for a minute
+#: These limits only end a test that hangs. They claim nothing about speed.
+HANG_SECONDS = 180  # for a state or a process. It outlasts the warning about a slow disk, which one slow sync raises for a minute
+CALL_SECONDS = 60  # for one request
 
 
 def protocols(binary=BINARY):
@@ -61,16 +63,23 @@ def _is_free(port):
         return True
 
 
-def wait_for(condition, seconds, what):
-    """Returns condition()'s first true value; fails after `seconds`."""
+def wait_until(condition, what):
+    """Returns condition()'s first true value. A costly condition is checked less often, to leave the processors to the nodes."""
+    return wait_for(condition, HANG_SECONDS, what, max_pause=0.25)
+
+
+def wait_for(condition, seconds, what, max_pause=0.02):
+    """Like wait_until(), with a limit of its own: for measurements, and for work that may take longer than HANG_SECONDS."""
     deadline = time.monotonic() + seconds
     while True:
+        began = time.monotonic()
         value = condition()
         if value:
             return value
-        if time.monotonic() > deadline:
+        now = time.monotonic()
+        if now > deadline:
             raise AssertionError(f"not within {seconds} s: {what}")
-        time.sleep(0.02)
+        time.sleep(min(max(0.02, 3 * (now - began)), max_pause))
 
 
 def output_when_well(*words):
@@ -80,7 +89,7 @@ def output_when_well(*words):
         assert done.returncode == 0 or (done.returncode == 1 and "the disk is slow" in done.stdout), done
         return done.returncode == 0 and done.stdout
 
-    return wait_for(output, SLOW_DISK_SECONDS, f"`quorate {' '.join(words)}` finds no problem")
+    return wait_until(output, f"`quorate {' '.join(words)}` finds no problem")
 
 
 def file_sizes(directory, pattern="*"):
@@ -227,7 +236,7 @@ class Node:
         if self.alive:
             self.process.terminate()
             try:
-                self.process.wait(timeout=20)
+                self.process.wait(timeout=HANG_SECONDS)
             except subprocess.TimeoutExpired:
                 self.process.kill()
                 self.process.wait()
@@ -235,7 +244,15 @@ class Node:
         return self.process.returncode if self.process else None
 
     def pause(self):
+        """Returns when the signal has taken effect. Until then the node still answers."""
         self.process.send_signal(signal.SIGSTOP)
+        while self._state() not in ("T", "t", None):
+            time.sleep(0.001)
+
+    def _state(self):
+        """As in ps: T if a signal has stopped it, t if a tracer has. None if it has ended."""
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            return pathlib.Path(f"/proc/{self.process.pid}/stat").read_text().rsplit(") ", 1)[1][0] if self.alive else None
 
     def resume(self):
         self.process.send_signal(signal.SIGCONT)
@@ -243,8 +260,10 @@ class Node:
     def log(self):
         return whole_lines(self.log_path)
 
-    def get(self, path, timeout=2.0):
+    def get(self, path, timeout=CALL_SECONDS):
         """(status, body) of an HTTP GET on the client port; (0, "") if it does not answer."""
+        if self._state() == "T":
+            return 0, ""
         try:
             with urllib.request.urlopen(f"http://{self.http_endpoint}{path}", timeout=timeout) as answer:
                 return answer.status, answer.read().decode()
@@ -348,7 +367,7 @@ class Cluster:
                 node.start()
         return self.wait_healthy()
 
-    def wait_healthy(self, seconds=30):
+    def wait_healthy(self, seconds=HANG_SECONDS):
         for node in self.nodes:
             wait_for(node.ready, seconds, f"{node.name} ready; its log ends:\n{node.log()[-1500:]}")
         # A linearizable read on each node, so that each has executed what the others published.
@@ -356,13 +375,13 @@ class Cluster:
             wait_for(node.healthy, seconds, f"{node.name} healthy; its log ends:\n{node.log()[-1500:]}")
         return self
 
-    def wait_linked(self, seconds=20):
+    def wait_linked(self, seconds=HANG_SECONDS):
         """Waits until every node is connected to every other one. Healthy nodes may be connected only to the leader."""
         for node in self.nodes:
             wait_for(node.linked, seconds, f"{node.name} linked to all")
         return self
 
-    def leader(self, seconds=20):
+    def leader(self, seconds=HANG_SECONDS):
         return wait_for(lambda: next((node for node in self.nodes if node.is_leader()), None), seconds, "a leader")
 
     def kill_all(self):

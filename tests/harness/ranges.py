@@ -10,7 +10,7 @@ import shutil
 import subprocess
 import sys
 
-from processes import ROOT, Cluster, Node, free_ports, wait_for
+from processes import ROOT, Cluster, Node, free_ports, wait_until
 
 GO_MODULE = pathlib.Path(__file__).resolve().parent / "go"
 GO_PROGRAMS = ROOT / "build" / "go"
@@ -93,7 +93,7 @@ class RangeCluster(Cluster):
     def start(self):
         """Returns when each range has a leader."""
         super().start()
-        wait_for(lambda: (ranges := self.ask("list")) and all(one["leader"] for one in ranges), 60, "a leader for each range")
+        wait_until(lambda: (ranges := self.ask("list")) and all(one["leader"] for one in ranges), "a leader for each range")
         return self
 
     def add_node(self):
@@ -116,7 +116,7 @@ class RangeCluster(Cluster):
         if old.data_dir.exists():  # a joining node creates it only after the cluster has added the member
             shutil.rmtree(old.data_dir)
         self.nodes.remove(old)
-        wait_for(lambda: (ended := self.member("remove", old.peer_url)).returncode == 0 or "no member" in ended.stderr, 120, f"the removal of {old.name}")
+        wait_until(lambda: (ended := self.member("remove", old.peer_url)).returncode == 0 or "no member" in ended.stderr, f"the removal of {old.name}")
         return self.add_node().start()
 
     def run_range(self, *words, at=None):
@@ -136,11 +136,11 @@ class RangeCluster(Cluster):
         return json.loads(ended.stdout) if ended.returncode == 0 else None
 
     def ranges(self):
-        return wait_for(lambda: self.ask("list"), 60, "the list of ranges")
+        return wait_until(lambda: self.ask("list"), "the list of ranges")
 
     def shares(self):
         """`quorate range list-nodes`, by name."""
-        return {node["name"]: node for node in wait_for(lambda: self.ask("list-nodes"), 60, "the list of nodes")}
+        return {node["name"]: node for node in wait_until(lambda: self.ask("list-nodes"), "the list of nodes")}
 
     def bytes_fetched_by(self, command, at=None):
         """What `quorate COMMAND` receives on all its connections. It is given the nodes `at`, or else one node."""
@@ -209,7 +209,7 @@ class Bank(GoClient):
 
     def __init__(self, cluster):
         super().__init__(self.command(cluster), cluster.directory / "bank.log")
-        wait_for(lambda: self.process.poll() is not None or " open\n" in self.log_path.read_text(), 150, "the accounts are open")
+        wait_until(lambda: self.process.poll() is not None or " open\n" in self.log_path.read_text(), "the accounts are open")
 
     @classmethod
     def command(cls, cluster):

@@ -5,7 +5,7 @@ import contextlib
 
 import grpc
 
-from processes import wait_for
+from processes import CALL_SECONDS, wait_until
 
 
 def _varint(number):
@@ -61,12 +61,12 @@ class _Client:
     def _call(self, address, path, fields):
         if address not in self.channels:
             self.channels[address] = _connect(address)
-        return decode(self.channels[address].unary_unary(path)(encode(fields), timeout=20))
+        return decode(self.channels[address].unary_unary(path)(encode(fields), timeout=CALL_SECONDS))
 
     def _call_once(self, address, path, fields):
         """Uses a new connection. An idle channel may notice only at its next call that the node has restarted, and that call fails."""
         with _connect(address) as channel:
-            return decode(channel.unary_unary(path)(encode(fields), timeout=20))
+            return decode(channel.unary_unary(path)(encode(fields), timeout=CALL_SECONDS))
 
     def inspect(self, call):
         """Makes an admin call through the method that is open to all users. Returns the error's text."""
@@ -102,7 +102,7 @@ class _Client:
 
     def _ask(self, method, key, *fields):
         """The answer, and the end of the key's range."""
-        return wait_for(lambda: self._try(method, key, fields), 60, f"{method} of {key}")
+        return wait_until(lambda: self._try(method, key, fields), f"{method} of {key}")
 
     def send(self, method, key, *fields):
         """Any call, to the range of `key`. Returns the errors in its answer."""
@@ -113,12 +113,12 @@ class RawClient(_Client):
     key_space = "raw"
 
     def put(self, key, value, ttl=0):
-        wait_for(lambda: not self._ask("RawPut", key, (2, key), (3, value), (5, ttl))[0][2], 60, f"a put of {key}")
+        wait_until(lambda: not self._ask("RawPut", key, (2, key), (3, value), (5, ttl))[0][2], f"a put of {key}")
 
     def timestamp(self):
         """Only on the port for transactions."""
         with _connect(self.cluster.tikv_addresses[0]) as channel:
-            parts = decode(decode(next(channel.stream_stream("/pdpb.PD/Tso")(iter([encode([(2, 1)])]), timeout=20)))[3][0])
+            parts = decode(decode(next(channel.stream_stream("/pdpb.PD/Tso")(iter([encode([(2, 1)])]), timeout=CALL_SECONDS)))[3][0])
         return parts[1][0] << 18 | parts[2][0]
 
     def ttl(self, key):
@@ -144,12 +144,12 @@ class TxnClient(_Client):
     def timestamp(self):
         def ask():
             with _connect(self.cluster.addresses_of("txn")[0]) as channel, contextlib.suppress(grpc.RpcError):
-                answer = next(channel.stream_stream("/pdpb.PD/Tso")(iter([encode([(2, 1)])]), timeout=20))
+                answer = next(channel.stream_stream("/pdpb.PD/Tso")(iter([encode([(2, 1)])]), timeout=CALL_SECONDS))
                 parts = decode(decode(answer)[3][0])
                 return parts[1][0] << 18 | sum(parts[2])
             return None
 
-        return wait_for(ask, 60, "a timestamp")
+        return wait_until(ask, "a timestamp")
 
     def continue_above(self, timestamp):
         """Makes all later timestamps greater."""

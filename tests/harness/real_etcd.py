@@ -7,7 +7,7 @@ import subprocess
 import urllib.request
 from typing import Any
 
-from processes import BINARY, Node, free_ports, wait_for
+from processes import BINARY, Node, free_ports, wait_until
 
 #: The program; None if this machine has none.
 ETCD = os.environ.get("QUORATE_PEER_ETCD") or shutil.which("etcd")
@@ -67,7 +67,7 @@ class SingleMembers:
             "--name=e1", f"--data-dir={data_dir}", f"--listen-client-urls=http://{endpoint}", f"--advertise-client-urls=http://{endpoint}",
             f"--listen-peer-urls={peer_url}", f"--initial-advertise-peer-urls={peer_url}", f"--initial-cluster=e1={peer_url}", *flags,
             stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
-        wait_for(lambda: _is_healthy(endpoint), 30, "etcd is healthy")
+        wait_until(lambda: _is_healthy(endpoint), "etcd is healthy")
         return endpoint
 
     def kill(self) -> None:

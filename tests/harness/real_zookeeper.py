@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from processes import free_ports, wait_for
+from processes import free_ports, wait_until
 from zookeeper_servers import ask
 
 SHORT_LIVED = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")  # Java's compiler must not take longer than the test
@@ -53,7 +53,7 @@ class ZookeeperServer:
         return ask(self.port, word)
 
     def wait(self):
-        wait_for(lambda: "Mode: " in self.ask("srvr"), 60, "ZooKeeper serves")
+        wait_until(lambda: "Mode: " in self.ask("srvr"), "ZooKeeper serves")
 
     def kill(self):
         if self.process:

@@ -7,7 +7,7 @@ import subprocess
 import time
 import urllib.request
 
-from processes import BINARY, ROOT, free_ports, wait_for
+from processes import BINARY, HANG_SECONDS, ROOT, free_ports, wait_for, wait_until
 
 MINIO = ROOT / "build/peers/minio/bin/minio"  # provide_minio in ./dev
 
@@ -63,7 +63,7 @@ class S3Server(Daemon):
                 return False
 
         super().start()
-        wait_for(is_ready, 120, "the S3 server")
+        wait_until(is_ready, "the S3 server")
         return self
 
     def add_objects(self, prefix, count):
@@ -96,10 +96,10 @@ class Repository:
         listed = self.run("list", "-w", "json", code=None)
         return [one for one in json.loads(listed)["windows"] if one["service"] == service] if listed.startswith("{") else []
 
-    def wait_until_archived(self, *services, seconds=180):
+    def wait_until_archived(self, *services, seconds=HANG_SECONDS):
         now = now_ms()
         for service in services or ["etcd"]:
-            wait_for(lambda: any(one["to_ms"] > now for one in self.windows(service)) or time.sleep(0.1), seconds, f"{service} is archived")
+            wait_for(lambda: any(one["to_ms"] > now for one in self.windows(service)), seconds, f"{service} is archived", max_pause=0.25)
 
     def restore(self, cluster, *flags, code=0):
         """Restores each node, and returns the last output."""

@@ -4,7 +4,7 @@ import contextlib
 import subprocess
 
 from etcd_client import Client, pb
-from processes import Cluster, wait_for
+from processes import Cluster, wait_until
 
 MEGABYTES = 70  # a store saves its index from 64 MiB on
 SAVED = "quorate_saved_index_revision"
@@ -33,7 +33,7 @@ def wait_flushed(node):
 
     before = flushes()
     with connect(node) as client:
-        wait_for(lambda: client.put(b"small", b"") and flushes() >= before + 2, 60, "two flushes")
+        wait_until(lambda: client.put(b"small", b"") and flushes() >= before + 2, "two flushes")
 
 
 def restart(node, program):
@@ -41,7 +41,7 @@ def restart(node, program):
     node.kill()
     node.binary = program
     node.start()
-    wait_for(node.healthy, 60, f"{node.name} serves with {program}")
+    wait_until(node.healthy, f"{node.name} serves with {program}")
     assert content(node) == before, f"{node.name} has other data with {program}"
 
 
@@ -66,7 +66,7 @@ def check_new_member(node, program):
 
 
 def check_start_uses_index(node):
-    wait_for(lambda: node.metric(SAVED), 60, "the index is saved")
+    wait_until(lambda: node.metric(SAVED), "the index is saved")
     wait_flushed(node)
     restart(node, node.binary)
     assert node.metric("quorate_start_read_bytes") < 10 << 20, "the start has not used the saved index"
@@ -103,7 +103,7 @@ def check_saved_index(directory, old, new, damages=(), environment=None):
         wait_flushed(node)
         check_backup(node, new)
         restart(node, new)
-        wait_for(lambda: node.metric(SAVED) >= compacted, 60, "the index is saved again")
+        wait_until(lambda: node.metric(SAVED) >= compacted, "the index is saved again")
         restart(check_new_member(node, old), new)
     finally:
         cluster.kill_all()

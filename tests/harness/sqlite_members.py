@@ -4,7 +4,7 @@ import http.client
 import re
 
 from library_members import BUILT, Program
-from processes import free_ports, wait_for
+from processes import free_ports, wait_until
 
 PROGRAM = BUILT / "sqlite/sqlite"
 
@@ -36,7 +36,7 @@ class Sqlite(Program):
             answer = self.send(method, path, body, **headers)
             return answer[0] not in (0, 503, 504) and answer
 
-        status, text = wait_for(attempt, 120, f"{self.name}: {method} {path}")
+        status, text = wait_until(attempt, f"{self.name}: {method} {path}")
         assert status == 200, f"{self.name}: {method} {path}: {status} {text}"
         return text
 
@@ -65,5 +65,5 @@ def listed(members):
 
 
 def leader_first(members):
-    (leader,) = wait_for(lambda: members[0].status("leader")[0], 60, "a leader")
+    (leader,) = wait_until(lambda: members[0].status("leader")[0], "a leader")
     return sorted(members, key=lambda member: member.name != leader)

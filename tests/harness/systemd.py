@@ -9,7 +9,7 @@ import re
 import subprocess
 
 from cgroups import new_cgroup_name
-from processes import wait_for
+from processes import wait_until
 
 # $1: an empty directory; $2: a directory that the machine sees as /host.
 _BOOT = r"""
@@ -74,9 +74,9 @@ class Machine:
                 init = self._cgroup / "init.scope/cgroup.procs"
                 return init.exists() and init.read_text().split()
 
-            wait_for(booted, 60, "systemd has moved to its cgroup")
+            wait_until(booted, "systemd has moved to its cgroup")
             self._pid = pathlib.Path(f"/proc/{unshare.pid}/task/{unshare.pid}/children").read_text().strip()
-            wait_for(lambda: self.run("systemctl is-system-running || true") == "running\n", 60, "systemd is running")
+            wait_until(lambda: self.run("systemctl is-system-running || true") == "running\n", "systemd is running")
             self._cleanup = cleanup.pop_all()
         return self
 
@@ -84,7 +84,7 @@ class Machine:
         self._cleanup.close()
 
     def _remove_cgroup(self):
-        wait_for(lambda: "populated 0" in (self._cgroup / "cgroup.events").read_text(), 60, "the machine's processes have ended")
+        wait_until(lambda: "populated 0" in (self._cgroup / "cgroup.events").read_text(), "the machine's processes have ended")
         for folder, _, _ in self._cgroup.walk(top_down=False):
             folder.rmdir()
 

@@ -4,13 +4,10 @@ same data."""
 import grpc
 
 from etcd_client import Client
-from processes import wait_for
+from processes import wait_until
 from recording import Operation, check
 from watchers import ALL, Watcher
 from workload import LEASE_TTL
-
-SERVING_SECONDS = 30
-LEASES_END_SECONDS = 10 * LEASE_TTL
 
 
 def judge(load, path):
@@ -29,9 +26,9 @@ def conclude(load):
     load.stop()
     nodes = load.cluster.nodes
     for node in nodes:
-        wait_for(lambda node=node: load.clients[0].put_at(node), SERVING_SECONDS, f"a write acknowledged by {node.name}")
-    wait_for(lambda: not any(kv.lease for kv in whole_range(load, nodes[0]).kvs), LEASES_END_SECONDS,
-             f"the end of leases of {LEASE_TTL} s that nobody keeps alive")
+        wait_until(lambda node=node: load.clients[0].put_at(node), f"a write acknowledged by {node.name}")
+    wait_until(lambda: not any(kv.lease for kv in whole_range(load, nodes[0]).kvs),
+               f"the end of leases of {LEASE_TTL} s that nobody keeps alive")
     last = max(whole_range(load, node).revision for node in nodes)
     for watcher in load.watchers:
         watcher.finish(last)
@@ -46,7 +43,7 @@ def whole_range(load, node):
                                          lambda client, timeout: client.range(ALL, timeout, range_end=ALL))
         return read if read.outcome == "ok" else None
 
-    return wait_for(attempt, SERVING_SECONDS, f"a read of everything at {node.name}")
+    return wait_until(attempt, f"a read of everything at {node.name}")
 
 
 def told_again(load, last):

@@ -6,7 +6,7 @@ import time
 import grpc
 
 from etcd_client import Client, pb
-from processes import wait_for
+from processes import CALL_SECONDS, HANG_SECONDS, wait_for
 from recording import Watch
 
 ALL = b"\0"          # as key and end: every key
@@ -35,7 +35,7 @@ class Watcher:
         self._thread.start()
         return self
 
-    def finish(self, revision, seconds=30):
+    def finish(self, revision, seconds=HANG_SECONDS):
         """`revision` is the last one: the watcher must get everything up to it, then it ends."""
         wait_for(lambda: self.next > revision or not self._thread.is_alive(), seconds,
                  f"watcher {self.number} of {self.key} told up to {revision}; it is at {self.next}")
@@ -47,7 +47,7 @@ class Watcher:
         self._ends.set()
         if stream := self._stream:
             stream.cancel()
-        self._thread.join(timeout=10)
+        self._thread.join(timeout=CALL_SECONDS)
 
     def _work(self):
         while not self._ends.is_set():

@@ -8,7 +8,7 @@ import subprocess
 
 from kazoo.client import KazooClient
 
-from processes import BINARY, FIXED_TIMEOUT, Cluster, client_threads_of, free_ports, wait_for, whole_lines
+from processes import BINARY, FIXED_TIMEOUT, Cluster, client_threads_of, free_ports, wait_until, whole_lines
 
 #: Of the password "secret".
 SUPER_USER = "-Xmx1g -Dzookeeper.DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4="
@@ -50,8 +50,8 @@ class Server:
         return whole_lines(self.folder / "log")
 
     def wait(self):
-        wait_for(lambda: "Mode: " in ask(self.port, "srvr") or self.process.poll() is not None, 60,
-                 f"the server on {self.port} serves")
+        wait_until(lambda: "Mode: " in ask(self.port, "srvr") or self.process.poll() is not None,
+                   f"the server on {self.port} serves")
         assert self.process.poll() is None, self.log()[-2000:]
 
     def end(self, how=signal.SIGKILL):
@@ -92,4 +92,4 @@ class Ensemble:
             with client(server, timeout=30) as link:
                 link.retry(link.sync, "/kept")
                 assert link.retry(link.get, "/kept")[0] == b"x"
-                wait_for(lambda: link.retry(link.get, "/zookeeper/config")[0].count(b":participant") == count, 60, f"{count} servers vote")
+                wait_until(lambda: link.retry(link.get, "/zookeeper/config")[0].count(b":participant") == count, f"{count} servers vote")

@@ -6,7 +6,7 @@ import socket
 from kazoo.client import KazooClient
 from kazoo.handlers.threading import KazooTimeoutError
 
-from processes import Cluster, free_ports, wait_for
+from processes import CALL_SECONDS, Cluster, free_ports, wait_until
 
 
 class Tree:
@@ -35,7 +35,7 @@ class Tree:
                 client.start(timeout=30)
                 return client
 
-        client = wait_for(connect, 60, f"a client of {hosts} is connected")
+        client = wait_until(connect, f"a client of {hosts} is connected")
         try:
             yield client
         finally:
@@ -44,7 +44,7 @@ class Tree:
 
     def ask(self, number, word):
         """The answer to a four-letter word."""
-        with socket.create_connection(("127.0.0.1", self.ports[number]), timeout=10) as link:
+        with socket.create_connection(("127.0.0.1", self.ports[number]), timeout=CALL_SECONDS) as link:
             link.sendall(word.encode())
             link.shutdown(socket.SHUT_WR)
             return b"".join(iter(lambda: link.recv(65536), b"")).decode()
@@ -56,7 +56,7 @@ class Tree:
                 if node.alive and "Mode: leader" in self.ask(number, "srvr"):
                     return [number]
             return None
-        return wait_for(find, 30, "a leader of the tree")[0]
+        return wait_until(find, "a leader of the tree")[0]
 
     def lose_leader(self):
         """Kills the node that leads the tree, waits for another leader, and starts the node again."""

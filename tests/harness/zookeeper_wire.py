@@ -5,6 +5,8 @@ import socket
 import struct
 import time
 
+from processes import CALL_SECONDS
+
 #: Below a node of the conversation's own.
 PATHS = ["", "/a", "/a/b", "/a/b/c", "/a/s", "/e", "/e/x", "/d", "/bad//path", "/a/", "/a/../b"]
 OPEN_ACL = [(31, "world", "anyone")]
@@ -104,7 +106,7 @@ class Link:
 
     def connect(self):
         """Opens the session, or continues it."""
-        self.socket = socket.create_connection(("127.0.0.1", self.port), timeout=20)
+        self.socket = socket.create_connection(("127.0.0.1", self.port), timeout=CALL_SECONDS)
         if self.tls:
             self.socket = self.tls.wrap_socket(self.socket, server_hostname="127.0.0.1")
         self.send(struct.pack(">iqiq", 0, 0, self.timeout, self.session) + data(self.password) + b"\0")
@@ -167,7 +169,7 @@ class Link:
             self.socket.close()
             self.connect()
             return True
-        self.socket.settimeout(20)
+        self.socket.settimeout(CALL_SECONDS)
         return False
 
 

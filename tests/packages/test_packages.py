@@ -21,7 +21,7 @@ from certificates import Authority  # noqa: E402
 from containers import Image  # noqa: E402
 from fake_aws import FakeAws  # noqa: E402
 from library_members import check_counter  # noqa: E402
-from processes import free_ports  # noqa: E402
+from processes import HANG_SECONDS, free_ports  # noqa: E402
 
 
 def the_package(pattern):
@@ -54,7 +54,7 @@ def running_member(command, client, log):
             yield member
         finally:
             member.terminate()
-            member.wait(20)
+            member.wait(HANG_SECONDS)
 
 
 def write_and_read(command, client, log):

@@ -218,10 +218,10 @@ def test_a_standby_uses_only_its_own_port():
 
 
 def test_the_version_is_held_by_a_variable_and_only_a_quoted_release_is_accepted():
-    (container,) = member_pod(template({"maxClusterVersion": "0.7"}))["spec"]["containers"]
-    assert {"name": "ETCD_MAX_CLUSTER_VERSION", "value": "0.7"} in container["env"]
+    (container,) = member_pod(template({"maxClusterVersion": "0.8"}))["spec"]["containers"]
+    assert {"name": "ETCD_MAX_CLUSTER_VERSION", "value": "0.8"} in container["env"]
     assert "ETCD_MAX_CLUSTER_VERSION" not in json.dumps(template({}))
-    assert helm("template", CHART, "--set=maxClusterVersion=0.7").returncode == 0
+    assert helm("template", CHART, "--set=maxClusterVersion=0.8").returncode == 0
     for wrong in ("0.10", '"4"'):  # the number 0.10 would become 0.1
         assert "maxClusterVersion" in helm("template", CHART, f"--set-json=maxClusterVersion={wrong}").stderr
 

@@ -11,7 +11,7 @@ import pytest
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests" / "harness"))
 
-from processes import wait_for  # noqa: E402
+from processes import HANG_SECONDS, wait_for  # noqa: E402
 from systemd import Machine  # noqa: E402
 
 WATCHDOG_SECONDS = 3  # the unit's 30 would make each test take a minute
@@ -49,7 +49,7 @@ def start(machine, *settings):
 def wait_until(machine, condition, what):
     """Returns all the states that the unit was seen in, until one meets the condition."""
     states = []
-    wait_for(lambda: time.sleep(0.1) or states.append(machine.show("quorate")) or condition(states[-1]), 120, what)
+    wait_for(lambda: time.sleep(0.1) or states.append(machine.show("quorate")) or condition(states[-1]), HANG_SECONDS, what)
     return states
 
 
@@ -123,9 +123,9 @@ def test_a_reload_reads_the_environment_file_and_fails_if_that_is_bad(machine):
     machine.run("echo \"ETCD_LOG_LEVEL = 'debug'\" >>/etc/default/quorate && systemctl reload quorate")
     assert "log-level=debug, was info" in machine.run("cat /var/log/quorate")
     machine.run("echo ETCD_LOG_LEVEL=loud >>/etc/default/quorate && if systemctl reload quorate; then false; fi")
-    wait_for(lambda: "would not start again" in machine.run("quorate doctor || true"), 60, "doctor reports the file")
+    wait_for(lambda: "would not start again" in machine.run("quorate doctor || true"), HANG_SECONDS, "doctor reports the file")
     machine.run("sed -i /^ETCD_LOG_LEVEL/d /etc/default/quorate && chmod 600 /etc/default/quorate && if systemctl reload quorate; then false; fi")
-    wait_for(lambda: "would not start again" not in machine.run("quorate doctor || true"), 60, "systemd reads the file as root")
+    wait_for(lambda: "would not start again" not in machine.run("quorate doctor || true"), HANG_SECONDS, "systemd reads the file as root")
     machine.run(f"chmod 644 /etc/default/quorate && quorate reload {process}")
     assert "log-level=info, was debug" in machine.run("cat /var/log/quorate")
     assert machine.show("quorate")["MainPID"] == process

@@ -9,7 +9,7 @@ import time
 import pytest
 
 from etcd_client import Client, pb
-from processes import BINARY, Cluster, Node, wait_for
+from processes import BINARY, Cluster, Node, wait_until
 
 
 def test_the_last_member_goes_on_with_its_data(tmp_path):
@@ -27,7 +27,7 @@ def test_the_last_member_goes_on_with_its_data(tmp_path):
             shutil.rmtree(node.data_dir)
         last.extra_flags = ["--force-new-cluster"]
         last.start()
-        wait_for(last.ready, 20, f"ready alone: {last.log()[-1500:]}")
+        wait_until(last.ready, f"ready alone: {last.log()[-1500:]}")
         for flags in ([], ["--force-new-cluster"], []):
             with contextlib.closing(Client(last.endpoint)) as client:
                 assert client.range(b"key").kvs[0].value == b"19"
@@ -37,7 +37,7 @@ def test_the_last_member_goes_on_with_its_data(tmp_path):
             assert last.stop() == 0
             last.extra_flags = flags
             last.start()
-            wait_for(last.ready, 20, f"ready again with {flags}")
+            wait_until(last.ready, f"ready again with {flags}")
 
 
 def test_a_flag_that_was_left_in_place_makes_no_second_cluster(tmp_path):
@@ -48,7 +48,7 @@ def test_a_flag_that_was_left_in_place_makes_no_second_cluster(tmp_path):
         def id_after_restart(*flags):
             assert node.stop() == 0
             node.extra_flags = list(flags)
-            wait_for(node.start().ready, 20, f"ready with {flags}")
+            wait_until(node.start().ready, f"ready with {flags}")
             with contextlib.closing(Client(node.endpoint)) as client:
                 return client.status().header.cluster_id
 
@@ -67,7 +67,7 @@ def test_flexible_quorums_refuse_it(tmp_path):
         node.stop()
         node.extra_flags = ["--force-new-cluster"]
         node.start()
-        wait_for(lambda: node.process.poll() is not None, 20, "refusal")
+        wait_until(lambda: node.process.poll() is not None, "refusal")
         assert "not possible with --consensus multipaxos and these settings; take a snapshot" in node.log()
 
 
@@ -109,12 +109,12 @@ def test_a_line_in_the_members_file_is_valid_for_one_founding(tmp_path):
         def is_forced_at_restart():
             cluster.kill_all()
             first.start()
-            wait_for(lambda: first.get("/version")[0] == 200, 60, "it has started")
+            wait_until(lambda: first.get("/version")[0] == 200, "it has started")
             return "this is now the only member" in first.log()[first.log_start:]
 
         found()
         start_empty(others)
-        order = wait_for(lambda: re.search(r"force-new-cluster n1/\w+", others[0].log()), 60, "the advice")[0]
+        order = wait_until(lambda: re.search(r"force-new-cluster n1/\w+", others[0].log()), "the advice")[0]
         file.write_text(f"{file.read_text()}{order}\n")
         assert is_forced_at_restart()
         found()
@@ -130,7 +130,7 @@ def test_a_members_file_that_becomes_invalid_is_reported(tmp_path):
         subprocess.run([BINARY, "member", "bootstrap", file], check=True, timeout=120)
         cluster.wait_healthy()
         file.write_text("nonsense\n")
-        wait_for(lambda: "the members file is invalid" in node.log(), 60, "the warning")
+        wait_until(lambda: "the members file is invalid" in node.log(), "the warning")
         assert node.healthy()
 
 
@@ -157,4 +157,4 @@ def test_a_half_written_members_file_removes_nobody(tmp_path):
         cluster.wait_healthy()
         file.write_text("".join(lines[:2]))
         subprocess.run([BINARY, "member", "wait-removed", file], check=True, timeout=120)
-        wait_for(lambda: "was removed" in cluster.nodes[2].log(), 60, "the removal")
+        wait_until(lambda: "was removed" in cluster.nodes[2].log(), "the removal")

@@ -12,7 +12,7 @@ import grpc
 import pytest
 
 from etcd_client import Client
-from processes import BINARY, Cluster, wait_for
+from processes import BINARY, Cluster, wait_until
 from ranges import RangeCluster
 from test_auth import login
 from zookeeper_tree import Tree
@@ -104,7 +104,7 @@ def test_users_passwords_and_logins_as_editors_save_them(run, tmp_path):
     with Cluster(tmp_path / "c", 1, ["--bcrypt-cost=4"]) as cluster:
         Tree(cluster, f"file:{logins}")
         at = f"--endpoints={cluster.start().endpoints}"
-        wait_for(cluster.nodes[0].cluster_version, 20, "the cluster has a version")
+        wait_until(cluster.nodes[0].cluster_version, "the cluster has a version")
         for save in EDITORS.values():
             users.write_bytes(save("app readwrite /app/\n# others\napp\tWrite \"/a b/\"  # quoted\n'app' write '/c/'\n"))
             for name in ("root", "app"):

@@ -13,7 +13,7 @@ import websocket
 from backups import etcdctl
 from certificates import Authority
 from etcd_client import Client, pb
-from processes import Cluster, free_ports, wait_for
+from processes import Cluster, free_ports, wait_until
 from test_auth import PASSWORD, add_user, enable, login, permit
 from test_backup_rights import quorate
 from test_websockets import ask, connect, encoded, post
@@ -29,7 +29,7 @@ def test_who_did_what(tmp_path):
     with Cluster(tmp_path / "c", 1, [f"--audit-log-output={path}", "--log-level=error", "--bcrypt-cost=4"]) as cluster:
         tree = Tree(cluster)
         node = cluster.nodes[0].start()
-        wait_for(node.healthy, 60, "the member serves")  # at this level, it does not log that it is ready
+        wait_until(node.healthy, "the member serves")  # at this level, it does not log that it is ready
 
         def as_user(name, *words, check=True):
             return etcdctl(f"--user={name}:{PASSWORD}", *words, endpoint=node.endpoint, check=check).stdout
@@ -68,7 +68,7 @@ def test_who_did_what(tmp_path):
             assert ("created backup" if name == "root" else "permission denied") in said, said
         request = pb.MemberAddRequest(peerURLs=["http://127.0.0.1:1"], isLearner=True)
         member = root.call("Cluster", "MemberAdd", request, pb.MemberAddResponse, 60).member.ID
-        assert 'quorate_audit_dropped_records_total{reason="queue_full"} 0' in node.get("/metrics", 60)[1]
+        assert 'quorate_audit_dropped_records_total{reason="queue_full"} 0' in node.get("/metrics")[1]
         assert node.stop() == 0
 
     log = path.read_text(encoding="ascii")

@@ -17,7 +17,7 @@ import grpc
 import websocket
 
 from etcd_client import pb
-from processes import Cluster, wait_for
+from processes import Cluster, wait_until
 from test_auth import add_user, auth, enable, login, permit
 from test_websockets import encoded
 from zookeeper_tree import Tree
@@ -354,7 +354,7 @@ def test_each_difference_has_a_record(tmp_path):
         time.sleep(1.5)
         second.resume()
         third.resume()
-        cluster.wait_healthy(120)
+        cluster.wait_healthy()
 
         # A member stops before it has applied its clients' writes.
         writes = prepare(members[1])
@@ -368,7 +368,7 @@ def test_each_difference_has_a_record(tmp_path):
 
         root = login(first.endpoint)
         root.put(b"expiring", b"", timeout=60, lease=root.lease_grant(3, timeout=60).ID)
-        wait_for(lambda: not root.range(b"expiring", timeout=60).kvs, 120, "the lease has expired")
+        wait_until(lambda: not root.range(b"expiring", timeout=60).kvs, "the lease has expired")
         events = history_of(root)
         users = set(auth(root, "UserList").users)
         with tree.client(0) as client:

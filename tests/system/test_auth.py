@@ -13,7 +13,7 @@ import grpc
 import pytest
 
 from etcd_client import Client, pb
-from processes import BINARY, Cluster, consensus, wait_for
+from processes import BINARY, CALL_SECONDS, Cluster, consensus, wait_until
 from ranges import RangeCluster
 from raw_client import decode, encode
 
@@ -22,7 +22,7 @@ FOR_EVERY_PROTOCOL = False
 PASSWORD = "correct-horse-battery"
 
 
-def auth(client, method, request=None, answer=None, timeout=20.0):
+def auth(client, method, request=None, answer=None, timeout=CALL_SECONDS):
     request = request or getattr(pb, f"Auth{method.removeprefix('Auth')}Request")()
     answer = answer or getattr(pb, type(request).__name__.replace("Request", "Response"))
     return client.call("Auth", method, request, answer, timeout)
@@ -53,7 +53,7 @@ def permit(client, role, key, end=b""):
 def enable(cluster, operator=None):
     """Returns a client of the user root. `operator`: the NAME:PASSWORD that a cluster with a tree demands."""
     first = login(cluster.nodes[0].endpoint, *operator.split(":")) if operator else Client(cluster.nodes[0].endpoint)
-    wait_for(lambda: all(node.cluster_version() >= 1 for node in cluster.nodes), 20, "the cluster has a version")
+    wait_until(lambda: all(node.cluster_version() >= 1 for node in cluster.nodes), "the cluster has a version")
     add_user(first, "root", "root")
     auth(first, "AuthEnable")
     return login(cluster.nodes[0].endpoint)
@@ -100,11 +100,11 @@ def test_no_request_passes_after_its_right_was_withdrawn(cluster):
         threads = [threading.Thread(target=work, args=(node.endpoint,)) for node in cluster.nodes for _ in range(2)]
         for thread in threads:
             thread.start()
-        wait_for(lambda: len(began) > 50, 20, "requests pass")
+        wait_until(lambda: len(began) > 50, "requests pass")
         auth(root, "RoleRevokePermission", pb.AuthRoleRevokePermissionRequest(role="r", key=b"a", range_end=b"b"))
         answered = time.monotonic()
         try:
-            wait_for(lambda: ("PERMISSION_DENIED", "etcdserver: permission denied") in errors, 20, "a request is denied")
+            wait_until(lambda: ("PERMISSION_DENIED", "etcdserver: permission denied") in errors, "a request is denied")
             time.sleep(0.5)
         finally:
             stop.set()
@@ -129,7 +129,7 @@ def test_every_member_knows_a_token_at_once(cluster):
                 assert b'"created":true' in stream.readline()
     revision = auth(client, "AuthStatus").authRevision
     assert revision > 1
-    wait_for(lambda: cluster.nodes[0].metric("etcd_debugging_auth_revision") == revision, 60, "the metric shows it")
+    wait_until(lambda: cluster.nodes[0].metric("etcd_debugging_auth_revision") == revision, "the metric shows it")
 
 
 def iter_once(request):
@@ -210,7 +210,7 @@ def test_own_commands_take_a_user(cluster, tmp_path):
     assert "ETCDCTL_PASSWORD" in run("status", "--user=root")[1]
     auth(root, "AuthDisable")
     # etcdctl accepts a user then, too. Other members learn a moment later that authentication is off.
-    wait_for(lambda: run("status", f"--user=root:{PASSWORD}")[0] == 0, 60, "a user is accepted while authentication is off")
+    wait_until(lambda: run("status", f"--user=root:{PASSWORD}")[0] == 0, "a user is accepted while authentication is off")
 
 
 def test_authentication_survives_restarts(cluster):
@@ -245,7 +245,7 @@ def test_a_restored_cluster_keeps_authentication_on(cluster, tmp_path):
         for node in restored.nodes[:2]:  # users can log in and write before the last member has started
             node.start()
         endpoint = restored.nodes[0].endpoint
-        wait_for(lambda: code_of(lambda: login(endpoint, "u").range(b"a"))[0] == "OK", 60, "a user logs in")
+        wait_until(lambda: code_of(lambda: login(endpoint, "u").range(b"a"))[0] == "OK", "a user logs in")
         user = login(endpoint, "u")
         assert user.range(b"a").kvs[0].value == b"1"
         assert code_of(lambda: user.range(b"b"))[0] == "PERMISSION_DENIED"
@@ -381,7 +381,7 @@ def strangers_successes(node, voter):
         results = pool.map(succeeds, calls)
         try:
             node.start()
-            wait_for(node.ready, 60, "it is ready")
+            wait_until(node.ready, "it is ready")
         finally:
             stop.set()
         return [path for path, has_succeeded in zip(calls, results) if has_succeeded]
@@ -390,7 +390,7 @@ def strangers_successes(node, voter):
 def test_a_member_that_catches_up_gives_strangers_nothing(cluster):
     """One member was down when authentication was turned on, and one is new."""
     first = Client(cluster.nodes[0].endpoint)
-    wait_for(lambda: all(node.cluster_version() >= 1 for node in cluster.nodes), 20, "the cluster has a version")
+    wait_until(lambda: all(node.cluster_version() >= 1 for node in cluster.nodes), "the cluster has a version")
     add_user(first, "root", "root")
     voter = Client(cluster.nodes[1].endpoint).status().header.member_id
     cluster.nodes[2].stop()
@@ -401,8 +401,8 @@ def test_a_member_that_catches_up_gives_strangers_nothing(cluster):
     assert strangers_successes(cluster.nodes[2], voter) == []
     new = cluster.add_node()
     add = pb.MemberAddRequest(peerURLs=[new.peer_url])
-    wait_for(lambda: code_of(lambda: root.call("Cluster", "MemberAdd", add, pb.MemberAddResponse))[0] == "OK", 60,
-             "the links are old enough for a new member")
+    wait_until(lambda: code_of(lambda: root.call("Cluster", "MemberAdd", add, pb.MemberAddResponse))[0] == "OK",
+               "the links are old enough for a new member")
     assert strangers_successes(new, voter) == []
 
 
@@ -418,13 +418,13 @@ def test_a_member_that_has_missed_auth_enable_runs_no_command_of_a_stranger(tmp_
     commands = [b"ranges/read-set-aside", b"ranges/delete-set-aside", b"ranges/dump", b"ranges/order", b"ranges/plan", b"ranges/hot-keys", b"replicas/compare"]
     with RangeCluster(tmp_path / "c", 3, ["--bcrypt-cost=4"]) as cluster, concurrent.futures.ThreadPoolExecutor(len(commands)) as pool:
         first, stale = Client(cluster.start().nodes[0].endpoint), cluster.nodes[2]
-        wait_for(lambda: all(node.cluster_version() >= 1 for node in cluster.nodes), 20, "the cluster has a version")
+        wait_until(lambda: all(node.cluster_version() >= 1 for node in cluster.nodes), "the cluster has a version")
         stale.stop()
         add_user(first, "root", "root")
         auth(first, "AuthEnable")
         cluster.kill_all()
         stale.start()
-        wait_for(lambda: result_of("Inspect", b"ranges/set-aside") == "", 60, "it lets a stranger inspect it")
+        wait_until(lambda: result_of("Inspect", b"ranges/set-aside") == "", "it lets a stranger inspect it")
         for call in commands:
             assert "needs the method" in result_of("Inspect", call)
         assert set(pool.map(lambda call: result_of("Command", call), commands)) == {grpc.StatusCode.UNAVAILABLE}
@@ -450,11 +450,11 @@ def test_a_watch_outlives_its_token(tmp_path):
 def test_a_crash_just_after_auth_enable_gives_strangers_no_backup(tmp_path):
     with Cluster(tmp_path / "c", 2, ["--bcrypt-cost=4", "--election-timeout=500"]) as cluster:  # so both logs have each committed entry
         Client(cluster.start().nodes[0].endpoint).put(b"secret", b"1")
-        wait_for(lambda: all(node.metric("etcd_disk_backend_commit_duration_seconds_count") for node in cluster.nodes), 60, "a saved state")
+        wait_until(lambda: all(node.metric("etcd_disk_backend_commit_duration_seconds_count") for node in cluster.nodes), "a saved state")
         enable(cluster)
         for node in cluster.nodes:
             cluster.kill_all()
             node.start()
-            wait_for(lambda: node.get("/version")[0] == 200, 60, "it has started")
+            wait_until(lambda: node.get("/version")[0] == 200, "it has started")
             with pytest.raises(grpc.RpcError):
                 list(Client(node.endpoint).channel.unary_stream("/etcdserverpb.Maintenance/Snapshot")(b"", timeout=60))

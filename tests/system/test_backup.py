@@ -12,7 +12,7 @@ import pytest
 
 from backups import contents, fill, leases
 from etcd_client import Client, pb
-from processes import BINARY, Cluster, consensus, wait_for
+from processes import BINARY, HANG_SECONDS, Cluster, consensus, wait_until
 from test_members import etcdctl, grow, members, shrink
 
 
@@ -83,12 +83,12 @@ def test_under_load_into_three_new_nodes(cluster, tmp_path):
     fill(cluster.nodes[0].endpoint)
     writers = Writers(cluster.nodes)
     try:
-        wait_for(lambda: len(writers.answered) > 300, 30, "some writes")
+        wait_until(lambda: len(writers.answered) > 300, "some writes")
         path = tmp_path / "backup"
         follower = next(node for node in cluster.nodes if not node.is_leader())
         before = max(revision for revision, name in dict(writers.answered).items() if name == follower.name)
         snapshot("save", path, f"--endpoints={follower.endpoint}")
-        wait_for(lambda: max(writers.answered) > status(path)["revision"] + 100, 30, "writes behind the backup")
+        wait_until(lambda: max(writers.answered) > status(path)["revision"] + 100, "writes behind the backup")
     finally:
         writers.end()
     told = status(path)
@@ -161,9 +161,9 @@ def test_a_forced_new_cluster_has_no_old_members(cluster, tmp_path):
         assert not any(member.get("isLearner") for member in members(new).values())
         header = Client(alone.endpoint).put(b"goes", b"on").header
         assert header.cluster_id != old_id
-        wait_for(lambda: others[0].is_leader() or others[1].is_leader(), 20, "the old ones are a cluster of their own")
+        wait_until(lambda: others[0].is_leader() or others[1].is_leader(), "the old ones are a cluster of their own")
         assert Client(others[0].endpoint).range(b"goes").count == 0
-        wait_for(lambda: "peer rejected" in alone.log() + others[0].log() + others[1].log(), 20, "they refuse each other")
+        wait_until(lambda: "peer rejected" in alone.log() + others[0].log() + others[1].log(), "they refuse each other")
         grow(new)
         assert len(members(new)) == 2
 
@@ -178,8 +178,8 @@ def test_a_member_that_restored_nothing_is_refused(saved, tmp_path):
             node.start()
         empty = new.nodes[2]
         for node in new.nodes[:2]:
-            wait_for(node.healthy, 30, f"{node.name} healthy: two of three are a majority; {node.log()[-1000:]}")
-        wait_for(lambda: "peer rejected" in empty.log() or "peer rejected" in new.nodes[0].log(), 30, "a refusal")
+            wait_until(node.healthy, f"{node.name} healthy: two of three are a majority; {node.log()[-1000:]}")
+        wait_until(lambda: "peer rejected" in empty.log() or "peer rejected" in new.nodes[0].log(), "a refusal")
         assert empty.get("/health")[0] != 200
         assert Client(new.nodes[0].endpoint).range(b"last").kvs[0].value == b"one"
 
@@ -189,7 +189,7 @@ def test_members_can_be_changed_after_a_restore(saved, tmp_path):
     with restored(saved, tmp_path / "new") as new:
         new.start()
         added = grow(new)
-        wait_for(lambda: not any(member.get("isLearner") for member in members(new).values()), 30, "it votes")
+        wait_until(lambda: not any(member.get("isLearner") for member in members(new).values()), "it votes")
         shrink(new, new.nodes[0])
         for node in new.nodes:
             node.kill()
@@ -262,9 +262,9 @@ def test_an_interrupted_backup_leaves_nothing(tmp_path):
     stalling_etcd.start()
     try:
         process = subprocess.Popen([BINARY, "snapshot", "save", str(tmp_path / "backup"), f"--endpoints=127.0.0.1:{port}"])
-        wait_for(lambda: list(tmp_path.iterdir()), 20, "it has begun")
+        wait_until(lambda: list(tmp_path.iterdir()), "it has begun")
         process.send_signal(signal.SIGINT)
-        assert process.wait(timeout=20) == -signal.SIGINT
+        assert process.wait(timeout=HANG_SECONDS) == -signal.SIGINT
     finally:
         ended.set()
         stalling_etcd.stop(0)

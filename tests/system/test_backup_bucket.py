@@ -13,7 +13,7 @@ import pytest
 
 from etcd_client import Client
 from fake_aws import FakeAws, error
-from processes import Cluster, wait_for
+from processes import Cluster, wait_until
 from ranges import RangeCluster, RawAndTxnNode
 from raw_client import RawClient, TxnClient
 from repository import S3Server
@@ -60,7 +60,7 @@ def test_the_data_is_exact_although_each_request_fails_first(tmp_path, aws):
         with bucket.archiver(old, "--interval=20ms"):
             bucket.wait_until_archived()
             etcd = Client(old.endpoints)
-            wait_for(lambda: etcd.put(random.randbytes(8), b"v") and sum("log/" in name for name in list(aws.objects)) > 12, 120, "segments")
+            wait_until(lambda: etcd.put(random.randbytes(8), b"v") and sum("log/" in name for name in list(aws.objects)) > 12, "segments")
             bucket.wait_until_archived()
         expected = keys_of(old), *(client.everything() for client in clients)
     assert len({path.split("/")[3] for _, path in attempts if "/data/" in path}) == 1, "no backup has failed"
@@ -128,7 +128,7 @@ def test_an_idle_cluster_rarely_uploads(aws, cluster):
     with bucket.archiver(cluster, "--interval=20ms"):
         bucket.wait_until_archived()
         aws.fault = lambda request: times.append(int(request.path.split("-")[-1])) if request.command == "PUT" and "/etcd-" in request.path and "/log/" in request.path else None
-        wait_for(lambda: len(times) >= 3 and times[-1] - times[-2] >= 600 <= times[-2] - times[-3], 60, "30 intervals between segments")
+        wait_until(lambda: len(times) >= 3 and times[-1] - times[-2] >= 600 <= times[-2] - times[-3], "30 intervals between segments")
 
 
 @pytest.mark.parametrize("source", ["web identity", "container", "instance"])
@@ -141,18 +141,18 @@ def test_credentials_are_renewed(tmp_path, aws, cluster, source):
 
     def wait_for_upload():
         before = set(aws.objects)
-        wait_for(lambda: set(aws.objects) - before, 60, "an upload")
+        wait_until(lambda: set(aws.objects) - before, "an upload")
 
     with bucket.archiver(cluster, "--interval=5ms") as archiver:
-        wait_for(lambda: "created" in archiver.log_path.read_text(), 60, "the backup")
+        wait_until(lambda: "created" in archiver.log_path.read_text(), "the backup")
         assert len(aws.sessions) == 1
         with aws.lock:  # the session ends early, and the identity is rotated
             aws.identity, aws.lifetime, aws.sessions = "second", 2, []
             token.write_text("second\n")
-        wait_for(lambda: len(aws.sessions) >= 2, 60, "a renewal without a refusal")
+        wait_until(lambda: len(aws.sessions) >= 2, "a renewal without a refusal")
         aws.fault = lambda request: None if request.path.startswith("/bucket/") else error(500, "")
         asked = aws.requests["credentials"]
-        wait_for(lambda: aws.requests["credentials"] > asked, 60, "a failed renewal")
+        wait_until(lambda: aws.requests["credentials"] > asked, "a failed renewal")
         wait_for_upload()
     assert "not being archived" not in archiver.log_path.read_text()
 

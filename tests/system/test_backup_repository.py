@@ -14,7 +14,7 @@ from kazoo.security import make_acl, make_digest_acl
 
 from backups import contents, fill, leases
 from etcd_client import Client
-from processes import BINARY, Cluster, wait_for
+from processes import BINARY, Cluster, wait_until
 from ranges import RangeCluster, RawAndTxnNode
 from raw_client import RawClient, TxnClient
 from repository import Repository, S3Server, now_ms, utc
@@ -93,7 +93,7 @@ def test_all_services_come_back_on_any_members_and_protocol(tmp_path, repository
             txn.put(b"large", b"written again")
             with tree.client() as client:
                 assert client.get("/app")[0] == b"tree"
-            wait_for(lambda: subprocess.run([BINARY, "replica", "compare", f"--endpoints={new.endpoints}"]).returncode == 0, 60, "equal replicas")
+            wait_until(lambda: subprocess.run([BINARY, "replica", "compare", f"--endpoints={new.endpoints}"]).returncode == 0, "equal replicas")
 
 
 def test_any_moment_is_restored_from_an_encrypted_bucket(tmp_path):
@@ -110,7 +110,7 @@ def test_any_moment_is_restored_from_an_encrypted_bucket(tmp_path):
             znodes.create("/private", acl=(acl := [make_digest_acl("app", "secret", all=True)]))
             old.nodes[0].pause()  # so that the writes share one entry
             sets = [znodes.set_async("/private", b"%d" % number) for number in range(20)]
-            wait_for(lambda: not znodes._queue, 60, "the writes are sent")
+            wait_until(lambda: not znodes._queue, "the writes are sent")
             old.nodes[0].resume()
             zxids = [one.get().mzxid for one in sets]
             archiver.kill()
@@ -244,7 +244,7 @@ def test_the_right_to_one_service_is_not_the_right_to_another(tmp_path, reposito
         assert cluster.nodes[0].metric('quorate_backup_restorable_timestamp_seconds{service="etcd"}') > 0
         assert cluster.nodes[0].stop() == 0
         cluster.start()
-        wait_for(lambda: "the last restorable point of zookeeper is" in output_of(cluster, "doctor", ROOT_USER), 60, "a restart hides nothing")
+        wait_until(lambda: "the last restorable point of zookeeper is" in output_of(cluster, "doctor", ROOT_USER), "a restart hides nothing")
 
 
 def test_undo_leaves_working_queues(tmp_path, repository):
@@ -293,7 +293,7 @@ def test_undo_spares_later_changes_and_locks(tmp_path, repository):
             intern.delete(b"a", range_end=b"z")
             znodes.delete("/app", recursive=True)
             backups = len(repository.windows())
-            wait_for(lambda: len(repository.windows()) > backups, 60, "the changes span two backups")
+            wait_until(lambda: len(repository.windows()) > backups, "the changes span two backups")
 
             def write(name, value):
                 intern.put(f"app/{name}".encode(), value)
@@ -344,9 +344,9 @@ def test_history_and_diff_name_the_user_of_each_change(tmp_path, repository):
             root.compact(bob.put(b"app/lock", b"held", lease=bob.lease_grant(3).ID).header.revision)
             with tree.client(auth_data=[("digest", "alice:x")]) as znodes:
                 znodes.create("/lock", b"mine", ephemeral=True)
-            wait_for(lambda: b"app/lock" not in keys_of(root), 60, "the lease expires")
+            wait_until(lambda: b"app/lock" not in keys_of(root), "the lease expires")
             backups = len(repository.windows())
-            wait_for(lambda: len(repository.windows()) > backups, 60, "a backup without the compacted history")
+            wait_until(lambda: len(repository.windows()) > backups, "a backup without the compacted history")
             repository.wait_until_archived("etcd", "zookeeper")
         root.put(b"app/k", b"unlogged")
         repository.create(cluster, ROOT_USER)

@@ -14,7 +14,7 @@ from kazoo.security import make_digest_acl
 
 from backups import contents, figures, fill
 from etcd_client import Client
-from processes import BINARY, Cluster, wait_for
+from processes import BINARY, Cluster, wait_until
 from raw_client import encode
 from repository import Repository, now_ms
 from test_auth import PASSWORD, add_user, enable, login
@@ -97,12 +97,12 @@ def test_a_survivor_is_found_and_saved_with_its_password(tmp_path):
         add_user(enable(old.start(), "backup:one"), "guest", "guest")
         stale, newest, *lost = old.nodes
         stale.stop()
-        old.leader(60)
+        old.leader()
         login(newest.endpoint).put(b"last", b"write")
         for node in lost:
             node.kill()
         at = f"--endpoints={newest.endpoint}"
-        wait_for(lambda: quorate("status", at, ROOT_USER).count("n2 has the newest data") == 2, 120, "both services lack a quorum")
+        wait_until(lambda: quorate("status", at, ROOT_USER).count("n2 has the newest data") == 2, "both services lack a quorum")
         assert re.search("consequence: etcd .*no majority", quorate("doctor", at, ROOT_USER))
         assert "no node is reachable" in quorate("status", f"--endpoints={lost[0].endpoint}", ROOT_USER)
         for flags, reason in (([], "user name is empty"), (["--user=root:wrong"], "authentication failed"), ([f"--user=guest:{PASSWORD}"], "permission denied")):
@@ -114,8 +114,8 @@ def test_a_survivor_is_found_and_saved_with_its_password(tmp_path):
         newest.kill()
         newest.start()
         stale.start()
-        wait_for(lambda: "etcd has lost its quorum; of the members that responded, n2" in (said := quorate("status", f"--endpoints={old.endpoints}", ROOT_USER))
-                 and not re.search(r"^n1 +down", said, re.M), 120, "restarted survivors are compared by their logs")
+        wait_until(lambda: "etcd has lost its quorum; of the members that responded, n2" in (said := quorate("status", f"--endpoints={old.endpoints}", ROOT_USER))
+                   and not re.search(r"^n1 +down", said, re.M), "restarted survivors are compared by their logs")
         Tree(new)
         repository.restore(new)
         assert login(new.start().endpoints).range(b"last").kvs[0].value == b"write"

@@ -49,7 +49,7 @@ def test_it_backs_up_every_service(cluster, tmp_path):
     for service in SERVICES:
         assert "permission denied" in repository.run("create", f"--services={service}", f"--user=guest:{PASSWORD}", at=cluster, code=1)
     repository.create(cluster, JOB)
-    metrics = cluster.nodes[0].get("/metrics", timeout=20)[1]
+    metrics = cluster.nodes[0].get("/metrics")[1]
     for service in SERVICES:
         assert f'quorate_backup_restorable_timestamp_seconds{{service="{service}"}} 1' in metrics
     assert "all records are readable" in quorate("snapshot", "save", tmp_path / "file", f"--endpoints={cluster.endpoints}", JOB)

@@ -10,7 +10,7 @@ import time
 import pytest
 
 from etcd_client import pb
-from processes import BINARY, Cluster, wait_for
+from processes import BINARY, Cluster, wait_until
 from ranges import RangeCluster, RawAndTxnNode
 from raw_client import RawClient, TxnClient
 from repository import Repository, now_ms, utc
@@ -31,7 +31,7 @@ def repository(tmp_path):
 
 def wait_for_more(archiver, text):
     before = archiver.log_path.read_text().count(text)
-    wait_for(lambda: archiver.log_path.read_text().count(text) > before, 120, f"another '{text}'")
+    wait_until(lambda: archiver.log_path.read_text().count(text) > before, f"another '{text}'")
 
 
 @needs_root
@@ -40,17 +40,17 @@ def test_a_full_disk_is_reported_and_pruned_and_keeps_the_reserve_of_its_member(
         repository, client = Repository(disk.parent / "backups"), client_of(cluster.start())
         client.put(b"key", random.randbytes(1 << 20))
         with repository.archiver(cluster, OFTEN, "--snapshot-interval=1s", "--keep-for=1h") as archiver:
-            wait_for(lambda: len(repository.windows()) >= 3, 120, "three backups")
+            wait_until(lambda: len(repository.windows()) >= 3, "three backups")
             filler = fill(disk, 70)  # the member's reserve is 50 MiB
-            wait_for(lambda: "snapshots fail: no space" in output_of(cluster, "doctor"), 120, "the finding")
+            wait_until(lambda: "snapshots fail: no space" in output_of(cluster, "doctor"), "the finding")
             assert cluster.nodes[0].metric('quorate_backup_failing{service="etcd",task="snapshot"}') == 1
             assert "deleted" not in archiver.log_path.read_text()
             client.put(b"more", b"")
         with repository.archiver(cluster, OFTEN, "--snapshot-interval=1s", "--keep=1"):
-            wait_for(lambda: len(repository.windows()) == 1, 120, "retention without free space")
+            wait_until(lambda: len(repository.windows()) == 1, "retention without free space")
             filler.unlink()
             repository.wait_until_archived()
-            wait_for(lambda: "warning: the backup" not in output_of(cluster, "status"), 120, "no finding")
+            wait_until(lambda: "warning: the backup" not in output_of(cluster, "status"), "no finding")
 
 
 @needs_root
@@ -142,7 +142,7 @@ def test_verify_skips_a_backup_that_is_pruned_meanwhile(tmp_path, repository):
     os.utime(scratch, (0, 0))
     with subprocess.Popen([BINARY, "backup", "verify", repository.location], stdout=writer, env=os.environ | {"TMPDIR": str(scratch)}) as verify, open(reader) as output:
         os.close(writer)
-        wait_for(lambda: scratch.stat().st_mtime > 0, 120, "verify has read the catalog")
+        wait_until(lambda: scratch.stat().st_mtime > 0, "verify has read the catalog")
         repository.run("prune", "--keep=1")
         assert f"{oldest} etcd: skipped" in output.read() and verify.wait() == 0
 
@@ -153,7 +153,7 @@ def test_an_ambiguous_restore_prints_each_choice_with_what_it_lacks(tmp_path, re
         clock.set(8 * 3600)
         client_of(old.start()).put(b"early", b"")
         with repository.archiver(old, OFTEN, "--snapshot-interval=1s"):
-            wait_for(lambda: len(repository.windows()) >= 2, 120, "backups from the wrong clock")
+            wait_until(lambda: len(repository.windows()) >= 2, "backups from the wrong clock")
             node.stop()
             clock.set(0)
             old.start()
@@ -161,10 +161,10 @@ def test_an_ambiguous_restore_prints_each_choice_with_what_it_lacks(tmp_path, re
             def from_right_clock():
                 return [one for one in repository.windows() if one["from_ms"] < now_ms()]
 
-            wait_for(lambda: len(from_right_clock()) >= 3, 120, "the logs of the earlier backups have ended")
+            wait_until(lambda: len(from_right_clock()) >= 3, "the logs of the earlier backups have ended")
             client_of(old).put(b"late", b"")
             written = now_ms()
-            wait_for(lambda: any(one["to_ms"] > written for one in from_right_clock()), 120, "the key is archived")
+            wait_until(lambda: any(one["to_ms"] > written for one in from_right_clock()), "the key is archived")
     with Cluster(tmp_path / "new", 1) as new:
         choices = re.findall(r"\n  (--.*)\n    has .*; lacks (.*)", repository.restore(new, code=1))
     assert [lacks.split()[:3] for _, lacks in choices] == [["nothing", "if", "a"], ["the", "log", "entries"]]
@@ -191,7 +191,7 @@ def test_members_with_other_logins_are_reported_and_do_not_end_run(tmp_path, rep
         with tree.client(0) as client:
             client.create("/ready")
         with repository.archiver(cluster, OFTEN, f"--zookeeper-login-file={login}", "--wait=2") as archiver:
-            wait_for(lambda: "not every member accepts its login" in output_of(cluster, "status"), 60, "the finding")
+            wait_until(lambda: "not every member accepts its login" in output_of(cluster, "status"), "the finding")
             local.stop()
             time.sleep(4)  # longer than --wait
             assert archiver.process.poll() is None
@@ -203,11 +203,11 @@ def test_members_with_other_logins_are_reported_and_do_not_end_run(tmp_path, rep
 
 def test_a_deleted_log_is_reported_and_replaced(tmp_path, repository):
     with Cluster(tmp_path / "c", 1) as cluster, repository.archiver(cluster.start(), "--interval=50ms"):
-        wait_for(lambda: list(repository.location.glob("log/*/marker")), 120, "a backup")
+        wait_until(lambda: list(repository.location.glob("log/*/marker")), "a backup")
         client_of(cluster).put(b"key", b"")
         repository.wait_until_archived()
         (repository.location / "log").rename(tmp_path / "lost")
-        wait_for(lambda: "the backups have a gap" in output_of(cluster, "status"), 60, "the finding")
+        wait_until(lambda: "the backups have a gap" in output_of(cluster, "status"), "the finding")
         repository.wait_until_archived()
 
 
@@ -215,8 +215,8 @@ def test_another_spelling_of_the_repository_ends_its_finding(tmp_path, repositor
     with Cluster(tmp_path / "c", 1) as cluster:
         repository.location.touch()
         repository.run("create", "--keep=1", at=cluster.start(), code=1)
-        wait_for(lambda: "snapshots fail" in output_of(cluster, "status"), 60, "the finding")
+        wait_until(lambda: "snapshots fail" in output_of(cluster, "status"), "the finding")
         repository.location.unlink()
         (tmp_path / "link").symlink_to(tmp_path)
         Repository(f"{tmp_path}/link/./repository/").create(cluster, "--keep=1")
-        wait_for(lambda: "snapshots fail" not in output_of(cluster, "status"), 60, "no finding")
+        wait_until(lambda: "snapshots fail" not in output_of(cluster, "status"), "no finding")

@@ -15,7 +15,7 @@ import pytest
 import saved_index
 from bad_sectors import BLOCK_BYTES, mounted_disk
 from etcd_client import Client, pb
-from processes import Cluster, wait_for
+from processes import Cluster, wait_until
 from repository import Repository
 from test_damaged_log import HEADER_BYTES, frames
 from test_snapshot import DISCARDS, wait_equal
@@ -61,7 +61,7 @@ def put_and_discard(cluster, node, prefix):
     put(cluster, prefix)
     before = node.metric(DISCARDS)
     with contextlib.closing(Client(cluster.leader().endpoint)) as client:
-        wait_for(lambda: client.put(b"small", b"", timeout=60) and node.metric(DISCARDS) >= before + 2, 60, "two discards")
+        wait_until(lambda: client.put(b"small", b"", timeout=60) and node.metric(DISCARDS) >= before + 2, "two discards")
 
 
 def said(node):
@@ -109,7 +109,7 @@ def engine_files(node):
 
 def check_repaired(cluster, node):
     cluster.start()
-    wait_for(lambda: node.metric("quorate_groups_in_repair") == 0, 60, "repaired")
+    wait_until(lambda: node.metric("quorate_groups_in_repair") == 0, "repaired")
     put(cluster, "after")
     wait_equal(cluster)
     assert count(node, "before") == KEYS
@@ -157,7 +157,7 @@ def test_the_scrub_reads_the_device(tmp_path, disk, what):
         node.resume()
         assert node.process.wait(60) == 1 and "Input/output error" in said(node), said(node)
         check_repaired(cluster, node)
-        wait_for(lambda: node.metric('quorate_trace_total{trace_point="group.scrubbed"}') >= 1, 60, "a clean scrub")
+        wait_until(lambda: node.metric('quorate_trace_total{trace_point="group.scrubbed"}') >= 1, "a clean scrub")
 
 
 def test_a_member_that_cannot_read_a_snapshot_is_repaired(tmp_path, disk):

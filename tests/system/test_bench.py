@@ -7,7 +7,7 @@ import subprocess
 import pytest
 
 from etcd_client import Client
-from processes import BINARY, wait_for
+from processes import BINARY, wait_until
 
 pytestmark = pytest.mark.fixed_timeout
 
@@ -59,7 +59,7 @@ def test_deletes_its_keys_and_no_others(cluster, is_interrupted):
     with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as run:
         try:
             if is_interrupted:
-                wait_for(lambda: len(keys()) > len(others), 30, "the first put")
+                wait_until(lambda: len(keys()) > len(others), "the first put")
                 run.send_signal(signal.SIGINT)
             _, said = run.communicate(timeout=60)
         finally:

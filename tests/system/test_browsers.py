@@ -10,7 +10,7 @@ import grpc
 import pytest
 
 from etcd_client import Client
-from processes import Cluster, free_ports
+from processes import CALL_SECONDS, Cluster, free_ports
 
 FOR_EVERY_PROTOCOL = False
 
@@ -19,8 +19,8 @@ ORIGIN = "Access-Control-Allow-Origin"
 
 
 def ask(port, host, method="GET", path="/version", body=None, origin=None, context=None):
-    connection = (http.client.HTTPSConnection("127.0.0.1", port, timeout=10, context=context) if context
-                  else http.client.HTTPConnection("127.0.0.1", port, timeout=10))
+    connection = (http.client.HTTPSConnection("127.0.0.1", port, timeout=CALL_SECONDS, context=context) if context
+                  else http.client.HTTPConnection("127.0.0.1", port, timeout=CALL_SECONDS))
     connection.request(method, path, body, {"Host": host, **({"Origin": origin} if origin else {})})
     answer = connection.getresponse()
     text = answer.read().decode()

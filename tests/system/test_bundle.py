@@ -10,7 +10,7 @@ import pytest
 from kazoo.security import make_digest_acl
 
 from certificates import Authority
-from processes import BINARY, Cluster, free_ports, wait_for
+from processes import BINARY, CALL_SECONDS, Cluster, free_ports, wait_until
 from ranges import RangeCluster, RawAndTxnNode
 from raw_client import RawClient, TxnClient
 from test_auth import add_user, enable, login, permit
@@ -51,13 +51,13 @@ def test_no_key_value_or_secret_is_in_the_bundle(tmp_path):
         permit(root, f"{MARK}-role", MARK.encode(), b"\0")
         user = login(cluster.nodes[0].endpoint, f"{MARK}-user", f"{MARK}-secret")
         with pytest.raises(grpc.RpcError):
-            user.channel.unary_unary(f"/etcdserverpb.KV/{MARK}")(b"", timeout=20)
+            user.channel.unary_unary(f"/etcdserverpb.KV/{MARK}")(b"", timeout=CALL_SECONDS)
         with pytest.raises(grpc.RpcError, match="space exceeded"):
             for number in range(100):
                 user.put(f"{MARK}/{number}".encode(), MARK.encode() * 10_000, timeout=60)
-        assert any(MARK in node.get("/metrics", timeout=20)[1] for node in cluster.nodes), "the filter has nothing to do"
+        assert any(MARK in node.get("/metrics")[1] for node in cluster.nodes), "the filter has nothing to do"
         first, _, last = cluster.nodes
-        metrics_before = first.get("/metrics", timeout=20)[1].splitlines()
+        metrics_before = first.get("/metrics")[1].splitlines()
         last.kill()
 
         def bundle_with_the_loss():
@@ -67,7 +67,7 @@ def test_no_key_value_or_secret_is_in_the_bundle(tmp_path):
             survivors = json.loads(text)["members"][:2]
             return all(any(event.get("finding") == "member_silent" for event in one["events"]) for one in survivors) and text
 
-        text = wait_for(bundle_with_the_loss, 120, "both survivors have an event about n3")
+        text = wait_until(bundle_with_the_loss, "both survivors have an event about n3")
         for secret in (*spellings(MARK), user.metadata[0][1], root.metadata[0][1], "$2a$"):
             assert secret.lower() not in text.lower()
 
@@ -98,7 +98,7 @@ def test_with_tls_and_without_a_quorum(tmp_path):
         survivor, *lost = cluster.start().nodes
         for node in lost:
             node.kill()
-        wait_for(lambda: survivor.metric("etcd_server_has_leader") == 0, 60, "the loss of the leader")
+        wait_until(lambda: survivor.metric("etcd_server_has_leader") == 0, "the loss of the leader")
         done = doctor(f"--endpoints=https://{survivor.endpoint}", f"--cacert={authority.path('ca')}", f"--cert={authority.path('member')}",
                       f"--key={authority.path('member-key')}", "--bundle=-")
         assert done.returncode == 1 and "no_majority" in done.stdout and "PRIVATE" not in done.stdout

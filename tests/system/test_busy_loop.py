@@ -8,7 +8,7 @@ import pytest
 
 from certificates import Authority
 from etcd_client import Client
-from processes import NO_CLIENT_THREADS, Cluster, wait_for
+from processes import CALL_SECONDS, NO_CLIENT_THREADS, Cluster, wait_until
 
 pytestmark = pytest.mark.fixed_timeout
 
@@ -28,10 +28,10 @@ def test_a_busy_leader_stays_and_a_hung_one_is_replaced(tmp_path, has_tls):
         leader = cluster.start().wait_linked().leader()
         with contextlib.closing(Client(leader.endpoint)) as client:
             term = client.status().raftTerm
-            client.range(b"compute", serializable=True, timeout=30)
+            client.range(b"compute", serializable=True, timeout=CALL_SECONDS)
             client.put(b"key", b"value")
             assert client.status().raftTerm == term
             assert not any("peer.link_down" in node.get("/metrics")[1] for node in cluster.nodes)
 
-            client.range(b"slumber", serializable=True, timeout=30)
-            wait_for(lambda: client.status().raftTerm > term, 30, "an election")
+            client.range(b"slumber", serializable=True, timeout=CALL_SECONDS)
+            wait_until(lambda: client.status().raftTerm > term, "an election")

@@ -5,7 +5,7 @@ import grpc
 import pytest
 
 from etcd_client import Client, pb
-from processes import Cluster, wait_for
+from processes import Cluster, wait_until
 
 KEYS = [b"a", b"b", b"c", b"d", b"e"]
 
@@ -30,7 +30,7 @@ def test_one_member_alone_after_all_were_killed(tmp_path):
         assert [kv.key for kv in shown.kvs] == KEYS
         cluster.kill_all()
         survivor.start()
-        wait_for(lambda: survivor.get("/livez")[0] == 200, 20, "it lives")
+        wait_until(lambda: survivor.get("/livez")[0] == 200, "it lives")
         client = Client(survivor.endpoint)
         for ask in (everything, Client.status, Client.hash_kv, first_of_watch):
             with pytest.raises(grpc.RpcError) as error:
@@ -39,7 +39,7 @@ def test_one_member_alone_after_all_were_killed(tmp_path):
             assert "waiting for a leader" in error.value.details(), ask
         assert survivor.get("/health?serializable=true")[0] == 200, "or a liveness probe restarts it"
         assert survivor.get("/health")[0] == 503
-        assert survivor.get("/readyz", timeout=20)[0] == 503
+        assert survivor.get("/readyz")[0] == 503
         for node in cluster.nodes[:2]:
             node.start()
 
@@ -48,6 +48,6 @@ def test_one_member_alone_after_all_were_killed(tmp_path):
                 return everything(client)
             except grpc.RpcError:
                 return None
-        first = wait_for(answer, 30, "it answers when there is a leader")
+        first = wait_until(answer, "it answers when there is a leader")
         assert [kv.key for kv in first.kvs] == KEYS
         assert first.header.revision >= shown.header.revision

@@ -11,7 +11,7 @@ import pytest
 
 from etcd_client import Client, pb
 from floods import framed, grpc_call, hung_grpc, sent, stranger
-from processes import free_ports, wait_for
+from processes import CALL_SECONDS, free_ports, wait_until
 from ranges import RangeCluster, RangeNode
 from zookeeper_wire import OPEN_ACL, Link, acl, data, text
 
@@ -79,7 +79,7 @@ def cut_offs(node):
 def await_release(node, links):
     for link in links:
         link.close()
-    wait_for(lambda: node.metric("quorate_client_memory_bytes") < PART / 2, 30, "the release of the memory")
+    wait_until(lambda: node.metric("quorate_client_memory_bytes") < PART / 2, "the release of the memory")
 
 
 @pytest.mark.parametrize("kind", KINDS)
@@ -89,7 +89,7 @@ def test_stalled_clients_make_way_and_a_small_client_stays(node, kind):
     client.put(b"large", bytes(PART))
     before = cut_offs(node)
     links = [kind(node) for _ in range(4)]
-    wait_for(lambda: client.put(b"large", bytes(PART), timeout=30) and cut_offs(node) > before, 30, "a cut-off")
+    wait_until(lambda: client.put(b"large", bytes(PART), timeout=CALL_SECONDS) and cut_offs(node) > before, "a cut-off")
     assert small.ask(3, text("/") + b"\0", "")[2] == 0
     await_release(node, links)
     assert "--max-client-memory-bytes" in node.log()
@@ -115,7 +115,7 @@ def test_a_client_of_zookeeper_that_reads_nothing_is_cut_off(node):
     links = [Link(node.tree_port, 40_000).socket for _ in range(2 * HOLDERS)]
     for link in links:
         link.sendall(data(struct.pack(">ii", 1, 4) + text("/large") + b"\0") * 30)
-    wait_for(lambda: cut_offs(node) > before, 30, "a cut-off")
+    wait_until(lambda: cut_offs(node) > before, "a cut-off")
     await_release(node, links)
 
 
@@ -129,7 +129,7 @@ def test_responses_are_not_built_for_a_client_that_reads_nothing(node, is_serial
     request = pb.RangeRequest(key=b"large", serializable=is_serializable).SerializeToString()
     calls = grpc_call("/etcdserverpb.KV/Range", struct.pack(">BI", 0, len(request)) + request, True, count=250)
     links = [sent(node.client_port, calls) for _ in range(HOLDERS)]
-    wait_for(lambda: cut_offs(node) > before, 30, "a cut-off")
+    wait_until(lambda: cut_offs(node) > before, "a cut-off")
     await_release(node, links)
     assert peak_bytes() - peak_before < 250 * PART  # less than the responses of one connection
 
@@ -142,10 +142,10 @@ def test_a_small_read_passes_those_of_stalled_clients(tmp_path):
         client.put(b"small", bytes(5000))
         # Each connection fills the memory for responses, until it is cut off after some seconds.
         with hung_grpc(node.client_port, "/etcdserverpb.KV/Range", pb.RangeRequest(key=b"large").SerializeToString(), 30, 30):
-            wait_for(lambda: node.metric("quorate_client_memory_waiters") > 0, 30, "reads that wait for memory")
+            wait_until(lambda: node.metric("quorate_client_memory_waiters") > 0, "reads that wait for memory")
             for _ in range(5):
-                assert len(client.range(b"small", timeout=20).kvs[0].value) == 5000
-            assert len(client.put(b"small", b"", prev_kv=True, timeout=20).prev_kv.value) == 5000
+                assert len(client.range(b"small", timeout=CALL_SECONDS).kvs[0].value) == 5000
+            assert len(client.put(b"small", b"", prev_kv=True, timeout=CALL_SECONDS).prev_kv.value) == 5000
             assert node.metric("quorate_client_memory_waiters") > 0
 
 
@@ -156,7 +156,7 @@ def test_the_watchers_of_several_addresses_give_way_to_a_modest_client(tmp_path)
         node = cluster.start().nodes[0]
         for host in range(2, 6):
             links.enter_context(stranger(node.client_port, f"127.0.0.{host}")).sendall(streams)
-        wait_for(lambda: node.metric('quorate_resource_nearly_full{resource="client_memory"}'), 30, "full memory")
+        wait_until(lambda: node.metric('quorate_resource_nearly_full{resource="client_memory"}'), "full memory")
         requests = [pb.WatchRequest(create_request=pb.WatchCreateRequest(key=b"k"))] * 20
         responses = Client(node.endpoint).watch(iter(requests))
         assert not any(next(responses).canceled for _ in requests)

@@ -13,7 +13,7 @@ import time
 import pytest
 
 from certificates import Authority
-from processes import BINARY, Cluster, free_ports
+from processes import BINARY, CALL_SECONDS, Cluster, free_ports
 from zookeeper_wire import Link
 
 FOR_EVERY_PROTOCOL = False
@@ -78,7 +78,7 @@ def test_a_loop_that_hangs_silences_livez_and_pings(node):
         return frame(6, 1, payload) in received
 
     address = ("127.0.0.1", node.client_port)
-    with socket.create_connection(address, timeout=20) as probe, socket.create_connection(address, timeout=20) as link:
+    with socket.create_connection(address, timeout=CALL_SECONDS) as probe, socket.create_connection(address, timeout=CALL_SECONDS) as link:
         link.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, 0, b""))
         assert link.recv(65536)
         with stopped_loop(node):
@@ -92,7 +92,7 @@ def test_a_loop_that_hangs_silences_livez_and_pings(node):
 
 def test_a_word_is_answered_after_a_half_close(node):
     for _ in range(10):
-        with socket.create_connection(("127.0.0.1", node.tree_port), timeout=20) as link:
+        with socket.create_connection(("127.0.0.1", node.tree_port), timeout=CALL_SECONDS) as link:
             link.sendall(b"ruok")
             link.shutdown(socket.SHUT_WR)
             assert read_all(link) == b"imok"
@@ -103,7 +103,7 @@ def test_a_word_is_answered_if_close_notify_is_in_the_same_packet(node):
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     incoming, outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
     session = context.wrap_bio(incoming, outgoing)
-    with socket.create_connection(("127.0.0.1", node.secure_port), timeout=20) as link:
+    with socket.create_connection(("127.0.0.1", node.secure_port), timeout=CALL_SECONDS) as link:
         while session.version() is None:
             try:
                 session.do_handshake()

@@ -9,7 +9,7 @@ import time
 import pytest
 
 from etcd_client import Client, pb
-from processes import Cluster, wait_for
+from processes import Cluster, wait_until
 from ranges import RangeCluster
 from raw_client import RawClient
 from zookeeper_tree import Tree
@@ -74,7 +74,7 @@ def test_a_jump_of_the_wall_clock_has_no_influence(clocks):
             reader.close()
         time.sleep(0.3)
     assert time.monotonic() - granted < 12, "too slow to tell"
-    wait_for(lambda: client.range(b"short").count == 0, 25, "a lease ends after its time")
+    wait_until(lambda: client.range(b"short").count == 0, "a lease ends after its time")
     assert time.monotonic() - granted >= 12
     assert 60 >= time_to_live(client, 60) > 58 - (time.monotonic() - granted)
     time.sleep(1.5)  # one and a half election timeouts
@@ -95,7 +95,7 @@ def test_only_a_majority_of_the_clocks_expires_raw_keys(tmp_path):
             assert client.everything() == pairs
         for node in set(cluster.nodes) - {leader}:
             clock_of[node].set(2 * TEN_YEARS)
-        wait_for(lambda: not client.everything(), 60, "the keys expire")
+        wait_until(lambda: not client.everything(), "the keys expire")
 
 
 def test_a_leader_with_a_slow_clock_does_not_backdate_znodes(tmp_path):

@@ -9,7 +9,7 @@ import grpc
 import pytest
 
 from etcd_client import Client
-from processes import BINARY, Cluster, consensus, free_ports, protocols, wait_for
+from processes import BINARY, HANG_SECONDS, Cluster, consensus, free_ports, protocols, wait_until
 
 FOR_EVERY_PROTOCOL = False
 
@@ -243,7 +243,7 @@ def test_without_a_reserve_a_full_disk_stops_the_node_and_loses_nothing(tmp_path
         with pytest.raises(grpc.RpcError):
             for written in range(200):
                 client.put(b"k%d" % written, b"v" * 1_000_000)
-        assert node.process.wait(timeout=20) == 1
+        assert node.process.wait(timeout=HANG_SECONDS) == 1
         assert written > 0
         last = node.log().strip().splitlines()[-1]
         assert "No space left on device" in last and "nothing it acknowledged is lost" in last
@@ -257,14 +257,14 @@ def test_without_a_reserve_a_full_disk_stops_the_node_and_loses_nothing(tmp_path
 def test_no_majority_at_start_is_explained(tmp_path):
     with Cluster(tmp_path / "c", size=3) as cluster:
         node = cluster.nodes[0].start()
-        line = wait_for(lambda: next((line for line in node.log().splitlines() if "2 needed" in line), None), 15,
-                        "an explanation of the missing majority")
+        line = wait_until(lambda: next((line for line in node.log().splitlines() if "2 needed" in line), None),
+                          "an explanation of the missing majority")
         assert "waiting for a majority" in line
         assert "1 of 3 members reachable, 2 needed: n2 refused, n3 refused" in line
         assert "ready to serve client requests" not in node.log()
         assert node.get("/health")[0] == 503
         cluster.nodes[1].start()
-        wait_for(lambda: "ready to serve client requests" in node.log(), 20, "two of three are enough")
+        wait_until(lambda: "ready to serve client requests" in node.log(), "two of three are enough")
 
 
 def test_peer_that_does_not_resolve_is_named(tmp_path):
@@ -297,7 +297,7 @@ def test_history_is_compacted_automatically(tmp_path):
                 return not client.range(b"k", revision=first)
             except grpc.RpcError as error:
                 return "has been compacted" in error.details()
-        wait_for(compacted, 20, "the first version is removed")
+        wait_until(compacted, "the first version is removed")
 
 
 def test_max_txn_ops_is_the_limit_that_clients_meet(tmp_path):
@@ -305,7 +305,7 @@ def test_max_txn_ops_is_the_limit_that_clients_meet(tmp_path):
         cluster.start()
         command = ["etcdctl", f"--endpoints={cluster.nodes[0].endpoint}", "txn"]
         for puts, words in (("put a 1\nput b 2", "too many operations in txn request"), ("put a 1", "SUCCESS")):
-            result = subprocess.run(command, input=f"\n{puts}\n\n\n", capture_output=True, text=True, timeout=20,
+            result = subprocess.run(command, input=f"\n{puts}\n\n\n", capture_output=True, text=True, timeout=HANG_SECONDS,
                                     env={**os.environ, "ETCDCTL_API": "3"})
             assert words in result.stdout + result.stderr
 

@@ -3,7 +3,7 @@
 import json
 import subprocess
 
-from processes import wait_for
+from processes import wait_until
 from ranges import RangeCluster
 from raw_client import RawClient
 
@@ -32,7 +32,7 @@ def discard_logs(cluster):
 
     fill(cluster, 32)
     client, before = RawClient(cluster), flushes()
-    wait_for(has_flushed_twice, 60, "two flushes")
+    wait_until(has_flushed_twice, "two flushes")
 
 
 def status(cluster):
@@ -47,11 +47,11 @@ def test_a_node_that_replaces_another_is_ready_only_after_the_repairs(tmp_path):
         for old in cluster.nodes[:2]:
             new = cluster.replace(old)
             signs = ((new, lambda: new.get(READY)[0] == 200), (cluster.running[0], lambda: "cluster is healthy" in status(cluster)))
-            wait_for(lambda: new.get("/livez")[0] == 200, 60, "the new node answers")
-            sign = wait_for(lambda: [node for node, is_good in signs if is_good()], 60, "a good sign")
-            ranges = wait_for(lambda: cluster.ask("list", at=sign[:1]), 60, "a list")
+            wait_until(lambda: new.get("/livez")[0] == 200, "the new node answers")
+            sign = wait_until(lambda: [node for node, is_good in signs if is_good()], "a good sign")
+            ranges = wait_until(lambda: cluster.ask("list", at=sign[:1]), "a list")
             assert all(new.name in set(one["voters"]) - set(one["pending"]) for one in ranges), f"{sign[0].name}: {ranges}"
-            wait_for(lambda: all(node.get(READY)[0] == 200 for node in cluster.running), 60, "all nodes are ready")
+            wait_until(lambda: all(node.get(READY)[0] == 200 for node in cluster.running), "all nodes are ready")
         assert RawClient(cluster).everything() == pairs
 
 
@@ -61,26 +61,26 @@ def test_a_node_that_replaces_a_voter_is_ready_only_when_it_votes(tmp_path):
         assert cluster.start().member("can-stop", "n1", "--wait", 60).returncode == 0
         for _ in range(5):
             new = cluster.replace(cluster.nodes[0])
-            wait_for(lambda: new.get(READY)[0] == 200, 60, "the new node is ready")
+            wait_until(lambda: new.get(READY)[0] == 200, "the new node is ready")
             assert new.metric("etcd_server_is_learner") == 0
 
 
 def test_a_voter_without_the_data_is_no_copy(tmp_path):
     with RangeCluster(tmp_path / "c", 3, [*FLAGS, "--snapshot-bytes-per-second=1000"]) as cluster:
         n1, n2, n3 = cluster.start().nodes
-        wait_for(lambda: n1.get("/can-stop", 10) == (200, "ok\n"), 60, "n1 may stop")
+        wait_until(lambda: n1.get("/can-stop") == (200, "ok\n"), "n1 may stop")
         n3.kill()
-        refused = wait_for(lambda: "is unreachable" in (ended := cluster.member("can-stop", "n1")).stdout and ended, 60, "a refusal")
+        refused = wait_until(lambda: "is unreachable" in (ended := cluster.member("can-stop", "n1")).stdout and ended, "a refusal")
         assert refused.returncode == 1 and "n1 is not safe to stop" in refused.stdout
         assert cluster.member("can-stop", "n3", "--wait", 60).stdout == "n3 is safe to stop\n"
 
         cluster.range("split", "--hex", "80")
         discard_logs(cluster)
         n3.start()
-        wait_for(lambda: [(one["state"], one["pending"]) for one in cluster.ranges()] == [("too few replicas", ["n3"])] * 2, 60, "n3 is pending")
-        wait_for(lambda: "too few replicas with data" in status(cluster), 60, "a finding")
-        wait_for(lambda: "waiting for the data of" in n3.get("/readyz")[1], 60, "n3 is not ready")
-        wait_for(lambda: n1.get("/readyz")[0] == n2.get("/readyz")[0] == 200, 60, "the others are ready")
+        wait_until(lambda: [(one["state"], one["pending"]) for one in cluster.ranges()] == [("too few replicas", ["n3"])] * 2, "n3 is pending")
+        wait_until(lambda: "too few replicas with data" in status(cluster), "a finding")
+        wait_until(lambda: "waiting for the data of" in n3.get("/readyz")[1], "n3 is not ready")
+        wait_until(lambda: n1.get("/readyz")[0] == n2.get("/readyz")[0] == 200, "the others are ready")
         answer = json.loads(cluster.member("can-stop", "n2", "-w", "json").stdout)
-        assert not answer["can_stop"] and n2.get("/can-stop", 10)[0] == 503
-        wait_for(lambda: "n3 lacks data" in n2.get("/can-stop", 10)[1], 60, "the reason")
+        assert not answer["can_stop"] and n2.get("/can-stop")[0] == 503
+        wait_until(lambda: "n3 lacks data" in n2.get("/can-stop")[1], "the reason")

@@ -17,7 +17,7 @@ import pytest
 from etcd_client import Client, pb
 from floods import grpc_call, sent
 from large_work import put_many
-from processes import BINARY, Cluster, Node, wait_for
+from processes import BINARY, Cluster, Node, wait_until
 from zookeeper_tree import Tree
 from zookeeper_wire import OPEN_ACL, Link, acl, data, text, transaction
 
@@ -33,12 +33,12 @@ IS_SANITIZED = b"san_init" in BINARY.read_bytes()
 
 def started(cluster):
     cluster.start()
-    wait_for(lambda: all(node.cluster_version() >= 4 for node in cluster.nodes), 30, "a cluster version with budgets")
+    wait_until(lambda: all(node.cluster_version() >= 4 for node in cluster.nodes), "a cluster version with budgets")
     return cluster
 
 
 def connect(tree):
-    wait_for(lambda: "Mode: " in tree.ask(0, "srvr"), 30, "a server that accepts sessions")
+    wait_until(lambda: "Mode: " in tree.ask(0, "srvr"), "a server that accepts sessions")
     return Link(tree.ports[0], 40_000)
 
 
@@ -170,7 +170,7 @@ def test_only_the_multi_read_of_clickhouse_may_exceed_jute_maxbuffer(tmp_path):
         link.ask(4, text("/keeper/feature_flags") + b"\0", "")
         assert link.ask(*transaction(22, [(4, path + b"\0", "")] * 50_000)[:2], "")[4].count(b"value") == 50_000
         link.send(struct.pack(">ii", 9, 5) + path + data(bytes(2 << 20)) + bytes(4))
-        wait_for(lambda: "a request is too long" in node.log(), 30, "the refusal of a long write")
+        wait_until(lambda: "a request is too long" in node.log(), "the refusal of a long write")
 
 
 class NodeWithFewDescriptors(Node):

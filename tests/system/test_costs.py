@@ -9,7 +9,7 @@ import threading
 import grpc
 from cgroups import cpu_limit
 from etcd_client import Client, pb
-from processes import BINARY, Cluster, wait_for
+from processes import BINARY, Cluster, wait_until
 
 FOR_EVERY_PROTOCOL = False
 
@@ -27,7 +27,7 @@ def test_changes_of_the_leader_keep_no_receive_blocks(tmp_path):
 
         def resident_bytes_after_changes():
             for _ in range(changes):
-                leader = ids.index(wait_for(lambda: links[0].status().leader, 30, "a leader"))
+                leader = ids.index(wait_until(lambda: links[0].status().leader, "a leader"))
                 with contextlib.suppress(grpc.RpcError):  # the first member may not have heard of the last change
                     links[leader].move_leader(ids[(leader + 1) % len(ids)])
             return cluster.nodes[0].resident_bytes()
@@ -54,10 +54,10 @@ def test_a_member_at_its_cpu_limit_says_so(tmp_path):
         cluster.start()
         try:
             loads = [threads.submit(load, number) for number in range(4)]
-            kinds = wait_for(lambda: "cpu_limit_reached" in (found := kinds_of_findings()) and found, 120, "the diagnosis")
+            kinds = wait_until(lambda: "cpu_limit_reached" in (found := kinds_of_findings()) and found, "the diagnosis")
         finally:
             is_over.set()
         assert "disk_slow" not in kinds
         for one in loads:
             one.result()
-        wait_for(lambda: "cpu_limit_reached" not in kinds_of_findings(), 120, "an idle member has enough")
+        wait_until(lambda: "cpu_limit_reached" not in kinds_of_findings(), "an idle member has enough")

@@ -14,7 +14,7 @@ import time
 import pytest
 
 from etcd_client import Client
-from processes import NO_CLIENT_THREADS, Cluster, consensus, is_traced, wait_for
+from processes import HANG_SECONDS, NO_CLIENT_THREADS, Cluster, consensus, is_traced, wait_until
 
 pytestmark = pytest.mark.fixed_timeout
 
@@ -134,7 +134,7 @@ class Traced:
     def __enter__(self):
         self._strace = subprocess.Popen(["strace", "-c", "-f", "-o", self.output, "-p", str(self.node.process.pid)],
                                         stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        wait_for(self._attached, 20, "strace attached to every thread")
+        wait_until(self._attached, "strace attached to every thread")
         return self
 
     def _attached(self):
@@ -144,7 +144,7 @@ class Traced:
 
     def __exit__(self, *_):
         self._strace.send_signal(signal.SIGINT)
-        self._strace.wait(timeout=20)
+        self._strace.wait(timeout=HANG_SECONDS)
         for line in self.output.read_text().splitlines():
             row = re.match(r" *[\d.]+ +[\d.]+ +\d+ +(\d+) +(?:\d+ +)?(\w+)$", line)
             if row and row.group(2) != "total":

@@ -9,7 +9,7 @@ import pytest
 
 from backups import figures
 from etcd_client import Client
-from processes import BINARY, Cluster, free_ports, wait_for
+from processes import BINARY, Cluster, free_ports, wait_until
 from ranges import RangeCluster, RawAndTxnNode
 from repository import Repository
 from zookeeper_tree import Tree
@@ -32,7 +32,7 @@ def write(tree, number, name):
     with tree.client(number) as znodes:
         znodes.retry(znodes.ensure_path, "/" + name)
     client = Client(tree.cluster.nodes[number].endpoint)
-    wait_for(tree.cluster.nodes[number].healthy, 60, "a leader")
+    wait_until(tree.cluster.nodes[number].healthy, "a leader")
     return client.put(name.encode(), b"").header.revision
 
 
@@ -51,7 +51,7 @@ def test_a_member_that_is_cut_off_is_passed_over(tmp_path):
         old = write(tree, 0, "old")
         assert b"/old" in download("")
         (tmp_path / "faults").write_text("link\n")
-        wait_for(lambda: not n1.metric("etcd_server_has_leader") and (n2.is_leader() or n3.is_leader()), 60, "n1 is cut off")
+        wait_until(lambda: not n1.metric("etcd_server_has_leader") and (n2.is_leader() or n3.is_leader()), "n1 is cut off")
         new = write(tree, 1, "new")
 
         assert ": complete" in run("snapshot", "save", file, f"--endpoints={cluster.endpoints}")
@@ -65,7 +65,7 @@ def test_a_member_that_is_cut_off_is_passed_over(tmp_path):
         said = run("snapshot", "save", file, f"--endpoints={n1.endpoint}", ACCEPT)
         assert "complete" not in said and figures(file)["revision"] == old
         n3.kill()
-        wait_for(lambda: not n2.metric("etcd_server_has_leader"), 60, "n2 has no leader")
+        wait_until(lambda: not n2.metric("etcd_server_has_leader"), "n2 has no leader")
         assert "may lack acknowledged writes" in run("snapshot", "save", file, f"--endpoints={cluster.endpoints}", ACCEPT)
         assert figures(file)["revision"] == new
         said = repository.run("create", ACCEPT, at=cluster)
@@ -111,7 +111,7 @@ def test_the_present_voters_count(tmp_path):
     with Cluster(tmp_path / "c", 2, data_dirs=[tmp_path / name for name in "xy"]) as cluster:
         n1, n2 = cluster.start().nodes
         run("member", "remove", "n2", f"--endpoints={cluster.endpoints}")
-        wait_for(n1.healthy, 60, "n1 leads alone")
+        wait_until(n1.healthy, "n1 leads alone")
         revision = Client(n1.endpoint).put(b"alone", b"").header.revision
     assert "NOT saved" not in run("snapshot", "save", tmp_path / "file", *data_dirs(n1))
     assert figures(tmp_path / "file")["revision"] == revision

@@ -9,7 +9,7 @@ import time
 import pytest
 
 from etcd_client import Client
-from processes import Cluster, file_sizes, wait_for
+from processes import Cluster, file_sizes, wait_until
 from test_members import grow
 from test_snapshot import wait_equal
 
@@ -80,7 +80,7 @@ def damage_table(node):
     def written():  # a new table is empty at first
         return {path: size for path, size in file_sizes(node.data_dir / "engine", "*.sst").items() if size > 0}
 
-    tables = wait_for(written, 20, "the engine has written tables")
+    tables = wait_until(written, "the engine has written tables")
     largest = max(tables, key=tables.get)
     with open(largest, "r+b") as file:
         at = tables[largest] // 3
@@ -100,14 +100,14 @@ def put(cluster, name, count=200):
 def wait_for_damage_report(node):
     """On a slow machine the node has flushed its records and discarded the damaged entry. Then it reports that nothing is missing."""
     reports = ("the write-ahead log is damaged", "damage in the log has already been repaired")
-    wait_for(lambda: any(report in node.log()[node.log_start:] for report in reports), 20, "the node reports the damage")
+    wait_until(lambda: any(report in node.log()[node.log_start:] for report in reports), "the node reports the damage")
 
 
 def fill_all_logs(cluster):
     """A put is confirmed when a majority has it. This also waits for the other member."""
     put(cluster, "before")
     for node in cluster.nodes:
-        wait_for(lambda: b"before/0199" in segment(node).read_bytes(), 20, f"the log of {node.name} has the last put")
+        wait_until(lambda: b"before/0199" in segment(node).read_bytes(), f"the log of {node.name} has the last put")
 
 
 @pytest.mark.parametrize("part", ["payload", "head"])
@@ -120,7 +120,7 @@ def test_a_damaged_node_repairs_itself_from_the_others(cluster, part):
     victim.start()
     wait_for_damage_report(victim)
     cluster.wait_healthy()
-    wait_for(lambda: victim.metric("quorate_groups_in_repair") == 0, 20, "repaired")
+    wait_until(lambda: victim.metric("quorate_groups_in_repair") == 0, "repaired")
     wait_equal(cluster)
     # From now on the node counts: writes succeed with it and one other node, without the third.
     third = next(node for node in cluster.nodes if node not in (victim, cluster.leader()))
@@ -147,9 +147,9 @@ def test_repairs_later_members_and_replicas_without_a_member_list(cluster):
         damage(victim, "head")
         put(cluster, f"without/{victim.name}")
         victim.start()
-        wait_for(lambda: "the write-ahead log is damaged" in victim.log()[victim.log_start:], 20, "the node says so")
+        wait_until(lambda: "the write-ahead log is damaged" in victim.log()[victim.log_start:], "the node says so")
         cluster.wait_healthy()
-        wait_for(lambda: victim.metric("quorate_groups_in_repair") == 0, 20, "repaired")
+        wait_until(lambda: victim.metric("quorate_groups_in_repair") == 0, "repaired")
         wait_equal(cluster)
 
 
@@ -160,7 +160,7 @@ def test_a_damaged_record_store_is_replaced_from_the_others(cluster):  # N-08
     damage_table(victim)
     put(cluster, "meanwhile")
     victim.start()
-    wait_for(lambda: "the record store is damaged" in victim.log()[victim.log_start:], 20, "the node says so")
+    wait_until(lambda: "the record store is damaged" in victim.log()[victim.log_start:], "the node says so")
     cluster.wait_healthy()
     wait_equal(cluster)
     assert list(victim.data_dir.glob("engine.damaged-*")), "nothing is thrown away"
@@ -183,16 +183,16 @@ def test_the_scrub_finds_damage_under_a_running_node(tmp_path, what):
             damage(victim, "payload")
         else:
             damage_table(victim)
-        wait_for(lambda: not victim.alive, 30, f"it stops; its log ends:\n{victim.log()[-1500:]}")
+        wait_until(lambda: not victim.alive, f"it stops; its log ends:\n{victim.log()[-1500:]}")
         text = victim.log()[victim.log_start:]
         assert "this node cannot continue" in text
         assert ("has a wrong checksum" if what == "log" else "the record store is damaged") in text
         third.start()
-        wait_for(third.ready, 20, "a majority")
+        wait_until(third.ready, "a majority")
         put(cluster, "meanwhile")
         victim.start()
         cluster.wait_healthy()
-        wait_for(lambda: victim.metric("quorate_groups_in_repair") == 0, 20, "repaired")
+        wait_until(lambda: victim.metric("quorate_groups_in_repair") == 0, "repaired")
         wait_equal(cluster)
         time.sleep(2.5)  # and another reading finds nothing
         assert victim.alive, victim.log()[-1500:]
@@ -203,7 +203,7 @@ def test_each_log_may_have_lost_another_payload(cluster):
     fill_all_logs(cluster)
     put(cluster, "later", 1)  # a slow follower may have all damaged values in its last write, which is another case
     for node in cluster.nodes:
-        wait_for(lambda node=node: b"later/0000" in segment(node).read_bytes(), 20, f"the log of {node.name} goes on")
+        wait_until(lambda node=node: b"later/0000" in segment(node).read_bytes(), f"the log of {node.name} goes on")
     cluster.kill_all()
     for node, key in zip(cluster.nodes, (b"before/0185", b"before/0175", b"before/0180")):
         damage_value(node, key)
@@ -214,7 +214,7 @@ def test_each_log_may_have_lost_another_payload(cluster):
     cluster.wait_healthy()
     wait_equal(cluster)
     for node in cluster.nodes:
-        wait_for(lambda node=node: node.metric("quorate_groups_in_repair") == 0, 20, "nothing is to be repaired")
+        wait_until(lambda node=node: node.metric("quorate_groups_in_repair") == 0, "nothing is to be repaired")
         if "waiting for log repair" in node.log()[node.log_start:]:  # else its records had the value: then nothing is lost
             assert 'quorate_trace_total{trace_point="group.log_repaired"} 1' in node.get("/metrics")[1], node.name
     client = Client(cluster.leader().endpoint)
@@ -230,15 +230,15 @@ def test_a_damaged_majority_waits_and_says_so(cluster):
     for node in cluster.nodes:
         node.start()
     for node in cluster.nodes[:2]:
-        wait_for(lambda: "this member is waiting for log repair from its peers" in node.log()[node.log_start:], 20, "its log says so")
+        wait_until(lambda: "this member is waiting for log repair from its peers" in node.log()[node.log_start:], "its log says so")
         text = node.log()[node.log_start:]
         assert str(kept[node.name][0].name) in text and "offset" in text, "the place is named"
         assert "restore a backup" in text, "and what to do"
-        wait_for(lambda: node.get("/health")[0] == 503, 20, "not healthy")
+        wait_until(lambda: node.get("/health")[0] == 503, "not healthy")
         assert "LOG DAMAGED" in node.get("/health")[1]
         assert node.metric("quorate_groups_in_repair") == 1
     # The third one logs that it waits; no other node can help it.
-    wait_for(lambda: "waiting for a majority" in cluster.nodes[2].log()[cluster.nodes[2].log_start:], 20, "it waits")
+    wait_until(lambda: "waiting for a majority" in cluster.nodes[2].log()[cluster.nodes[2].log_start:], "it waits")
     assert not any(node.is_leader() for node in cluster.nodes)
     # One of them gets its bytes back. Nothing was deleted meanwhile, so all of them recover.
     lucky = cluster.nodes[0]

@@ -6,7 +6,7 @@ import shutil
 import pytest
 
 from etcd_client import Client, pb
-from processes import Cluster, wait_for
+from processes import Cluster, wait_until
 from ranges import RangeCluster, RawAndTxnNode
 from raw_client import RawClient, TxnClient
 from stored_records import change_records
@@ -22,11 +22,11 @@ def compare(cluster, *flags):
 
 
 def wait_until_equal(cluster, *flags):
-    return wait_for(lambda: (ended := compare(cluster, *flags)).returncode == 0 and ended.stdout, 120, "all replicas are equal")
+    return wait_until(lambda: (ended := compare(cluster, *flags)).returncode == 0 and ended.stdout, "all replicas are equal")
 
 
 def wait_for_difference(cluster):
-    ended = wait_for(lambda: " 1 different" in (ended := compare(cluster)).stdout and ended, 120, "a difference")
+    ended = wait_until(lambda: " 1 different" in (ended := compare(cluster)).stdout and ended, "a difference")
     assert ended.returncode == 1
     return ended.stdout
 
@@ -88,9 +88,9 @@ def test_the_command_finds_a_changed_value(stopped, group, change, record):
     assert change_records(victim.data_dir, change)
     (line,) = (line for line in wait_for_difference(stopped.start()).splitlines() if "at log index" in line)
     assert line.startswith(group) and ": n1 differs from n" in line and line.endswith(f" in {record}")
-    finding = wait_for(lambda: findings(stopped).get("member_quarantined"), 60, "a finding")
+    finding = wait_until(lambda: findings(stopped).get("member_quarantined"), "a finding")
     assert "member n1 is quarantined: its data differs from the majority's" in str(finding) and record not in str(finding)
-    wait_for(lambda: victim.metric("quorate_quarantined") and stopped.nodes[1].metric("quorate_replica_mismatches_total"), 60, "the metrics")
+    wait_until(lambda: victim.metric("quorate_quarantined") and stopped.nodes[1].metric("quorate_replica_mismatches_total"), "the metrics")
     if group == "etcd":
         assert quorate("member", "rejoin", f"--data-dir={victim.data_dir}").returncode == 0
         wait_until_equal(stopped)
@@ -106,7 +106,7 @@ def test_without_a_majority_the_background_check_blames_nobody(stopped):
         assert change_records(node.data_dir, spoil(b"etcd", word))
     stopped.extra_flags.append("--compare-interval=200ms")
     stopped.start()
-    assert "no majority agrees" in str(wait_for(lambda: findings(stopped).get("replicas_differ"), 60, "a finding"))
+    assert "no majority agrees" in str(wait_until(lambda: findings(stopped).get("replicas_differ"), "a finding"))
     stopped.wait_healthy()
     assert not alarms(stopped.nodes[0])
 
@@ -117,7 +117,7 @@ def test_etcds_periodic_check_raises_the_alarm(stopped):
     stopped.extra_flags.append("--corrupt-check-time=200ms")
     for node in stopped.nodes:
         node.start()
-    wait_for(lambda: "alarm CORRUPT, raised by member n1" in quorate("status", f"--endpoints={stopped.endpoints}").stdout, 60, "the alarm")
+    wait_until(lambda: "alarm CORRUPT, raised by member n1" in quorate("status", f"--endpoints={stopped.endpoints}").stdout, "the alarm")
 
 
 def test_etcds_initial_check_stops_the_member(stopped):
@@ -125,12 +125,12 @@ def test_etcds_initial_check_stops_the_member(stopped):
     assert change_records(victim.data_dir, spoil(b"etcd"))
     for node in others:
         node.start()
-    wait_for(lambda: all(node.healthy() for node in others), 60, "the others serve")
+    wait_until(lambda: all(node.healthy() for node in others), "the others serve")
     ended = compare(stopped)
     assert ended.returncode == 1 and "groups: 0 equal, 0 different, 6 incomplete" in ended.stdout
     stopped.extra_flags.append("--feature-gates=InitialCorruptCheck=true")
     victim.start()
-    wait_for(lambda: not victim.alive, 60, "the member exits")
+    wait_until(lambda: not victim.alive, "the member exits")
     assert "this member's data differs" in victim.log()[victim.log_start:]
 
 
@@ -146,9 +146,9 @@ def test_equal_members_raise_no_alarm_and_only_root_compares(tmp_path):
                 client.compact(revision - 20)
                 return first.metric("quorate_replica_comparisons_total") >= 8
 
-            wait_for(write_and_compact, 120, "comparisons between writes and compactions")
+            wait_until(write_and_compact, "comparisons between writes and compactions")
         first.kill()
-        wait_for(first.start().ready, 60, "ready after the initial check")
+        wait_until(first.start().ready, "ready after the initial check")
         assert not alarms(first) and not any("data inconsistency" in node.log() for node in cluster.nodes)
 
         add_user(enable(cluster), "guest", "guests")

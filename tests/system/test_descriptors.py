@@ -4,7 +4,7 @@ import os
 import resource
 
 from etcd_client import Client
-from processes import Cluster, wait_for
+from processes import Cluster, wait_until
 from test_snapshot import wait_equal, write
 
 FOR_EVERY_PROTOCOL = False
@@ -22,7 +22,7 @@ def test_a_node_without_descriptors_stops_cleanly(tmp_path):
             write(endpoint, 20, f"a{part}/")
             if not victim.alive:
                 break
-        wait_for(lambda: not victim.alive, 20, f"it stops; its log ends:\n{victim.log()[-1500:]}")
+        wait_until(lambda: not victim.alive, f"it stops; its log ends:\n{victim.log()[-1500:]}")
         assert victim.process.returncode == 1, victim.log()[-1500:]
         assert "this node cannot continue" in victim.log() and "Too many open files" in victim.log(), victim.log()[-1500:]
         Client(endpoint).put(b"the others", b"go on")

@@ -13,7 +13,7 @@ import grpc
 import pytest
 
 from etcd_client import Client
-from processes import BINARY, wait_for
+from processes import BINARY, CALL_SECONDS, HANG_SECONDS, wait_until
 
 FOR_EVERY_PROTOCOL = False
 
@@ -42,14 +42,14 @@ def status(directory):
 def answer_to_srvr(address):
     """The four-letter word that ZooKeeper's port always answers."""
     host, port = address.split(":")
-    with socket.create_connection((host, int(port)), timeout=10) as link:
+    with socket.create_connection((host, int(port)), timeout=CALL_SECONDS) as link:
         link.sendall(b"srvr")
         return link.makefile().read()
 
 
 def leader_of(directory):
-    return wait_for(lambda: next((name for name, row in status(directory).items() if row[1] == "leader"), None), 20,
-                    "a leader")
+    return wait_until(lambda: next((name for name, row in status(directory).items() if row[1] == "leader"), None),
+                      "a leader")
 
 
 def test_up_tells_how_long_it_took(directory):
@@ -72,7 +72,7 @@ def test_up_down_and_up_again_keeps_the_data(directory):
     for line in ("etcdctl put greeting hello", "etcdctl get greeting", " break leader", "dev --data-dir ", "/ui\n"):
         assert line in result.stdout
     for address in re.search(r"zkCli.sh -server (\S+) create /greeting hello", result.stdout)[1].split(","):
-        wait_for(lambda: "Mode: " in answer_to_srvr(address), 60, f"ZooKeeper's API on {address}")
+        wait_until(lambda: "Mode: " in answer_to_srvr(address), f"ZooKeeper's API on {address}")
     Client(nodes["n1"][2]).put(b"greeting", b"hello")
     killed = next(name for name, row in nodes.items() if row[1] == "leader")
     assert f"{nodes[killed][2]}/ui" not in result.stdout, "the page outlives the suggested kill"
@@ -124,10 +124,10 @@ def test_each_fault_shows_what_it_promises_and_heal_ends_it(directory):
     nodes = rows(dev(directory, "up").stdout)
 
     def write(name, value):
-        wait_for(lambda: succeeds(lambda: Client(nodes[name][2]).put(b"k", value)), 60, f"a write through {name}")
+        wait_until(lambda: succeeds(lambda: Client(nodes[name][2]).put(b"k", value)), f"a write through {name}")
 
     def read(name, **fields):
-        return wait_for(lambda: succeeds(lambda: Client(nodes[name][2]).range(b"k", **fields)), 60, "a read").kvs[0].value
+        return wait_until(lambda: succeeds(lambda: Client(nodes[name][2]).range(b"k", **fields)), "a read").kvs[0].value
 
     def break_it(*words):
         """Returns the broken node, and another one."""
@@ -159,7 +159,7 @@ def test_each_fault_shows_what_it_promises_and_heal_ends_it(directory):
     def findings():
         write(other, b"3")
         return subprocess.run([BINARY, "doctor", "--endpoints", nodes[other][2]], capture_output=True, text=True).stdout
-    wait_for(lambda: f"{slow}: the disk is slow" in findings(), 60, "the doctor names the disk")
+    wait_until(lambda: f"{slow}: the disk is slow" in findings(), "the doctor names the disk")
     heal(b"3")
 
     break_it("link", "n2", "n3")
@@ -175,11 +175,11 @@ def test_a_cluster_keeps_the_ports_that_were_chosen(directory):
     assert "ports cannot be changed, and n1 uses 9300" in dev(directory, "up", "--port", "9400").stderr
     grown = rows(dev(directory, "up", "--nodes", "4").stdout)
     assert [row[2] for row in grown.values()] == [f"127.0.0.1:{port}" for port in (9300, 9310, 9320, 9330)]
-    wait_for(lambda: "Mode: " in answer_to_srvr("127.0.0.1:9312"), 60, "ZooKeeper's API of n2")
+    wait_until(lambda: "Mode: " in answer_to_srvr("127.0.0.1:9312"), "ZooKeeper's API of n2")
 
     def listed():
         return re.findall(r"^n\d", subprocess.run([BINARY, "status", "--endpoints=127.0.0.1:9300"], capture_output=True, text=True).stdout, re.M)
-    wait_for(lambda: listed() == ["n1", "n2", "n3", "n4"], 60, "the status lists the members by name")
+    wait_until(lambda: listed() == ["n1", "n2", "n3", "n4"], "the status lists the members by name")
 
 
 @pytest.fixture(scope="module")
@@ -227,11 +227,11 @@ def test_logs_follow_whole_lines(directory, tmp_path):
     output = tmp_path / "output"
     with open(output, "w") as out, subprocess.Popen([BINARY, "dev", "logs", "-f", "--data-dir", directory], stdout=out) as follower:
         try:
-            wait_for(lambda: output.read_text() or follower.poll() is not None, 20, "the first line")
+            wait_until(lambda: output.read_text() or follower.poll() is not None, "the first line")
             assert output.read_text() == "n1 first\n"
             with open(directory / "n1.log", "a") as log:
                 log.write("ond\n")
-            wait_for(lambda: output.read_text() == "n1 first\nn1 second\n", 20, "the second line")
+            wait_until(lambda: output.read_text() == "n1 first\nn1 second\n", "the second line")
         finally:
             follower.kill()
 
@@ -278,13 +278,13 @@ def test_a_killed_node_stays_down_until_asked(directory):
     name = leader_of(directory)
     pid, _, endpoint = status(directory)[name]
     os.kill(pid, signal.SIGKILL)
-    wait_for(lambda: status(directory)[name][1] == "down", 20, "the killed node is down")
+    wait_until(lambda: status(directory)[name][1] == "down", "the killed node is down")
     assert leader_of(directory) != name
     other = next(row[2] for other, row in status(directory).items() if other != name)
     Client(other).put(b"x", b"while it was down")
     started = dev(directory, "start", name)
     assert started.returncode == 0 and f"{name} started, pid " in started.stdout
-    wait_for(lambda: status(directory)[name][1] == "follower", 20, "the node follows again")
+    wait_until(lambda: status(directory)[name][1] == "follower", "the node follows again")
     assert Client(endpoint).range(b"x").kvs[0].value == b"while it was down"
     assert f"{name} stopped" in dev(directory, "stop", name).stdout
     assert f"{name} was not running" in dev(directory, "stop", name).stdout
@@ -340,7 +340,7 @@ def evaluated(directory, environment=None):
     """The endpoints of etcdctl after eval "$(quorate dev env)", the exit code, and the message for the user."""
     script = 'text=$("$@"); code=$?; eval "$text"; printf "%s %s" "$code" "$ETCDCTL_ENDPOINTS"'
     result = subprocess.run(["sh", "-c", script, "sh", str(BINARY), "dev", "env", "--data-dir", str(directory)],
-                            capture_output=True, text=True, timeout=20,
+                            capture_output=True, text=True, timeout=HANG_SECONDS,
                             env={**os.environ, "ETCDCTL_ENDPOINTS": "production:2379", **(environment or {})})
     code, endpoints = result.stdout.split(" ")
     return int(code), endpoints, result.stderr
@@ -434,18 +434,18 @@ def test_foreground_announces_and_ends_all(directory, tmp_path):
         process = subprocess.Popen([BINARY, "dev", "--data-dir", str(directory)], stdout=out, stderr=out,
                                    stdin=subprocess.DEVNULL)
     try:
-        wait_for(lambda: "Ctrl-C to stop all three" in output.read_text() or process.poll() is not None, 40,
-                 "three nodes run")
+        wait_until(lambda: "Ctrl-C to stop all three" in output.read_text() or process.poll() is not None,
+                   "three nodes run")
         assert process.poll() is None, output.read_text()
         name = leader_of(directory)
         os.kill(status(directory)[name][0], signal.SIGKILL)
-        wait_for(lambda: f"{name} is down and will not restart automatically; start it with: " in output.read_text(), 10,
-                 "the loss is told")
-        wait_for(lambda: re.search(r"n\d is now the leader \(pid \d+\)", output.read_text()), 10, "the new leader is told")
+        wait_until(lambda: f"{name} is down and will not restart automatically; start it with: " in output.read_text(),
+                   "the loss is told")
+        wait_until(lambda: re.search(r"n\d is now the leader \(pid \d+\)", output.read_text()), "the new leader is told")
         assert dev(directory, "start", name).returncode == 0
-        wait_for(lambda: f"{name}: " in output.read_text(), 20, "the return is told")
+        wait_until(lambda: f"{name}: " in output.read_text(), "the return is told")
         process.send_signal(signal.SIGINT)
-        assert process.wait(timeout=20) == 0
+        assert process.wait(timeout=HANG_SECONDS) == 0
     finally:
         process.kill()
         process.wait()
@@ -468,8 +468,8 @@ def test_the_replicas_of_each_range_are_spread_over_the_hosts(directory):
     assert dev(directory, "up", "--nodes", "4").returncode == 0
     subprocess.run([BINARY, "range", "split", "--count=8", "--key-space=raw", f"--endpoints={status(directory)['n1'][2]}"], check=True)
     hosts = {"n1": "h1", "n2": "h2", "n3": "h3", "n4": "h1"}
-    wait_for(lambda: {node["name"]: node["host"] for node in ask("list-nodes")} == hosts, 60, "the labels")
-    wait_for(is_spread, 60, "n4 takes replicas only from n1")
+    wait_until(lambda: {node["name"]: node["host"] for node in ask("list-nodes")} == hosts, "the labels")
+    wait_until(is_spread, "n4 takes replicas only from n1")
     assert status(directory)["n4"][1] == "learner"
     assert dev(directory, "stop", "n3").returncode == 0
     assert "No majority" not in dev(directory, "break", "link", "n4").stdout
@@ -499,7 +499,7 @@ def test_a_larger_cluster_serves_ranges_and_grows(directory):
     assert re.search(r"RawClient.connect\(\['(\S+)'\]\)", result.stdout)[1] in ranges("list-nodes")
     result = dev(directory, "up", "--nodes", "5")
     assert result.returncode == 0, result.stderr
-    wait_for(lambda: re.search(r"^n5 +up +- +- +[1-9]", ranges("list-nodes"), re.M), 60, "the new node gets replicas")
+    wait_until(lambda: re.search(r"^n5 +up +- +- +[1-9]", ranges("list-nodes"), re.M), "the new node gets replicas")
     assert "cannot shrink" in dev(directory, "up", "--nodes", "3").stderr
     assert dev(directory, "reset", "--yes").returncode == 0
     assert not directory.exists()
@@ -510,8 +510,8 @@ def test_up_and_heal_leave_out_removed_nodes(directory):
     dev(directory, "stop", "n2")  # it learns of its removal only at its next start
     for name in ("n2", "n1"):
         remove = [BINARY, "member", "remove", name, f"--endpoints={nodes['n5'][2]}"]
-        wait_for(lambda words=remove: subprocess.run(words, capture_output=True).returncode == 0, 60, f"{name} is removed")
-    wait_for(lambda: status(directory)["n1"][1] == "removed", 20, "n1 has exited")
+        wait_until(lambda words=remove: subprocess.run(words, capture_output=True).returncode == 0, f"{name} is removed")
+    wait_until(lambda: status(directory)["n1"][1] == "removed", "n1 has exited")
     for words in (["stop", "n3"], ["heal"], ["down"], ["heal"], ["down"], ["up"], ["up", "--nodes=6"]):
         result = dev(directory, *words)
         assert result.returncode == 0, f"{words}: {result.stderr}"

@@ -12,7 +12,7 @@ import grpc
 import pytest
 
 from etcd_client import Client
-from processes import BINARY, SLOW_DISK_SECONDS, Cluster, output_when_well, wait_for
+from processes import BINARY, Cluster, output_when_well, wait_until
 from test_clock import clocks  # noqa: F401, a fixture
 from test_damaged_log import damage
 
@@ -32,7 +32,7 @@ def finds(cluster, kinds):
         answer = doctor("--endpoints", cluster.endpoints)[1]
         return answer if set(answer) == set(kinds) else None
 
-    return wait_for(found, SLOW_DISK_SECONDS, f"the doctor finds {kinds}")
+    return wait_until(found, f"the doctor finds {kinds}")
 
 
 def test_a_member_that_restarts_again_and_again_and_has_other_limits(tmp_path):
@@ -43,7 +43,7 @@ def test_a_member_that_restarts_again_and_again_and_has_other_limits(tmp_path):
         third.extra_flags = ["--max-request-bytes=100000"]
         for _ in range(5):
             third.kill()
-            wait_for(third.start().ready, 30, "it is ready again")
+            wait_until(third.start().ready, "it is ready again")
         found = finds(cluster, ["member_restarts", "settings_differ"])
         assert found["member_restarts"]["headline"] == "member n3 has restarted 5 times in the last 10 min"
         assert found["settings_differ"]["headline"].endswith(": --max-request-bytes 100000 (n3); --max-request-bytes 1572864 (n1 and n2)")
@@ -59,12 +59,12 @@ def test_a_leader_that_is_paused_again_and_again(tmp_path):
         for _ in range(3):
             leader = cluster.leader()
             leader.pause()
-            wait_for(lambda: any(node.is_leader() for node in cluster.nodes if node is not leader), 60, "another member leads")
+            wait_until(lambda: any(node.is_leader() for node in cluster.nodes if node is not leader), "another member leads")
             time.sleep(1.5)  # so the pause delays the member's health check, which runs once a second
             leader.resume()
-            wait_for(lambda: not leader.is_leader(), 60, "the old leader steps down")
+            wait_until(lambda: not leader.is_leader(), "the old leader steps down")
             cluster.wait_healthy()
-        wait_for(lambda: re.match(r"etcd had \d+ elections in the last 15 min: .*process was paused", elections()), 60, "the cause is named")
+        wait_until(lambda: re.match(r"etcd had \d+ elections in the last 15 min: .*process was paused", elections()), "the cause is named")
 
 
 def test_leadership_transfers_are_not_repeated_elections(tmp_path):
@@ -124,7 +124,7 @@ def test_running_members(tmp_path):
             cause = next(iter(doctor("--endpoints", cluster.endpoints)[1].values()))
             return "no_majority" in [one["kind"] for one in cause["consequences"]] and cause
 
-        cause = wait_for(lost_quorum, 60, "the cause of the lost quorum comes first")
+        cause = wait_until(lost_quorum, "the cause of the lost quorum comes first")
         assert cause["headline"].startswith("members n2 and n3 are down") and "start n2 and n3" in cause["do"]
         assert f"n1 is reachable; it has the data up to revision {revision}" in cause["means"]
         first.kill()
@@ -141,9 +141,9 @@ def test_a_frozen_member_is_not_awaited_in_silence(tmp_path):
         followers = [node for node in cluster.nodes if node is not leader]
         followers[0].pause()
         finds(cluster, ["member_frozen"])
-        wait_for(lambda: "waiting" not in run("top").stderr, 60, "no wait for a member that the leader has given up")
+        wait_until(lambda: "waiting" not in run("top").stderr, "no wait for a member that the leader has given up")
         followers[1].pause()
-        wait_for(lambda: "quorate status: waiting up to 2 s for " in run("status", "--timeout=2").stderr, 60, "a wait is announced")
+        wait_until(lambda: "quorate status: waiting up to 2 s for " in run("status", "--timeout=2").stderr, "a wait is announced")
 
 
 @pytest.mark.parametrize("error, is_unknown", [("request timed out, possibly due to connection lost", True), ("no leader", False)])
@@ -238,14 +238,14 @@ def test_a_version_that_is_held_by_some_then_released_and_then_limited_too_late(
         first, second, _ = cluster.nodes
         first.extra_flags = ["--max-cluster-version=0.7"]
         cluster.start()
-        wait_for(lambda: all(node.cluster_version() == 6 for node in cluster.nodes), 30, "the new cluster rises to the limit")
+        wait_until(lambda: all(node.cluster_version() == 6 for node in cluster.nodes), "the new cluster rises to the limit")
         assert "by n1, but not by n2 and n3" in finds(cluster, ["version_held_by_some"])["version_held_by_some"]["headline"]
         assert "cluster version 6 (release 0.7), held at release 0.7 by n1\n" in status()
         assert json.loads(status("-w", "json")).items() >= {"max_cluster_version": "0.7", "cluster_version_held_by": ["n1"]}.items()
         assert [node.metric("quorate_max_cluster_version") for node in cluster.nodes] == [6, 0, 0]
 
         restart(first, [])
-        wait_for(lambda: second.cluster_version() == second.metric("quorate_version"), 30, "the version rises")
+        wait_until(lambda: second.cluster_version() == second.metric("quorate_version"), "the version rises")
         restart(second, ["--max-cluster-version=0.7"])
         assert "already risen above this member's limit" in second.log()
         finds(cluster, ["version_above_limit"])

@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from processes import wait_for
+from processes import wait_until
 from ranges import RangeCluster, RawAndTxnNode, TxnNode
 from raw_client import RawClient, TxnClient
 from test_rolled_back_disks import copy, roll_back, says, start, wait_until_repaired
@@ -26,7 +26,7 @@ def copy_at_one_moment(nodes):
 
 
 def wait_until_well(cluster):
-    wait_for(lambda: "cluster is healthy" in says("status", f"--endpoints={cluster.endpoints}"), 60, "no finding")
+    wait_until(lambda: "cluster is healthy" in says("status", f"--endpoints={cluster.endpoints}"), "no finding")
 
 
 def fork(cluster, prover, write):
@@ -53,7 +53,7 @@ def test_a_forked_replica_is_kept_after_its_range_has_left_all_its_voters(tmp_pa
         cluster.range("move", 1, "--voters", "n4,n5,n6")
         n3.start()
         findings = ("node n3 has set aside its replica of range 1", "member n3 is quarantined")
-        wait_for(lambda: any(one in says("doctor", f"--endpoints={cluster.endpoints}") for one in findings), 60, "a finding")
+        wait_until(lambda: any(one in says("doctor", f"--endpoints={cluster.endpoints}") for one in findings), "a finding")
         assert "cluster is healthy" not in says("status", f"--endpoints={cluster.endpoints}")
         assert not n3.metric('quorate_trace_total{trace_point="ranges.replica_left"}')
 
@@ -69,15 +69,15 @@ def test_an_operator_reads_and_deletes_the_replicas_that_a_recovery_has_missed(t
             client.put(b"y", b"old")
             client.put(b"z z", b"\0lost")
         n3.kill()
-        wait_for(lambda: cluster.run_range("recover", "--lost", "n3").stdout.count("will be empty") == 2, 60, "the plan")
+        wait_until(lambda: cluster.run_range("recover", "--lost", "n3").stdout.count("will be empty") == 2, "the plan")
         for source in sources:  # a recovery of selected ranges does not remove the node
             cluster.range("recover", source, "--lost", "n3", "--accept-data-loss")
         n3.start()
-        wait_for(lambda: len(cluster.ask("list-set-aside", at=[n1])["replicas"]) == 2, 60, "two replicas that are set aside")
+        wait_until(lambda: len(cluster.ask("list-set-aside", at=[n1])["replicas"]) == 2, "two replicas that are set aside")
         assert f"quorate range read-set-aside {sources[0]} --node n3" in says("doctor", f"--endpoints={n1.endpoint}")
         copy_at_one_moment([n3])
         n3.kill()
-        wait_for(n3.start().ready, 60, "the restart")
+        wait_until(n3.start().ready, "the restart")
         roll_back(n3)
         start(n3)
         wait_until_repaired(n3)  # the repair does not wait for those replicas
@@ -85,8 +85,8 @@ def test_an_operator_reads_and_deletes_the_replicas_that_a_recovery_has_missed(t
             assert cluster.range("read-set-aside", source, "--node", "n3", at=[n1]) == "y old\nz\\x20z \\x00lost\n"
             assert "has set no replica" in cluster.run_range("delete-set-aside", source, "--node", "n1").stderr
             cluster.range("delete-set-aside", source, "--node", "n3", at=[n1])
-        wait_for(lambda: cluster.range("list-set-aside") == NOTHING_ASIDE, 60, "the deletion")
-        wait_for(lambda: TORN in says("doctor", f"--endpoints={n1.endpoint}"), 60, "the finding about transactions")
+        wait_until(lambda: cluster.range("list-set-aside") == NOTHING_ASIDE, "the deletion")
+        wait_until(lambda: TORN in says("doctor", f"--endpoints={n1.endpoint}"), "the finding about transactions")
 
 
 @pytest.mark.parametrize("delay_s", [0, 0.05])
@@ -96,7 +96,7 @@ def test_a_move_and_the_removal_of_its_target_leave_the_range_a_quorum(tmp_path,
         target = cluster.add_node().start()
         wait_until_well(cluster)
         cluster.node("n3").kill()
-        wait_for(lambda: cluster.ranges()[0]["leader"] in ("n1", "n2"), 60, "a leader")
+        wait_until(lambda: cluster.ranges()[0]["leader"] in ("n1", "n2"), "a leader")
         slow = [cluster.node(name) for name in ("n4", "n5")]
         with concurrent.futures.ThreadPoolExecutor() as pool:
             for node in slow:
@@ -122,7 +122,7 @@ def test_restored_volumes_are_a_finding_until_an_operator_acknowledges_it(tmp_pa
             time.sleep(1)  # the others store what they have seen of its disk within two election timeouts
         roll_back(*cluster.nodes)
         start(*cluster.nodes)
-        wait_for(lambda: TORN in says("doctor", f"--endpoints={cluster.endpoints}"), 60, "the finding")
+        wait_until(lambda: TORN in says("doctor", f"--endpoints={cluster.endpoints}"), "the finding")
         wait_until_repaired(*cluster.nodes)
         cluster.kill_all()
         start(*cluster.nodes)

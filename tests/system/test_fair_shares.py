@@ -12,7 +12,7 @@ import pytest
 
 from etcd_client import Client, pb
 from floods import frame, framed, grpc_call, grpc_flood, hung_grpc, sent
-from processes import BINARY, Cluster, wait_for
+from processes import BINARY, CALL_SECONDS, Cluster, wait_until
 from ranges import RangeCluster
 from raw_client import RawClient
 from test_client_memory import NodeWithTree
@@ -59,12 +59,12 @@ def test_a_modest_client_is_served_beside_a_flood(node, flood):
     client = Client(node.endpoint)
     lease = client.lease_grant(300).ID
     with flood(node.client_port):
-        wait_for(lambda: node.metric("quorate_client_queued_requests") > 5_000, 60, "a backlog")
+        wait_until(lambda: node.metric("quorate_client_queued_requests") > 5_000, "a backlog")
         for _ in range(5):
-            client.put(b"modest", b"", timeout=45)
-            assert client.lease_keep_alive(lease, timeout=45).TTL == 300
-            assert len(client.range(**LIST, timeout=45).kvs) == 40
-    wait_for(lambda: node.metric("quorate_client_queued_requests") == 0, 60, "the end of the backlog")
+            client.put(b"modest", b"", timeout=CALL_SECONDS)
+            assert client.lease_keep_alive(lease, timeout=CALL_SECONDS).TTL == 300
+            assert len(client.range(**LIST, timeout=CALL_SECONDS).kvs) == 40
+    wait_until(lambda: node.metric("quorate_client_queued_requests") == 0, "the end of the backlog")
 
 
 def test_progress_requests_of_a_stream_with_many_watchers_do_not_block_the_node(node):
@@ -75,7 +75,7 @@ def test_progress_requests_of_a_stream_with_many_watchers_do_not_block_the_node(
         link.sendall(b"".join(frame(0, 0, 1, content[at:at + 16384]) for at in range(0, len(content), 16384)))
 
     def await_watchers(count):
-        wait_for(lambda: node.metric("etcd_debugging_mvcc_watcher_total") == count, 30, f"{count} watchers")
+        wait_until(lambda: node.metric("etcd_debugging_mvcc_watcher_total") == count, f"{count} watchers")
 
     client = Client(node.endpoint)
     with sent(node.client_port, grpc_call("/etcdserverpb.Watch/Watch", b"", False, window=1 << 30)) as link:
@@ -114,7 +114,7 @@ def test_top_shows_each_service_to_those_who_may_back_it_up(node):
         rows = top_rows(node)
         return ("ranges", "raw/") in rows and ("etcd", "/list/") in rows and rows
 
-    rows = wait_for(rows_under_load, 60, "the load of both services")
+    rows = wait_until(rows_under_load, "the load of both services")
     assert rows["etcd", "/list/"]["bytes_per_second"] >= 400_000
     for row in ("etcd", "/watched/keys/"), ("zookeeper", "/watched/znodes/"), ("zookeeper", "alice"):
         assert rows[row]["watches"] == 3
@@ -130,7 +130,7 @@ def test_top_shows_each_service_to_those_who_may_back_it_up(node):
         return ("etcd", "root") in top_rows(node, "--user=root:pw") and any(
             "root" in line and "size:400" in line for line in node.log().splitlines())
 
-    wait_for(is_named, 60, "the user, in `quorate top` and in the log of slow requests")
+    wait_until(is_named, "the user, in `quorate top` and in the log of slow requests")
 
 
 def test_watches_are_client_memory(tmp_path):
@@ -163,13 +163,13 @@ def test_data_that_would_exceed_the_memory_is_refused(tmp_path):
                 assert "database space exceeded" in error.details()
 
         assert 12 <= [create(i) for i in range(20)].index(QUOTA_EXCEEDED) <= 15
-        wait_for(lambda: "share of the memory limit" in run(node, "doctor").stdout, 60, "a finding")
+        wait_until(lambda: "share of the memory limit" in run(node, "doctor").stdout, "a finding")
         for i in range(20):
             link.ask(2, text(f"/{i}") + bytes(4), "")
-        wait_for(lambda: put(0), 60, "a write after the deletions")
+        wait_until(lambda: put(0), "a write after the deletions")
         assert 12 <= [bool(put(i)) for i in range(20)].index(False) <= 15
         client.delete(b"k", range_end=b"l")
         client.compact(client.status().header.revision)
-        client.compact(wait_for(lambda: put(0), 60, "a write after the compaction").header.revision, physical=True)
+        client.compact(wait_until(lambda: put(0), "a write after the compaction").header.revision, physical=True)
         for i in range(5):
-            wait_for(lambda: create(i) == 0, 60, "a write after the second compaction")
+            wait_until(lambda: create(i) == 0, "a write after the second compaction")

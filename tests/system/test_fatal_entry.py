@@ -9,7 +9,7 @@ import grpc
 import pytest
 
 from etcd_client import Client
-from processes import Cluster, consensus, wait_for
+from processes import Cluster, consensus, wait_until
 from ranges import RangeCluster
 from raw_client import RawClient
 from test_costly_requests import IS_SANITIZED
@@ -63,8 +63,8 @@ def test_the_members_name_the_entry_and_continue_without_it(tmp_path):
                 poison(majority[0])
             return not all(node.alive for node in majority)
 
-        wait_for(is_fatal, 60, "a crash")
-        entry = wait_for(lambda: reported_entry(majority), 120, "the report")
+        wait_until(is_fatal, "a crash")
+        entry = wait_until(lambda: reported_entry(majority), "the report")
         cluster.kill_all()
         flag = f"--skip-entry={entry}-100000"  # the request may have been repeated
         for node in majority:
@@ -72,7 +72,7 @@ def test_the_members_name_the_entry_and_continue_without_it(tmp_path):
         start(*cluster.nodes)
         wait_until_repaired(*majority)
         assert POISON in next(majority[0].data_dir.glob("skipped-*")).read_bytes()
-        wait_for(lambda: "wrong cluster" in late.log(), 60, "the member without the flag is rejected")
+        wait_until(lambda: "wrong cluster" in late.log(), "the member without the flag is rejected")
         late.kill()
         write(majority[0], {"after"})
 
@@ -89,14 +89,14 @@ def test_only_an_entry_whose_result_is_not_stored_is_skipped(tmp_path, engine):
     with Cluster(tmp_path / "c", 1, [f"--engine={engine}"]) as cluster:
         (node,) = cluster.start().nodes
         with contextlib.closing(Client(node.endpoint)) as client:
-            wait_for(lambda: node.cluster_version() == node.metric("quorate_version"), 60, "the last entry of the start")
+            wait_until(lambda: node.cluster_version() == node.metric("quorate_version"), "the last entry of the start")
             put(node, "before")
             client.put(b"skipped", b"")
             status = client.status()
             put(node, "after")
         if engine == "rocksdb":
             flushes = 'quorate_trace_total{trace_point="group.engine_flushed"}'
-            wait_for(lambda: node.metric(flushes), 60, "a flush")
+            wait_until(lambda: node.metric(flushes), "a flush")
         node.stop()
         node.extra_flags = [f"--skip-entry={status.header.cluster_id:x}/1/{status.raftIndex if engine == 'memory' else 1}"]
         if engine == "memory":

@@ -6,7 +6,7 @@ import subprocess
 import time
 
 from certificates import Authority
-from processes import BINARY, SLOW_DISK_SECONDS, Cluster, output_when_well, wait_for
+from processes import BINARY, Cluster, output_when_well, wait_until
 
 FOR_EVERY_PROTOCOL = False
 
@@ -19,7 +19,7 @@ def wait_for_finding(command, flags, kind):
     def found():
         return next((one for one in json.loads(quorate(command, "--json", *flags).stdout)["findings"] if one["kind"] == kind), None)
 
-    return wait_for(found, 60, f"{command} finds {kind}")
+    return wait_until(found, f"{command} finds {kind}")
 
 
 def test_peer_certificates_are_judged_as_they_are_on_disk(tmp_path):
@@ -28,11 +28,11 @@ def test_peer_certificates_are_judged_as_they_are_on_disk(tmp_path):
         headline = wait_for_finding("doctor", flags, kind)["headline"]
         status = quorate("status", *flags)
         assert status.returncode == 1 and kind in quorate("status", "--json", *flags).stdout, status
-        wait_for(lambda: re.search("is not safe to stop: .*certificate", quorate("member", "can-stop", "n3", *flags).stdout), 60, "a refusal")
+        wait_until(lambda: re.search("is not safe to stop: .*certificate", quorate("member", "can-stop", "n3", *flags).stdout), "a refusal")
         return headline
 
     def wait_until_well():
-        wait_for(lambda: quorate("status", *flags).returncode == 0, SLOW_DISK_SECONDS, "the cluster is healthy")
+        wait_until(lambda: quorate("status", *flags).returncode == 0, "the cluster is healthy")
         assert quorate("member", "can-stop", "n3", "--wait=60", *flags).returncode == 0
 
     ours, other = Authority(tmp_path), Authority(tmp_path, "other")
@@ -58,7 +58,7 @@ def test_peer_certificates_are_judged_as_they_are_on_disk(tmp_path):
 
         ours.issue("n3", "n3", usage="serverAuth")
         assert "clientAuth" in refusal("peer_certificate_unusable")
-        assert n3.get("/can-stop", 10)[0] == 503 and n3.metric("quorate_restart_blocked") == 1
+        assert n3.get("/can-stop")[0] == 503 and n3.metric("quorate_restart_blocked") == 1
 
         ours.expire("n3")
         assert refusal("peer_certificate_expired") == "the peer certificate of member n3 has expired"
@@ -124,5 +124,5 @@ def test_a_configuration_file_that_a_start_would_refuse(tmp_path):
             headline = wait_for_finding("status", flags, "start_refused")["headline"]
             assert str(file) in headline and "s3cret" not in headline
             file.write_text(valid + "election-timeout: 2000\n")
-            wait_for(lambda: node.metric("quorate_restart_blocked") == 0, 60, "the file is valid again")
+            wait_until(lambda: node.metric("quorate_restart_blocked") == 0, "the file is valid again")
         output_when_well("status", *flags)

@@ -9,7 +9,7 @@ import pytest
 from etcd_client import Client, pb
 from every_route import MEMORY_LIMIT, NodeWithEveryPort, all_routes, enable_authentication, flood, log_in, serve_modest_client
 from floods import http1_requests, http2_requests, stranger
-from processes import wait_for
+from processes import wait_until
 from ranges import RangeCluster
 from zookeeper_wire import Link, text
 
@@ -34,7 +34,7 @@ def test_unread_metrics_take_little_memory(node, requests):
             link.recv(1)
         serve_modest_client(node)
         assert node.peak_resident_bytes() < MEMORY_LIMIT / 2
-    wait_for(lambda: "\nquorate_client_queued_requests 0\n" in node.get("/metrics")[1], 60, "the end of the backlog")
+    wait_until(lambda: "\nquorate_client_queued_requests 0\n" in node.get("/metrics")[1], "the end of the backlog")
 
 
 def test_concurrent_probes_all_pass(node):
@@ -74,7 +74,7 @@ def test_calls_that_never_send_a_request_leave_room_for_watches(node):
     with contextlib.ExitStack() as stack:
         for _ in range(8):
             stack.enter_context(stranger(node.client_port)).sendall(calls)
-        wait_for(lambda: node.metric("quorate_client_memory_bytes") > node.metric("quorate_client_memory_limit_bytes") / 2, 60, "the flood")
+        wait_until(lambda: node.metric("quorate_client_memory_bytes") > node.metric("quorate_client_memory_limit_bytes") / 2, "the flood")
         watcher = Link(node.ports["--zookeeper-listen"], 40_000)
         assert watcher.ask(4, text("/") + b"\1", "bs")[2] == 0
         watcher.close()

@@ -10,7 +10,7 @@ import pytest
 
 from etcd_client import Client
 from floods import grpc_call, sent
-from processes import Cluster, wait_for
+from processes import Cluster, wait_until
 from small_disks import fill, small_disks
 from test_back_pressure import ANY_VERSION, creation
 from test_costly_requests import NodeWithFewDescriptors
@@ -28,7 +28,7 @@ def gauge(node, name, resource):
 
 def wait_for_finding(node, text):
     for command in ("doctor", "status"):
-        wait_for(lambda: text in run(node, command).stdout, 60, f"`{command}` says: {text}")
+        wait_until(lambda: text in run(node, command).stdout, f"`{command}` says: {text}")
 
 
 def is_refused(client, key):
@@ -67,11 +67,11 @@ def test_members_that_start_far_above_their_data_limit_delete_and_compact(tmp_pa
             node.extra_flags = [f"--memory-limit-bytes={5 << 20}"]
             node.start()
             cluster.wait_healthy()
-        wait_for(lambda: all(gauge(node, "full", "memory") for node in nodes), 30, "full members")
+        wait_until(lambda: all(gauge(node, "full", "memory") for node in nodes), "full members")
         client = Client(nodes[0].endpoint)
         client.compact(client.delete(b"k", range_end=b"l").header.revision, physical=True)
-        wait_for(lambda: not any(gauge(node, "full", "memory") for node in nodes), 30, "room on all members")
-        wait_for(lambda: not is_refused(client, b"new"), 30, "a write")
+        wait_until(lambda: not any(gauge(node, "full", "memory") for node in nodes), "room on all members")
+        wait_until(lambda: not is_refused(client, b"new"), "a write")
 
 
 SMALL_MEMORY = f"--memory-limit-bytes={32 << 20}"  # 13 MiB for data
@@ -94,7 +94,7 @@ def member_with_too_little_memory(tmp_path):
         small.extra_flags.append(SMALL_MEMORY)
         small.start()
         cluster.wait_healthy()
-        wait_for(lambda: gauge(small, "full", "memory"), 30, "a full member")
+        wait_until(lambda: gauge(small, "full", "memory"), "a full member")
         link.connect()
         yield small, link
 
@@ -105,15 +105,15 @@ def test_a_member_without_memory_takes_overwrites_and_returns_after_deletions(tm
             assert link.ask(5, text("/0") + data(ZNODE) + ANY_VERSION, "")[2] == 0
         for number in range(30):
             assert link.ask(2, text(f"/{number}") + ANY_VERSION, "")[2] == 0
-        wait_for(lambda: not gauge(small, "full", "memory") and small.ready(), 60, "the member returns")
+        wait_until(lambda: not gauge(small, "full", "memory") and small.ready(), "the member returns")
 
 
 def test_doctor_helps_a_member_whose_data_has_outgrown_its_memory(tmp_path):
     with member_with_too_little_memory(tmp_path) as (small, link):
         for number in range(40, 60):
             assert link.ask(*creation(f"/{number}", ZNODE))[2] == 0
-        wait_for(lambda: "its memory is full" in str(small.get("/readyz")[1]), 60, "the probe names the memory")
-        wait_for(lambda: "replace this member" in " ".join(run(small, "doctor").stdout.split()), 60, "the advice")
+        wait_until(lambda: "its memory is full" in str(small.get("/readyz")[1]), "the probe names the memory")
+        wait_until(lambda: "replace this member" in " ".join(run(small, "doctor").stdout.split()), "the advice")
 
 
 @needs_root
@@ -124,14 +124,14 @@ def test_a_member_without_inodes_says_so(tmp_path):
             short, other, _ = cluster.nodes
             short.extra_flags = [*short.extra_flags, "--leader-priority=0"]
             cluster.start()
-            wait_for(lambda: cluster.leader() is not short, 60, "another member leads")  # an exhausted leader refuses writes
+            wait_until(lambda: cluster.leader() is not short, "another member leads")  # an exhausted leader refuses writes
             for number in range(os.statvfs(disk.parent).f_favail - 100):
                 (disk.parent / f"other{number}").touch()
-            wait_for(lambda: gauge(short, "full", "inodes"), 60, "the member notices")
+            wait_until(lambda: gauge(short, "full", "inodes"), "the member notices")
             client = Client(other.endpoint)
             for _ in range(20):
                 client.put(b"large", ZNODE)
-            wait_for(lambda: "its disk is out of inodes" in str(short.get("/readyz")[1]), 60, "the probe names the inodes")
+            wait_until(lambda: "its disk is out of inodes" in str(short.get("/readyz")[1]), "the probe names the inodes")
             assert "memory is full" not in short.log()
 
 
@@ -142,7 +142,7 @@ def test_a_forwarded_write_is_charged_to_one_ration(tmp_path):
         cluster.start()
         for disk in disks:
             fill(disk, 122)
-        wait_for(lambda: all(gauge(node, "full", "disk") for node in cluster.nodes), 60, "almost full disks")
+        wait_until(lambda: all(gauge(node, "full", "disk") for node in cluster.nodes), "almost full disks")
         first, second = (Client(node.endpoint) for node in cluster.nodes[:2])
         assert any(is_refused(first, bytes(100_000)) for _ in range(100))
         assert not any(is_refused(second, bytes(100_000)) for _ in range(10))
@@ -167,7 +167,7 @@ def test_inodes(tmp_path):
         client.put(b"kept", b"")
         client.put(b"deleted", b"")
         leave(0)
-        wait_for(lambda: is_refused(client, b"new"), 60, "a refusal")
+        wait_until(lambda: is_refused(client, b"new"), "a refusal")
         wait_for_finding(node, "files fill the inodes")
         assert client.delete(b"deleted").deleted == 1
 
@@ -182,7 +182,7 @@ def test_inodes(tmp_path):
         assert any(fills_the_log() for _ in range(1000))
         assert node.alive and client.range(b"kept", serializable=True).count == 1
         shutil.rmtree(other)
-        wait_for(lambda: not is_refused(client, b"new"), 60, "a write")
+        wait_until(lambda: not is_refused(client, b"new"), "a write")
         node.kill()
         node.start()
         cluster.wait_healthy()
@@ -201,8 +201,8 @@ def test_connections(tmp_path):
         wait_for_finding(node, "client connections nearly fill")
         connect(200)
         wait_for_finding(node, "client connections fill")
-        wait_for(node.ready, 60, "a probe")
+        wait_until(node.ready, "a probe")
         assert gauge(node, "full", "connections")
         Client(node.endpoint).put(b"operator", b"")
         links.close()
-        wait_for(lambda: not gauge(node, "nearly_full", "connections"), 60, "the end of the finding")
+        wait_until(lambda: not gauge(node, "nearly_full", "connections"), "the end of the finding")

@@ -6,7 +6,7 @@ import json
 import time
 
 from etcd_client import Client
-from processes import Cluster
+from processes import CALL_SECONDS, Cluster
 
 FOR_EVERY_PROTOCOL = False
 
@@ -14,7 +14,7 @@ MAX_GROWTH_BYTES = 256 << 20  # the events that nobody reads are 2 GB
 OPEN_WATCHES = 200
 
 
-def post(endpoint, path, body, timeout=20):
+def post(endpoint, path, body, timeout=CALL_SECONDS):
     connection = http.client.HTTPConnection(endpoint, timeout=timeout)
     connection.request("POST", path, body)
     return connection, connection.getresponse()

@@ -7,7 +7,7 @@ import queue
 import grpc
 
 from etcd_client import Client, pb
-from processes import Cluster, wait_for
+from processes import Cluster, wait_until
 from test_auth import auth
 from test_websockets import encoded, post
 
@@ -26,13 +26,13 @@ def elect(cluster, client):
     old_term = client.status(60).header.raft_term
 
     def has_moved():
-        leader = cluster.leader(60)
+        leader = cluster.leader()
         other = next(node for node in cluster.nodes if node is not leader)
         with contextlib.suppress(grpc.RpcError):
             Client(leader.endpoint).move_leader(Client(other.endpoint).status().header.member_id)
             return client.range(b"k").header.raft_term > old_term
 
-    wait_for(has_moved, 120, "another leader")
+    wait_until(has_moved, "another leader")
 
 
 def test_the_term_never_falls(tmp_path):
@@ -54,7 +54,7 @@ def test_the_term_never_falls(tmp_path):
             holder, waiter = (client.lease_grant(600, timeout=60).ID for _ in range(2))
             see(post(node, "/v3/election/campaign", {"name": encoded(name), "lease": holder}))
             campaign = pool.submit(post, node, "/v3/election/campaign", {"name": encoded(name), "lease": waiter})
-            wait_for(lambda: client.range(name, 60, range_end=name + b"0").count == 2, 60, "the second campaign waits")
+            wait_until(lambda: client.range(name, 60, range_end=name + b"0").count == 2, "the second campaign waits")
             written = client.put(b"k", b"", 60)
             see(written, *event_from(client, b"k", written.header.revision))
 

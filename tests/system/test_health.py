@@ -5,7 +5,7 @@ import shutil
 import socket
 import subprocess
 
-from processes import BINARY, Cluster, free_ports, wait_for
+from processes import BINARY, Cluster, free_ports, wait_until
 
 FOR_EVERY_PROTOCOL = False
 QUICK = ["--election-timeout=500", "--heartbeat-interval=50"]
@@ -19,7 +19,7 @@ def run(command, endpoints):
 
 def says(command, endpoints, text):
     """Waits until the command prints the text, and returns all that it printed."""
-    return wait_for(lambda: text in (said := run(command, endpoints)[1]) and said, 60, f"`{command}` says {text!r}")
+    return wait_until(lambda: text in (said := run(command, endpoints)[1]) and said, f"`{command}` says {text!r}")
 
 
 def finds_no_fault(endpoints, scope):
@@ -30,7 +30,7 @@ def finds_no_fault(endpoints, scope):
         is_slow = problems and all(line.endswith("the disk is slow") for line in problems)
         return said if is_slow or (code == 0 and f"cluster is healthy: {scope}\n" in said) else None
 
-    return wait_for(is_well, 60, f"cluster is healthy: {scope}")
+    return wait_until(is_well, f"cluster is healthy: {scope}")
 
 
 def test_a_tree_at_its_limit_and_without_its_majority(tmp_path):
@@ -42,7 +42,7 @@ def test_a_tree_at_its_limit_and_without_its_majority(tmp_path):
             node.extra_flags = own
         cluster.start()
         finds_no_fault(first.endpoint, "etcd and zookeeper on n1, n2 and n3")
-        wait_for(lambda: "[+]zookeeper ok\n" in first.get("/readyz?verbose")[1], 60, "the tree is ready")
+        wait_until(lambda: "[+]zookeeper ok\n" in first.get("/readyz?verbose")[1], "the tree is ready")
 
         def is_refusal_reported():
             """The server closes connections that say nothing, so each attempt has its own."""
@@ -52,23 +52,23 @@ def test_a_tree_at_its_limit_and_without_its_majority(tmp_path):
                 client.close()
             return "[now] zookeeper on n1 refuses clients at 127.0.0.1: the limit of 2 connections from one address" in said
 
-        wait_for(is_refusal_reported, 60, "the doctor names the limit")
+        wait_until(is_refusal_reported, "the doctor names the limit")
 
         for node in others:
             node.kill()
             node.extra_flags = []
             node.start()
-        wait_for(lambda: first.get("/readyz/zookeeper")[0] == 503 and first.healthy(), 60, "only the tree is down")
+        wait_until(lambda: first.get("/readyz/zookeeper")[0] == 503 and first.healthy(), "only the tree is down")
         # Until n3 has reported, the majority is lost too, but n3 counts as unreachable.
         said = says("doctor", first.endpoint, "start n2 and n3 with --zookeeper-listen")
         assert "[now] zookeeper has no majority and no leader: 1 of 3 members run it" in said
         code, said = run("status", others[0].endpoint)
         assert code == 1 and "zookeeper has no majority" in said
-        assert first.get("/readyz", timeout=20)[0] == 503
+        assert first.get("/readyz")[0] == 503
         for path in ("/livez", "/health", "/readyz?exclude=zookeeper"):
-            wait_for(lambda path=path: first.get(path)[0] == 200, 60, f"{path} is as etcd's")
-        wait_for(lambda: "zookeeper has no " in first.log(), 60, "the log says so")
-        wait_for(lambda: "zookeeper does not run on n2, although its data is present" in others[0].log(), 60, "and why")
+            wait_until(lambda path=path: first.get(path)[0] == 200, f"{path} is as etcd's")
+        wait_until(lambda: "zookeeper has no " in first.log(), "the log says so")
+        wait_until(lambda: "zookeeper does not run on n2, although its data is present" in others[0].log(), "and why")
 
 
 def test_members_that_the_others_refuse(tmp_path):

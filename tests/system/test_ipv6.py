@@ -13,7 +13,7 @@ from kazoo.security import make_acl
 from certificates import Authority
 from etcd_move import Command
 from ipv6_host import ipv6_host  # noqa: F401
-from processes import BINARY, wait_for
+from processes import BINARY, wait_until
 from real_etcd import ETCD, NO_ETCD, launch_etcd
 from zookeeper_servers import SUPER_USER
 
@@ -48,7 +48,7 @@ def expect(text, line, *words, stdin=""):
         return text in runs[-1].stdout and runs[-1].stdout
 
     try:
-        return wait_for(prints, 60, text)
+        return wait_until(prints, text)
     finally:
         print(runs[-1:])
 
@@ -138,7 +138,7 @@ def test_an_ensemble_from_zoo_cfg(start, tmp_path, monkeypatch):
         with pytest.raises(NoAuthError):
             client.get("/other")
         assert "/[::1]:" in four_letter_word("cons")
-        wait_for(lambda: client.get("/zookeeper/config")[0].count(b":participant;") == 2, 60, "both servers vote")
+        wait_until(lambda: client.get("/zookeeper/config")[0].count(b":participant;") == 2, "both servers vote")
         client.add_auth("digest", "super:secret")
         line = "server.3=[::1]:2883:3883:observer;[::1]:2183"
         assert line in client.reconfig(joining=line, leaving=None, new_members=None)[0].decode()

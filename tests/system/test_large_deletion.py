@@ -6,7 +6,7 @@ import re
 import grpc
 
 from etcd_client import Client, pb
-from processes import BINARY, Cluster, wait_for
+from processes import BINARY, Cluster, wait_until
 
 FOR_EVERY_PROTOCOL = False
 
@@ -39,6 +39,6 @@ def test_a_full_member_deletes_everything_and_is_filled_again(tmp_path):
         deletion = client.delete(**PREFIX, timeout=60)
         assert deletion.deleted == 100 * batches
         client.compact(deletion.header.revision, physical=True, timeout=120)
-        wait_for(lambda: put_batch(client, b"m", 0), 30, "room for a write")
+        wait_until(lambda: put_batch(client, b"m", 0), "room for a write")
         assert all(put_batch(client, b"n", number) for number in range(batches * 3 // 4))
         assert peak_bytes(node) < full + (64 << 20) or IS_SANITIZED

@@ -15,7 +15,7 @@ import pytest
 from certificates import Authority
 from etcd_client import Client, pb
 from network import Network, Unavailable
-from processes import BINARY, Cluster, free_ports, wait_for
+from processes import BINARY, Cluster, free_ports, wait_until
 from ranges import RangeCluster
 from raw_client import decode
 from small_disks import fill, small_disks
@@ -64,13 +64,13 @@ def test_a_cut_link_gets_a_detour_with_tls(tmp_path, network):
         far, relay = (node for node in cluster.nodes if node is not leader)
         network.drop(leader.name, far.name)
         network.drop(far.name, leader.name)
-        wait_for(lambda: f"reach each other only through {relay.name}" in doctor(cluster), 60, "the doctor names the detour")
+        wait_until(lambda: f"reach each other only through {relay.name}" in doctor(cluster), "the doctor names the detour")
         for node, other in itertools.permutations(cluster.nodes, 2):
             value = os.urandom(1 << 20)
-            wait_for(lambda node=node, value=value: succeeds(lambda: Client(node.endpoint).put(b"k", value)), 60, f"a put at {node.name}")
+            wait_until(lambda node=node, value=value: succeeds(lambda: Client(node.endpoint).put(b"k", value)), f"a put at {node.name}")
             assert Client(other.endpoint).range(b"k").kvs[0].value == value
         network.heal()
-        wait_for(lambda: "only through" not in doctor(cluster), 60, "the link is direct again")
+        wait_until(lambda: "only through" not in doctor(cluster), "the link is direct again")
         cluster.wait_linked().wait_healthy()
 
 
@@ -79,13 +79,13 @@ def test_without_detours_ranges_are_judged_by_those_who_reach_their_voters(tmp_p
         network.attach(cluster)
         cluster.founders = Cluster.initial_cluster(cluster)
         cluster.start().split_evenly(6)
-        wait_for(lambda: len({one["leader"] for one in cluster.ranges()}) == 3, 60, "leaders on all nodes")
+        wait_until(lambda: len({one["leader"] for one in cluster.ranges()}) == 3, "leaders on all nodes")
         network.drop("n1", "n3")
         network.drop("n3", "n1")
-        wait_for(lambda: "has no connection to" in doctor(cluster), 60, "the doctor names the link")
-        wait_for(cluster.node("n2").is_leader, 60, "the member that reaches both leads")
+        wait_until(lambda: "has no connection to" in doctor(cluster), "the doctor names the link")
+        wait_until(cluster.node("n2").is_leader, "the member that reaches both leads")
         cluster.wait_healthy()
-        wait_for(lambda: "has no connection to" in (said := doctor(cluster)) and "no leader" not in said, 60, "no false alarm")
+        wait_until(lambda: "has no connection to" in (said := doctor(cluster)) and "no leader" not in said, "no false alarm")
 
 
 def test_the_preferred_member_leads_unless_an_operator_chooses_another(tmp_path):
@@ -93,11 +93,11 @@ def test_the_preferred_member_leads_unless_an_operator_chooses_another(tmp_path)
         tie_breaker, other, preferred = cluster.nodes
         tie_breaker.extra_flags, preferred.extra_flags = ["--leader-priority=0"], ["--leader-priority=2"]
         cluster.start()
-        wait_for(preferred.is_leader, 60, "the preferred member leads")
+        wait_until(preferred.is_leader, "the preferred member leads")
         preferred.kill()
-        wait_for(other.is_leader, 60, "the member with priority 0 does not lead")
+        wait_until(other.is_leader, "the member with priority 0 does not lead")
         cluster.start()
-        wait_for(preferred.is_leader, 60, "the preferred member leads again")
+        wait_until(preferred.is_leader, "the preferred member leads again")
         assert "it has a higher leader priority" in other.log()
         Client(preferred.endpoint).move_leader(Client(other.endpoint).status().header.member_id)
         time.sleep(5)  # twice as long as the preferred member would need to take over
@@ -110,7 +110,7 @@ def test_a_learner_serves_reads_with_the_flag(tmp_path):
         node = cluster.add_node()
         node.extra_flags.append("--learner-serves-reads")
         voter.call("Cluster", "MemberAdd", pb.MemberAddRequest(peerURLs=[node.peer_url], isLearner=True), pb.MemberAddResponse)
-        wait_for(node.start().ready, 60, "the learner is ready")
+        wait_until(node.start().ready, "the learner is ready")
         learner = Client(node.endpoint)
         requests = queue.Queue()
         requests.put(pb.WatchRequest(create_request=pb.WatchCreateRequest(key=b"k")))
@@ -139,7 +139,7 @@ class RawKeys:
         def led_range():
             first = self.cluster.ranges()[0]
             return first if first["leader"] in [node.name for node in self.cluster.running] else None
-        return wait_for(led_range, 60, "a leader of the first range")
+        return wait_until(led_range, "a leader of the first range")
 
     def send(self, name, fields):
         """The fields of the response. Its field 1 is a region error; only DiskFull is not retried."""
@@ -149,7 +149,7 @@ class RawKeys:
                 return [response]
             self.range = self.await_leader()
             return None
-        return wait_for(attempt, 60, name)[0]
+        return wait_until(attempt, name)[0]
 
     def put(self, key):
         """False if the disks are full."""
@@ -164,7 +164,7 @@ class RawKeys:
     def put_everywhere(self, key):
         """Like put(), but waits for all nodes. On a small disk, one that lags by a second needs a snapshot."""
         is_written = self.put(key)
-        wait_for(lambda: all(map(self.is_current_on, self.cluster.nodes)), 60, "all nodes have the key")
+        wait_until(lambda: all(map(self.is_current_on, self.cluster.nodes)), "all nodes have the key")
         return is_written
 
 
@@ -194,8 +194,8 @@ def test_full_disks_stop_only_writes(tmp_path):  # F-D9
         assert create("/first") == 0
         written = next(number for number in range(1000) if not raw.put_everywhere(b"r%04d" % number))
         assert written > 300, "60 MB fit"
-        assert "the disk is full" in wait_for(lambda: "disk is full" in (said := doctor(cluster)) and said, 60, "the doctor says so")
-        wait_for(lambda: not is_etcd_refused(b"e"), 60, "ranges have left some space for etcd's store")
+        assert "the disk is full" in wait_until(lambda: "disk is full" in (said := doctor(cluster)) and said, "the doctor says so")
+        wait_until(lambda: not is_etcd_refused(b"e"), "ranges have left some space for etcd's store")
         assert any(is_etcd_refused(b"e%04d" % number) for number in range(1000))
 
         def is_tree_refused(path):
@@ -206,7 +206,7 @@ def test_full_disks_stop_only_writes(tmp_path):  # F-D9
 
         tree = Link(ports[0], 40_000)  # the first session sends no pings, and may have expired
         names = (f"/n{number}" for number in itertools.count())
-        wait_for(lambda: is_tree_refused(next(names)), 60, "the tree refuses a new node")
+        wait_until(lambda: is_tree_refused(next(names)), "the tree refuses a new node")
         assert tree.ask(2, text("/first") + struct.pack(">i", -1), "")[2] == 0
         assert etcd.range(b"e").count == 1 and etcd.lease_keep_alive(lease).TTL > 0
         assert len(raw.send("RawGet", field(2, b"r0000"))[3][0]) == 200_000
@@ -217,8 +217,8 @@ def test_full_disks_stop_only_writes(tmp_path):  # F-D9
 
         etcd.compact(etcd.delete(b"e", range_end=b"f").header.revision)
         assert not raw.send("RawDeleteRange", field(2, b"r") + field(3, b"s"))[1]
-        wait_for(lambda: raw.put(b"again") and not is_etcd_refused(b"again"), 60, "writes work again")
-        wait_for(lambda: "disk is full" not in doctor(cluster), 60, "all disks have space again")
+        wait_until(lambda: raw.put(b"again") and not is_etcd_refused(b"again"), "writes work again")
+        wait_until(lambda: "disk is full" not in doctor(cluster), "all disks have space again")
         tree = Link(ports[0])
         assert create("/again") == 0
 
@@ -230,12 +230,12 @@ def test_one_full_member_stops_no_write(tmp_path):
         full, other, _ = cluster.nodes
         full.extra_flags = ["--leader-priority=2"]
         client = Client(cluster.start().nodes[1].endpoint)
-        wait_for(full.is_leader, 60, "the small member leads")
+        wait_until(full.is_leader, "the small member leads")
         for number in range(300):
-            wait_for(lambda number=number: succeeds(lambda: client.put(b"%d" % number, os.urandom(200_000))), 60, "a put")
+            wait_until(lambda number=number: succeeds(lambda: client.put(b"%d" % number, os.urandom(200_000))), "a put")
         assert full.alive and not full.is_leader() and shutil.disk_usage(small).free > 0
         subprocess.run(["mount", "-o", "remount,size=400m", small.parent], check=True)
-        wait_for(lambda: succeeds(lambda: Client(full.endpoint).range(b"299")), 120, "it catches up on a larger disk")
+        wait_until(lambda: succeeds(lambda: Client(full.endpoint).range(b"299")), "it catches up on a larger disk")
         assert other.alive
 
 
@@ -258,12 +258,12 @@ def test_a_snapshot_that_does_not_fit_leaves_the_space_to_other_groups(tmp_path)
                     return False
             return True
 
-        wait_for(lambda: small.metric('quorate_trace_total{trace_point="group.snapshot_refused"}'), 60, "the node drops the snapshot")
-        wait_for(keeps_its_reserve, 60, "the space stays free")
+        wait_until(lambda: small.metric('quorate_trace_total{trace_point="group.snapshot_refused"}'), "the node drops the snapshot")
+        wait_until(keeps_its_reserve, "the space stays free")
         etcd = Client(small.endpoint)
         values = (os.urandom(200_000) for _ in itertools.count())
-        wait_for(lambda: all(succeeds(lambda: etcd.put(b"e", next(values))) for _ in range(15)), 60, "its etcd takes 3 MB")
+        wait_until(lambda: all(succeeds(lambda: etcd.put(b"e", next(values))) for _ in range(15)), "its etcd takes 3 MB")
         assert not raw.is_current_on(small)
 
         filler.unlink()
-        wait_for(lambda: raw.is_current_on(small), 120, "the next snapshot fits")
+        wait_until(lambda: raw.is_current_on(small), "the next snapshot fits")

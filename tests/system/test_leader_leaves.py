@@ -12,7 +12,7 @@ import pytest
 
 from etcd_client import Client, pb
 from network import Relay
-from processes import BINARY, Cluster, consensus, free_ports, wait_for
+from processes import BINARY, CALL_SECONDS, HANG_SECONDS, Cluster, consensus, free_ports, wait_until
 
 pytestmark = pytest.mark.fixed_timeout
 
@@ -32,8 +32,8 @@ def test_writes_and_streams_survive_a_leader_that_hangs(cluster):
     old.pause()
     try:
         with concurrent.futures.ThreadPoolExecutor(21) as pool:
-            puts = [pool.submit(clients[i % 2].put, b"k%d" % i, b"v", timeout=12) for i in range(20)]
-            renewal = pool.submit(clients[0].lease_keep_alive, lease, timeout=12)
+            puts = [pool.submit(clients[i % 2].put, b"k%d" % i, b"v", timeout=CALL_SECONDS) for i in range(20)]
+            renewal = pool.submit(clients[0].lease_keep_alive, lease, timeout=CALL_SECONDS)
             time.sleep(3)  # the time for which it hangs, which this test is about
             old.resume()
             assert renewal.result().TTL == 60
@@ -61,7 +61,7 @@ def test_a_write_that_has_begun_is_answered_before_the_node_stops(cluster):
         leader.pause()
         other.pause()
         try:
-            put = pool.submit(client.put, b"k", b"1", timeout=12)
+            put = pool.submit(client.put, b"k", b"1", timeout=CALL_SECONDS)
             time.sleep(0.2)  # it is on its way
             stopped.process.terminate()
             time.sleep(2)  # longer than the node waits for clients without requests
@@ -69,7 +69,7 @@ def test_a_write_that_has_begun_is_answered_before_the_node_stops(cluster):
             leader.resume()
             other.resume()
         failure = put.exception()
-    assert stopped.process.wait(timeout=20) == 0
+    assert stopped.process.wait(timeout=HANG_SECONDS) == 0
     if consensus() != "multipaxos":  # with Multi-Paxos its outcome is unknown if another leader was elected
         assert failure is None, failure
         assert Client(leader.endpoint).range(b"k").kvs[0].value == b"1"
@@ -97,7 +97,7 @@ class Load:
         while not self.ends.is_set():
             key = b"load/%d/%d" % (number, self.answered[number])
             try:
-                self.put(pb.PutRequest(key=key, value=b"v"), timeout=10, wait_for_ready=True)
+                self.put(pb.PutRequest(key=key, value=b"v"), timeout=CALL_SECONDS, wait_for_ready=True)
                 self.answered[number] += 1
             except grpc.RpcError as error:
                 self.failures.append((number, error.code(), error.details()))
@@ -105,7 +105,7 @@ class Load:
 
     def goes_on(self):
         before = sum(self.answered)
-        wait_for(lambda: self.failures or sum(self.answered) > before + 50, 30, "writes go on")
+        wait_until(lambda: self.failures or sum(self.answered) > before + 50, "writes go on")
 
     def finish(self):
         self.ends.set()
@@ -141,9 +141,9 @@ def test_a_rolling_restart_fails_no_write(cluster):
         assert node.stop() == 0
         load.goes_on()
         node.start()
-        wait_for(node.healthy, 30, f"{node.name} healthy")
+        wait_until(node.healthy, f"{node.name} healthy")
     assert not load.finish()
-    kvs = Client(cluster.leader().endpoint).range(b"load/", range_end=b"load0", timeout=20).kvs
+    kvs = Client(cluster.leader().endpoint).range(b"load/", range_end=b"load0", timeout=CALL_SECONDS).kvs
     assert len(kvs) == sum(load.answered)
     assert all(kv.version == 1 for kv in kvs), "one was executed twice"
     for node in cluster.nodes:
@@ -155,7 +155,7 @@ def test_a_removed_member_completes_its_writes_or_refuses_them_without_effect(cl
     def put_until_refused(client, prefix):
         for number in itertools.count():
             try:
-                client.put(b"%s/%d" % (prefix, number), b"v", timeout=30)
+                client.put(b"%s/%d" % (prefix, number), b"v", timeout=CALL_SECONDS)
             except grpc.RpcError as error:
                 return number, error.details()
 
@@ -172,9 +172,9 @@ def test_a_removed_member_completes_its_writes_or_refuses_them_without_effect(cl
         with concurrent.futures.ThreadPoolExecutor(len(prefixes)) as pool:
             writers = [pool.submit(put_until_refused, client, prefix) for prefix in prefixes]
             try:
-                wait_for(lambda: all(map(count, prefixes)), 30, "all clients write")
+                wait_until(lambda: all(map(count, prefixes)), "all clients write")
                 subprocess.run([BINARY, "member", "remove", node.name, f"--endpoints={staying.endpoint}"], check=True)
-                node.process.wait(timeout=30)
+                node.process.wait(timeout=HANG_SECONDS)
             finally:
                 node.kill()
         for prefix, writer in zip(prefixes, writers):

@@ -2,7 +2,7 @@
 
 import re
 
-from processes import ROOT, Cluster, wait_for
+from processes import ROOT, Cluster, wait_until
 from test_members import id_of, quorate_member
 
 FOR_EVERY_PROTOCOL = False
@@ -24,7 +24,7 @@ def lines(node):
 
 
 def wait_for_line(node, text):
-    wait_for(lambda: text in lines(node), 30, f"{node.name} logs {text}")
+    wait_until(lambda: text in lines(node), f"{node.name} logs {text}")
 
 
 def test_the_document_has_every_line():

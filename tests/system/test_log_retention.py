@@ -5,7 +5,7 @@ import shutil
 import signal
 
 from etcd_client import Client
-from processes import Cluster, wait_for
+from processes import Cluster, wait_until
 from repository import Repository
 from small_disks import fill, small_disks
 from test_lasting_faults import needs_root
@@ -19,7 +19,7 @@ def test_a_paused_backup_survives_a_rolling_restart(tmp_path):
     with Cluster(tmp_path / "c", 3, ["--log-segment-bytes=8388608"]) as cluster, repository.archiver(cluster.start(), "--interval=20ms") as archiver:
         repository.wait_until_archived()
         for node in cluster.nodes:
-            wait_for(lambda: node.metric('quorate_backup_restorable_timestamp_seconds{service="etcd"}'), 60, "the report")
+            wait_until(lambda: node.metric('quorate_backup_restorable_timestamp_seconds{service="etcd"}'), "the report")
         archiver.process.send_signal(signal.SIGSTOP)
         for node in cluster.nodes:
             node.stop()
@@ -44,4 +44,4 @@ def test_the_log_is_released_when_the_disk_needs_its_space(tmp_path):
             client.delete(os.urandom(100_000))  # takes space only in the log
         assert node.metric("quorate_log_live_segments") >= 12
         fill(disk, 60)  # the reserve is 64 MiB
-        wait_for(lambda: client.put(b"key", b"value") and shutil.disk_usage(disk).free > 64 << 20, 60, "the log's space")
+        wait_until(lambda: client.put(b"key", b"value") and shutil.disk_usage(disk).free > 64 << 20, "the log's space")

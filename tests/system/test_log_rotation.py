@@ -7,7 +7,7 @@ import signal
 import pytest
 
 from etcd_client import Client
-from processes import Cluster, free_ports, wait_for, whole_lines
+from processes import Cluster, free_ports, wait_until, whole_lines
 from test_operator_rights import Joiner
 
 FOR_EVERY_PROTOCOL = False
@@ -43,15 +43,15 @@ def test_lines_follow_the_path(tmp_path, flags):
         for rotate in (move, move_and_create, compress, copy_and_truncate):
             rotate(audit, audit.with_suffix(".1"))
             client.put(rotate.__name__.encode(), b"", timeout=60)
-            wait_for(lambda: whole_lines(audit).count("\n") == 1, 60, f"one record after {rotate.__name__}")
+            wait_until(lambda: whole_lines(audit).count("\n") == 1, f"one record after {rotate.__name__}")
             assert audit.read_text().startswith("{") and f'"{rotate.__name__}"' in audit.read_text()
         for number in SIGNALS:
             for path in (audit, server):
                 compress(path, path.with_suffix(".1"))
             node.process.send_signal(number)
-            wait_for(lambda name=number.name: name in whole_lines(server), 60, f"{number.name} is logged")
+            wait_until(lambda name=number.name: name in whole_lines(server), f"{number.name} is logged")
             assert audit.stat().st_mode & 0o777 == 0o600
-        assert 'quorate_audit_dropped_records_total{reason="write_failed"} 0' in node.get("/metrics", 60)[1]
+        assert 'quorate_audit_dropped_records_total{reason="write_failed"} 0' in node.get("/metrics")[1]
         server.unlink()
         assert node.stop() == 0 and server.read_text().startswith("{")
 
@@ -63,10 +63,10 @@ def test_no_signal_ends_a_node_that_waits_to_join_or_starts(tmp_path):
         cluster.known.append(joiner)
         joiner.extra_flags = [f"--join={first.endpoint}"]
         joiner.start()
-        wait_for(lambda: "cannot join yet" in joiner.log(), 60, "the node waits")
+        wait_until(lambda: "cannot join yet" in joiner.log(), "the node waits")
         for number in SIGNALS:
             joiner.process.send_signal(number)
-            wait_for(lambda name=number.name: name in joiner.log(), 60, f"{number.name} is logged")
+            wait_until(lambda name=number.name: name in joiner.log(), f"{number.name} is logged")
         first.start()
 
         def is_ready_after_signals():
@@ -75,5 +75,5 @@ def test_no_signal_ends_a_node_that_waits_to_join_or_starts(tmp_path):
             assert joiner.alive
             return joiner.ready()
 
-        wait_for(is_ready_after_signals, 120, "the node has joined")
+        wait_until(is_ready_after_signals, "the node has joined")
         assert joiner.stop() == 0

@@ -14,7 +14,7 @@ import threading
 import grpc
 
 from etcd_client import Client
-from processes import BINARY, ROOT, SLOW_DISK_SECONDS, Cluster, Node, free_ports, wait_for
+from processes import BINARY, ROOT, Cluster, Node, free_ports, wait_until
 
 FOR_EVERY_PROTOCOL = False
 GUIDE = (ROOT / "docs/start/three-machines.md").read_text()
@@ -86,7 +86,7 @@ class Workstation:
             is_only_loopback = findings and all("advertises the client URL https://127." in one for one in findings)
             return done.returncode == 0 or is_only_loopback
 
-        wait_for(succeeds, SLOW_DISK_SECONDS, command)
+        wait_until(succeeds, command)
 
     def connect(self, member):
         files = (self.authorities, self.certificates / "root.key", self.certificates / "root.crt")
@@ -116,7 +116,7 @@ def test_all_certificates_are_renewed_and_a_member_is_replaced_without_a_failed_
     def finish_step():
         """Each writer makes a new connection in the meantime."""
         goals = [(keys, len(keys) + 12) for keys in written]
-        wait_for(lambda: all(len(keys) >= goal for keys, goal in goals) or any(writer.done() for writer in writers), 60, "more writes")
+        wait_until(lambda: all(len(keys) >= goal for keys, goal in goals) or any(writer.done() for writer in writers), "more writes")
         workstation.repeat("quorate status")
 
     with Cluster(tmp_path / "c", 4, node_type=Member) as cluster, concurrent.futures.ThreadPoolExecutor() as pool:
@@ -139,7 +139,7 @@ def test_all_certificates_are_renewed_and_a_member_is_replaced_without_a_failed_
                 shutil.copy(new / "ca.crt", member.etc)
             workstation.authorities = new / "ca.crt"
             finish_step()
-            wait_for(lambda: "expire" not in workstation.run("quorate doctor").stdout, 60, "no certificate expires soon")
+            wait_until(lambda: "expire" not in workstation.run("quorate doctor").stdout, "no certificate expires soon")
 
             assert n3.stop() == 0
             remove, add, promote, doctor = re.findall(r"\$ (.*)", on_loopback(REPLACEMENT))
@@ -156,7 +156,7 @@ def test_all_certificates_are_renewed_and_a_member_is_replaced_without_a_failed_
             filler = workstation.connect(n4)
             for number in range(100):
                 filler.put(b"jobs/output/%d" % number, bytes(50_000), timeout=60)
-            wait_for(lambda: "jobs/output/" in workstation.run("quorate usage").stdout, 60, "usage names the prefix that fills the store")
+            wait_until(lambda: "jobs/output/" in workstation.run("quorate usage").stdout, "usage names the prefix that fills the store")
         finally:
             is_done.set()
             for writer in writers:

@@ -7,7 +7,7 @@ import subprocess
 import time
 
 
-from processes import BINARY, Cluster, wait_for
+from processes import BINARY, Cluster, wait_until
 from verdict import judge
 from workload import Workload
 from zookeeper_tree import Tree
@@ -33,7 +33,7 @@ def quorate_member(cluster, *words, code=0):
 def members(cluster):
     """{name or hex id: member} as etcdctl shows them."""
     # A member that was just added refuses this as a learner until it knows that it votes.
-    text = wait_for(lambda: etcdctl(cluster, "member", "list", "-w", "json", ok=None), 20, "a list of the members")
+    text = wait_until(lambda: etcdctl(cluster, "member", "list", "-w", "json", ok=None), "a list of the members")
     listed = json.loads(text)["members"]
     return {member.get("name") or f"{member['ID']:x}": member for member in listed}
 
@@ -52,25 +52,25 @@ def grow(cluster, learner=False):
     cluster.nodes.append(node)  # --initial-cluster names it
     node.start()
     cluster.nodes.remove(node)
-    wait_for(node.ready, 30, f"{node.name} ready; its log ends:\n{node.log()[-1500:]}")
+    wait_until(node.ready, f"{node.name} ready; its log ends:\n{node.log()[-1500:]}")
     if learner:  # it answers clients once it votes
         own_id = re.search("Member +([0-9a-f]+) added", added)[1]
-        wait_for(lambda: "promoted" in etcdctl(cluster, "member", "promote", own_id, ok=None), 30,
-                 f"{node.name} promoted")
+        wait_until(lambda: "promoted" in etcdctl(cluster, "member", "promote", own_id, ok=None),
+                   f"{node.name} promoted")
     cluster.nodes.append(node)
     return node
 
 
 def shrink(cluster, node):
     etcdctl(cluster, "member", "remove", id_of(cluster, node))
-    wait_for(lambda: not node.alive, 30, f"{node.name} stops by itself; its log ends:\n{node.log()[-1500:]}")
+    wait_until(lambda: not node.alive, f"{node.name} stops by itself; its log ends:\n{node.log()[-1500:]}")
     assert "this member was removed from the cluster" in node.log()
     cluster.nodes.remove(node)
 
 
 def works_on(load, what):
     before = load.acknowledged_puts()
-    wait_for(lambda: load.acknowledged_puts() > before + 20, 60, f"writes go on: {what}")
+    wait_until(lambda: load.acknowledged_puts() > before + 20, f"writes go on: {what}")
 
 
 def test_a_member_that_was_away_finds_a_leader_that_is_new(cluster):
@@ -79,13 +79,13 @@ def test_a_member_that_was_away_finds_a_leader_that_is_new(cluster):
     away.kill()
     new = cluster.add_node()
     cluster.nodes.remove(new)
-    wait_for(lambda: "added" in etcdctl(cluster, "member", "add", new.name, f"--peer-urls={new.peer_url}", ok=None), 60, "the addition")
+    wait_until(lambda: "added" in etcdctl(cluster, "member", "add", new.name, f"--peer-urls={new.peer_url}", ok=None), "the addition")
     cluster.nodes.append(new)
     new.start()
-    wait_for(new.ready, 60, f"{new.name} ready")
-    wait_for(lambda: etcdctl(cluster, "move-leader", id_of(cluster, new), ok=None), 60, "the new member leads")
+    wait_until(new.ready, f"{new.name} ready")
+    wait_until(lambda: etcdctl(cluster, "move-leader", id_of(cluster, new), ok=None), "the new member leads")
     away.start()
-    wait_for(away.ready, 60, f"{away.name} ready")
+    wait_until(away.ready, f"{away.name} ready")
 
 
 def test_a_member_that_was_away_finds_a_majority_of_which_it_knows_nobody(cluster):
@@ -97,7 +97,7 @@ def test_a_member_that_was_away_finds_a_majority_of_which_it_knows_nobody(cluste
     shrink(cluster, removed)
     down.kill()
     away.start()
-    wait_for(away.ready, 60, f"{away.name} ready")
+    wait_until(away.ready, f"{away.name} ready")
 
 
 def test_one_to_three_to_five_to_three_under_load(tmp_path):
@@ -137,7 +137,7 @@ def test_a_forgotten_cluster_state_can_be_corrected(tmp_path):
         correct = list(node.extra_flags)
         node.extra_flags = []
         node.start()
-        wait_for(lambda: "peer rejected" in node.log(), 20, f"it is refused; its log ends:\n{node.log()[-1500:]}")
+        wait_until(lambda: "peer rejected" in node.log(), f"it is refused; its log ends:\n{node.log()[-1500:]}")
         assert node.stop() == 0
         node.extra_flags = correct
         node.start()
@@ -162,7 +162,7 @@ def test_flags_for_a_new_cluster_do_not_matter_later(tmp_path):
         second.extra_flags = []
         first.data_dir, second.data_dir = second.data_dir, first.data_dir
         first.start()
-        wait_for(lambda: not first.alive, 60, "it ends")
+        wait_until(lambda: not first.alive, "it ends")
         assert f"belongs to member {second.name}" in first.log()
 
 
@@ -177,13 +177,13 @@ def test_a_removed_member_does_not_come_back(tmp_path):
         etcdctl(cluster, "member", "remove", own_id)
         assert len(members(cluster)) == 2
         gone.start()
-        wait_for(lambda: not gone.alive, 30, f"it learns that it was removed; its log ends:\n{gone.log()[-1500:]}")
+        wait_until(lambda: not gone.alive, f"it learns that it was removed; its log ends:\n{gone.log()[-1500:]}")
         assert "was removed from cluster" in gone.log()
         cluster.nodes.remove(gone)
         assert cluster.leader().alive
 
         shutil.rmtree(gone.data_dir)
-        wait_for(lambda: "added" in etcdctl(cluster, "member", "add", gone.name, f"--peer-urls={gone.peer_url}", ok=None), 60, "the addition")
+        wait_until(lambda: "added" in etcdctl(cluster, "member", "add", gone.name, f"--peer-urls={gone.peer_url}", ok=None), "the addition")
         gone.extra_flags = ["--initial-cluster-state=existing"]
         cluster.nodes.append(gone)
         cluster.start()
@@ -201,8 +201,8 @@ def test_errors_are_those_of_etcd(tmp_path):
             cluster, "member", "add", "x", f"--peer-urls={first.peer_url}", ok=False)
         assert "can only promote a learner member" in etcdctl(
             cluster, "member", "promote", id_of(cluster, first), ok=False)
-        wait_for(lambda: "added to cluster" in etcdctl(
-            cluster, "member", "add", "x", "--learner", "--peer-urls=http://127.0.0.1:1", ok=None), 20, "links are 5 s old")
+        wait_until(lambda: "added to cluster" in etcdctl(
+            cluster, "member", "add", "x", "--learner", "--peer-urls=http://127.0.0.1:1", ok=None), "links are 5 s old")
         assert "too many learner members" in etcdctl(
             cluster, "member", "add", "y", "--learner", "--peer-urls=http://127.0.0.1:2", ok=False)
         learner = next(m for m in members(cluster).values() if m.get("isLearner"))
@@ -213,8 +213,8 @@ def test_errors_are_those_of_etcd(tmp_path):
         assert "not enough started members" in etcdctl(
             cluster, "member", "add", "x", "--peer-urls=http://127.0.0.1:5", ok=False)
         third.kill()
-        wait_for(lambda: "unhealthy cluster" in etcdctl(
-            cluster, "member", "remove", id_of(cluster, second), ok=False), 20, "a removal that leaves no quorum")
+        wait_until(lambda: "unhealthy cluster" in etcdctl(
+            cluster, "member", "remove", id_of(cluster, second), ok=False), "a removal that leaves no quorum")
         etcdctl(cluster, "member", "remove", id_of(cluster, third))  # who is not reachable may go
         cluster.nodes.remove(third)
 
@@ -239,7 +239,7 @@ def test_a_disabled_service_keeps_its_quorum(tmp_path):
             node.stop()
             node.extra_flags = []
         leaving = id_of(cluster.start(), cluster.nodes[1])
-        wait_for(lambda: "a disabled service would lose" in etcdctl(cluster, "member", "remove", leaving, ok=False), 60, "the refusal")
+        wait_until(lambda: "a disabled service would lose" in etcdctl(cluster, "member", "remove", leaving, ok=False), "the refusal")
 
 
 def test_a_member_moves(tmp_path):
@@ -252,7 +252,7 @@ def test_a_member_moves(tmp_path):
         moved.peer_port = Cluster(tmp_path / "ports", size=1).nodes[0].peer_port
         etcdctl(cluster, "member", "update", own_id, f"--peer-urls={moved.peer_url}")
         moved.start()
-        wait_for(moved.ready, 30, f"{moved.name} ready; its log ends:\n{moved.log()[-1500:]}")
+        wait_until(moved.ready, f"{moved.name} ready; its log ends:\n{moved.log()[-1500:]}")
         assert moved.peer_url in members(cluster)[moved.name]["peerURLs"]
 
 
@@ -262,7 +262,7 @@ def test_a_node_that_was_not_added_is_told_what_to_do(tmp_path):
         cluster.start()
         stranger = cluster.add_node()
         stranger.start()
-        wait_for(lambda: not stranger.alive, 30, "it ends")
+        wait_until(lambda: not stranger.alive, "it ends")
         assert "has no member at " + stranger.peer_url in stranger.log(), stranger.log()
         assert f"etcdctl member add {stranger.name} --peer-urls={stranger.peer_url}" in stranger.log()
 
@@ -279,7 +279,7 @@ def test_three_replaced_at_once_with_the_leader_killed_between(tmp_path):
             quorate_member(cluster, "add", node.name, node.peer_url)
             cluster.nodes.append(node)
             node.start()
-            wait_for(node.ready, 30, f"{node.name} ready; its log ends:\n{node.log()[-1500:]}")
+            wait_until(node.ready, f"{node.name} ready; its log ends:\n{node.log()[-1500:]}")
             newcomers.append(node)
         old = [node for node in cluster.nodes if node not in newcomers]
         names = ",".join(node.name for node in newcomers)
@@ -288,15 +288,15 @@ def test_three_replaced_at_once_with_the_leader_killed_between(tmp_path):
         leader = cluster.leader()
         setting = subprocess.Popen([str(BINARY), "member", f"--endpoints={cluster.endpoints}", "set", names],
                                    stdout=subprocess.PIPE, text=True)
-        wait_for(lambda: "membership in use" in leader.log()[leader.log_start:].rsplit("role changed", 1)[-1], 30,
-                 "the change is on its way")
+        wait_until(lambda: "membership in use" in leader.log()[leader.log_start:].rsplit("role changed", 1)[-1],
+                   "the change is on its way")
         leader.kill()
         leader.start()
         out, _ = setting.communicate(timeout=90)
         assert setting.returncode == 0, out
         assert "done in " in out
         for node in old:
-            wait_for(lambda node=node: not node.alive, 30, f"{node.name} stops; its log ends:\n{node.log()[-1500:]}")
+            wait_until(lambda node=node: not node.alive, f"{node.name} stops; its log ends:\n{node.log()[-1500:]}")
             cluster.nodes.remove(node)
         works_on(load, "the three new ones")
         assert sorted(members(cluster)) == sorted(node.name for node in newcomers)

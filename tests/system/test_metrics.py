@@ -13,7 +13,7 @@ from concurrent import futures
 import pytest
 
 from etcd_client import Client
-from processes import BINARY, Cluster, free_ports, wait_for
+from processes import BINARY, CALL_SECONDS, HANG_SECONDS, Cluster, free_ports, wait_until
 
 pytestmark = pytest.mark.fixed_timeout
 
@@ -33,7 +33,7 @@ def wanted():
 def read(node):
     """The types by name, and the labels and values by the name of the series."""
     types, series = {}, {}
-    for line in node.get("/metrics", timeout=10)[1].splitlines():
+    for line in node.get("/metrics")[1].splitlines():
         if line.startswith("# TYPE "):
             types[line.split()[2]] = line.split()[3]
         elif match := SERIES.match(line):
@@ -69,7 +69,7 @@ def test_every_metric_that_operators_watch(tmp_path):
             assert total(node, name + "_count") > 0, name
             buckets = [value for _, value in series[name + "_bucket"]]
             assert len(buckets) >= 12
-        wait_for(lambda: total(node, "etcd_disk_backend_commit_duration_seconds_count") > 0, 30, "the store was flushed")
+        wait_until(lambda: total(node, "etcd_disk_backend_commit_duration_seconds_count") > 0, "the store was flushed")
 
 
 def test_a_dead_member_shows_as_failed_sends_on_all_others(tmp_path):
@@ -79,31 +79,31 @@ def test_a_dead_member_shows_as_failed_sends_on_all_others(tmp_path):
         before = [total(node, "etcd_network_peer_sent_failures_total") for node in cluster.nodes]
         cluster.nodes[1].kill()
         for node in (cluster.nodes[0], cluster.nodes[2]):
-            wait_for(lambda: total(node, "etcd_network_peer_sent_failures_total") >= before[node.number - 1] + 5, 15, node.name)
+            wait_until(lambda: total(node, "etcd_network_peer_sent_failures_total") >= before[node.number - 1] + 5, node.name)
 
 
 def test_a_slow_request_is_logged_with_its_stages(tmp_path):
     """Two of three members hang, so a put waits for consensus."""
     with Cluster(tmp_path / "c", extra_flags=["--log-outputs=stderr", "--log-format=json"]) as cluster:
         cluster.start()
-        leader = wait_for(lambda: next((node for node in cluster.nodes if node.is_leader()), None), 10, "a leader")
+        leader = wait_until(lambda: next((node for node in cluster.nodes if node.is_leader()), None), "a leader")
         others = [node for node in cluster.nodes if node is not leader]
         with contextlib.closing(Client(leader.endpoint)) as client, futures.ThreadPoolExecutor() as threads:
             client.put(b"warm", b"up")
             for node in others:
                 node.pause()
             put = threads.submit(client.put, b"slow-key", b"secret-value")
-            wait_for(lambda: leader.metric("etcd_server_proposals_pending"), 10, "the put has arrived")
+            wait_until(lambda: leader.metric("etcd_server_proposals_pending"), "the put has arrived")
             time.sleep(0.5)
             for node in others:
                 node.resume()
-            put.result(timeout=10)
+            put.result(timeout=CALL_SECONDS)
 
         def line():
             lines = [json.loads(text) for text in leader.log().splitlines() if "request stats" in text]
             return next((each for each in lines if "slow-key" in each["request content"]), None)
 
-        found = wait_for(line, 20, "the line of the slow put")
+        found = wait_until(line, "the line of the slow put")
         assert found["level"] == "warn" and "secret" not in json.dumps(found)
         assert re.fullmatch(r"[4-9]\d\d(\.\d+)?ms|\d\.\d+s", found["consensus"]), found
 
@@ -111,7 +111,7 @@ def test_a_slow_request_is_logged_with_its_stages(tmp_path):
 def test_the_program_called_etcd(tmp_path):
     link = tmp_path / "etcd"
     link.symlink_to(BINARY)
-    version = subprocess.run([link, "--version"], capture_output=True, text=True, timeout=10, check=True).stdout
+    version = subprocess.run([link, "--version"], capture_output=True, text=True, timeout=HANG_SECONDS, check=True).stdout
     assert re.fullmatch(r"etcd Version: \d+\.\d+\.\d+\nGit SHA: .+\nGo Version: .+\nGo OS/Arch: linux/\w+\n", version)
     client, peer = free_ports(2)
     log = tmp_path / "logs" / "etcd.log"
@@ -121,11 +121,11 @@ def test_the_program_called_etcd(tmp_path):
          f"--initial-advertise-peer-urls=http://127.0.0.1:{peer}", f"--initial-cluster=m1=http://127.0.0.1:{peer}"],
         cwd=tmp_path, env=os.environ, stdin=subprocess.DEVNULL, stderr=subprocess.PIPE)
     try:
-        wait_for(lambda: log.exists() and "ready to serve client requests" in log.read_text(), 30, "it serves")
+        wait_until(lambda: log.exists() and "ready to serve client requests" in log.read_text(), "it serves")
         with urllib.request.urlopen(f"http://127.0.0.1:{client}/metrics", timeout=60) as page:
             assert b"\netcd_server_quota_backend_bytes -1\n" in page.read(), "as in etcd, so that no alert fires"
         assert (tmp_path / "m1.etcd").is_dir()
     finally:
         process.terminate()
-        assert process.wait(timeout=20) == 0
+        assert process.wait(timeout=HANG_SECONDS) == 0
     assert process.stderr.read() == b"", "the log goes to the file only"

@@ -6,7 +6,7 @@ import grpc
 import pytest
 
 from etcd_client import Client
-from processes import wait_for
+from processes import CALL_SECONDS, wait_until
 
 
 def refusal(call):
@@ -36,8 +36,8 @@ def test_one_of_three_alone(cluster, how, who):
     client.put(b"x", b"before")
     lose(cluster, survivor, how)
     with concurrent.futures.ThreadPoolExecutor(2) as pool:
-        write = pool.submit(refusal, lambda: client.put(b"x", b"lost or late", timeout=20))
-        read = pool.submit(refusal, lambda: client.range(b"x", timeout=20))
+        write = pool.submit(refusal, lambda: client.put(b"x", b"lost or late", timeout=CALL_SECONDS))
+        read = pool.submit(refusal, lambda: client.range(b"x", timeout=CALL_SECONDS))
         assert client.range(b"x", serializable=True).kvs[0].value == b"before"
         for code, text in (write.result(), read.result()):
             assert code == grpc.StatusCode.UNAVAILABLE
@@ -49,5 +49,5 @@ def test_one_of_three_alone(cluster, how, who):
     client.put(b"x", b"after")
     for node in cluster.nodes:
         other_client = Client(node.endpoint)
-        wait_for(lambda c=other_client: c.range(b"x", serializable=True).kvs[0].value == b"after", 10,
-                 f"{node.name} catches up")
+        wait_until(lambda c=other_client: c.range(b"x", serializable=True).kvs[0].value == b"after",
+                   f"{node.name} catches up")

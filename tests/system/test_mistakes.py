@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 
-from processes import BINARY, free_ports
+from processes import BINARY, HANG_SECONDS, free_ports
 
 FOR_EVERY_PROTOCOL = False
 
@@ -148,7 +148,7 @@ def folder(tmp_path_factory):
 def test_a_mistake_is_explained(folder, command, code, words):
     arguments = command.replace("{}", str(free_ports(1)[0])).split()
     environment = {name: value for name, value in os.environ.items() if not name.startswith("ETCD")}
-    result = subprocess.run([BINARY, *arguments], cwd=folder, capture_output=True, text=True, timeout=20,
+    result = subprocess.run([BINARY, *arguments], cwd=folder, capture_output=True, text=True, timeout=HANG_SECONDS,
                             stdin=subprocess.DEVNULL, env=environment)
     printed = result.stdout + result.stderr
     assert result.returncode == code, printed

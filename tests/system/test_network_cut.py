@@ -7,7 +7,7 @@ import pytest
 
 from etcd_client import Client
 from network import Network, Unavailable
-from processes import Cluster, wait_for
+from processes import CALL_SECONDS, Cluster, wait_until
 
 
 @pytest.fixture
@@ -47,14 +47,14 @@ def writes_again(nodes, value):
                 pass
         return False
 
-    wait_for(attempt, 20, f"a write at {' or '.join(node.name for node in nodes)}")
+    wait_until(attempt, f"a write at {' or '.join(node.name for node in nodes)}")
 
 
 def assert_catches_up(cluster, value):
     for node in cluster.nodes:
         client = Client(node.endpoint)
-        wait_for(lambda c=client: c.range(b"x", serializable=True).kvs[0].value == value, 20,
-                 f"{node.name} catches up")
+        wait_until(lambda c=client: c.range(b"x", serializable=True).kvs[0].value == value,
+                   f"{node.name} catches up")
 
 
 @pytest.mark.parametrize("who", ["leader", "follower"])
@@ -65,8 +65,8 @@ def test_minority_cut_off(networked, who):  # F-N3, R-23
     client.put(b"x", b"before")
     network.cut_off(alone.name)
     with concurrent.futures.ThreadPoolExecutor(2) as pool:
-        write = pool.submit(refusal, lambda: client.put(b"x", b"lost or late", timeout=20))
-        read = pool.submit(refusal, lambda: client.range(b"x", timeout=20))
+        write = pool.submit(refusal, lambda: client.put(b"x", b"lost or late", timeout=CALL_SECONDS))
+        read = pool.submit(refusal, lambda: client.range(b"x", timeout=CALL_SECONDS))
         assert client.range(b"x", serializable=True).kvs[0].value == b"before"
         for code, text in (write.result(), read.result()):
             assert code == grpc.StatusCode.UNAVAILABLE
@@ -92,9 +92,9 @@ def test_cut_off_one_way(networked, who, way):  # F-N4
     for other in others:
         network.drop(*((other.name, alone.name) if way == "deaf" else (alone.name, other.name)))
     writes_again(others, b"majority")
-    code, text = refusal(lambda: client.range(b"x", timeout=20))
+    code, text = refusal(lambda: client.range(b"x", timeout=CALL_SECONDS))
     assert code == grpc.StatusCode.UNAVAILABLE and text.startswith("etcdserver: ")
-    wait_for(lambda: not alone.is_leader(), 20, f"{alone.name} gives up leadership")
+    wait_until(lambda: not alone.is_leader(), f"{alone.name} gives up leadership")
     network.heal()
     cluster.wait_healthy()
     client.put(b"x", b"after")

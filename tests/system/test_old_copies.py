@@ -5,7 +5,7 @@ import shutil
 import subprocess
 
 from etcd_client import Client
-from processes import BINARY, Cluster, consensus, wait_for
+from processes import BINARY, HANG_SECONDS, Cluster, consensus, wait_until
 from test_members import etcdctl, grow, id_of
 from test_snapshot import wait_equal
 
@@ -27,16 +27,16 @@ def test_a_member_that_lost_its_directory_is_refused_under_its_old_id(cluster):
     leader.kill()
     for _ in range(3):  # until it has more incarnations than the others have met. Beside one of them, it would refuse to start
         lost.start()
-        wait_for(lambda: lost.get("/health")[0] == 503, 20, f"{lost.name} answers")
+        wait_until(lambda: lost.get("/health")[0] == 503, f"{lost.name} answers")
         lost.kill()
     lost.start()
-    wait_for(lambda: lost.get("/health")[0] == 503, 20, f"{lost.name} answers")
+    wait_until(lambda: lost.get("/health")[0] == 503, f"{lost.name} answers")
     behind.start()
     for node in (behind, lost):
-        wait_for(lambda node=node: "lost data: node" in node.log(), 20, f"{node.name} says that a directory was lost")
+        wait_until(lambda node=node: "lost data: node" in node.log(), f"{node.name} says that a directory was lost")
     assert without_a_majority(behind, lost)
     leader.start()
-    wait_for(lambda: any(node.is_leader() for node in (behind, leader)), 20, "the two that have their disks go on")
+    wait_until(lambda: any(node.is_leader() for node in (behind, leader)), "the two that have their disks go on")
     assert Client(behind.endpoint).range(b"x").kvs[0].value == b"acknowledged"
     assert not lost.is_leader() and lost.get("/health")[0] == 503
     # As its log and docs/operating/membership.md#replacing-a-member say: remove the member, add a new one.
@@ -72,22 +72,22 @@ def test_a_cloned_machine_stops_and_can_become_a_separate_cluster(tmp_path):
         cluster.wait_linked()
         test.token, test.initial_cluster = cluster.token, cluster.initial_cluster
         clone.extra_flags = [f"--initial-advertise-peer-urls={original.peer_url}"]
-        assert clone.start().process.wait(timeout=30) == 1
+        assert clone.start().process.wait(timeout=HANG_SECONDS) == 1
         assert "is already running in another process" in clone.log() and "--force-new-cluster" in clone.log()
         original.kill()
-        assert clone.start().process.wait(timeout=30) == 1
+        assert clone.start().process.wait(timeout=HANG_SECONDS) == 1
         assert "an earlier start was refused" in clone.log() and "`refused_copy`" in clone.log()
         if consensus() != "multipaxos":
             clone.extra_flags.append("--force-new-cluster")
-            wait_for(clone.start().ready, 30, "the clone serves alone")
+            wait_until(clone.start().ready, "the clone serves alone")
             Client(clone.endpoint).put(b"x", b"test")
             separate = cluster_id(clone)
             # Now the others connect to it, and it has removed them.
             clone.stop()
             clone.extra_flags[-1] = f"--listen-peer-urls={original.peer_url}"
-            wait_for(clone.start().ready, 30, "the clone serves at the address of the original")
+            wait_until(clone.start().ready, "the clone serves at the address of the original")
             for other in cluster.nodes[1:]:
-                wait_for(lambda: "wrong cluster" in other.log(), 30, f"{other.name} refuses the clone")
+                wait_until(lambda: "wrong cluster" in other.log(), f"{other.name} refuses the clone")
             assert cluster_id(clone) == separate != cluster_id(cluster.nodes[1])
             assert Client(clone.endpoint).range(b"x").kvs[0].value == b"test"
             clone.kill()
@@ -107,7 +107,7 @@ def test_a_restored_backup_does_not_mix_with_the_original(cluster):
                     f"--initial-advertise-peer-urls={node.peer_url}", f"--consensus={consensus()}"], check=True, capture_output=True)
     node.start()
     for other in others:
-        wait_for(lambda: "wrong cluster" in other.log(), 30, f"{other.name} refuses the restored member")
+        wait_until(lambda: "wrong cluster" in other.log(), f"{other.name} refuses the restored member")
     node.kill()
     node.data_dir = right
     cluster.start().wait_linked()

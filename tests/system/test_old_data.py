@@ -13,7 +13,7 @@ import pytest
 
 from archives import ARCHIVES, unpack
 from etcd_client import Client
-from processes import BINARY, Cluster, wait_for
+from processes import BINARY, Cluster, wait_until
 from repository import Repository
 from stored_clusters import COMMITS, PASSWORD, SCENARIOS, StoredCluster, call, read_store
 
@@ -60,7 +60,7 @@ def test_a_stopped_cluster_opens(tmp_path, version, name):
         cluster.start()
         assert stored.read() == stored.expected()
         if name != "register":
-            wait_for(lambda: all(node.cluster_version() == CLUSTER_VERSION for node in cluster.nodes), 60, "the newest cluster version")
+            wait_until(lambda: all(node.cluster_version() == CLUSTER_VERSION for node in cluster.nodes), "the newest cluster version")
             check_members_agree(cluster)
         if name == "one" and stored.has_users:
             check_passwords(stored.etcd(), "root", "alice")
@@ -81,7 +81,7 @@ def test_a_new_cluster_has_users_and_budgets_although_a_founder_never_starts(tmp
         *started, late = cluster.nodes
         for node in started:
             node.start()
-        wait_for(lambda: all(node.ready() for node in started), 60, "two members are ready")
+        wait_until(lambda: all(node.ready() for node in started), "two members are ready")
         assert [node.cluster_version() for node in started] == 2 * [OLDEST_PEER]
         etcd = Client(started[0].endpoint)
         call(etcd, "Auth", "UserAdd", name="root", password=PASSWORD)
@@ -90,7 +90,7 @@ def test_a_new_cluster_has_users_and_budgets_although_a_founder_never_starts(tmp
         with pytest.raises(grpc.RpcError, match="--max-command-work"):
             call(etcd, "KV", "Txn", compare=100 * [{"key": b"0", "range_end": b"a", "result": "GREATER"}], success=[{"request_put": {"key": b"key"}}])
         late.start()
-        wait_for(lambda: all(node.cluster_version() == CLUSTER_VERSION for node in cluster.nodes), 60, "the newest cluster version")
+        wait_until(lambda: all(node.cluster_version() == CLUSTER_VERSION for node in cluster.nodes), "the newest cluster version")
 
 
 @pytest.mark.parametrize("version", COMMITS)
@@ -180,7 +180,7 @@ def test_nothing_changes_while_too_many_members_are_down(tmp_path, name, awaited
         before = [files_of(node) for node in early]
         for node in early:
             node.start()
-        wait_for(lambda: all(WAITS in node.log() and cluster.nodes[-1].peer_url in node.log() for node in early), 60, "they wait")
+        wait_until(lambda: all(WAITS in node.log() and cluster.nodes[-1].peer_url in node.log() for node in early), "they wait")
         assert [files_of(node) for node in early] == before
         cluster.start()
 
@@ -212,7 +212,7 @@ def test_a_member_that_starts_beside_an_old_peer_exits_and_changes_nothing(tmp_p
         node, peer, _ = cluster.nodes
         before = files_of(node)
         node.start()
-        wait_for(lambda: WAITS in node.log(), 60, "it waits")
+        wait_until(lambda: WAITS in node.log(), "it waits")
         with socket.create_connection((node.peer_host, node.peer_port)) as link:
             link.sendall((stored.folder / "hello.bin").read_bytes())
             assert node.process.wait(60) == 1
@@ -229,7 +229,7 @@ def test_a_migration_survives_a_kill_at_each_step(tmp_path, name, system_call):
             (node,) = cluster.nodes
             node.prefix = ["strace", "-o", "/dev/null", "-e", f"trace={system_call}", "-e", f"inject={system_call}:signal=KILL:when={number}"]
             node.start()
-            wait_for(lambda node=node: not node.alive or "migrated the data directory" in node.log(), 60, "the kill")
+            wait_until(lambda node=node: not node.alive or "migrated the data directory" in node.log(), "the kill")
             if "migrated the data directory" in node.log():
                 kill_traced(node)
                 assert number > 2, "too few steps were interrupted"

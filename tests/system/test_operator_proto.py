@@ -9,7 +9,7 @@ import pytest
 from google.protobuf.unknown_fields import UnknownFieldSet
 
 import etcd_client  # noqa: F401 (it generates the messages)
-from processes import ROOT, free_ports, wait_for
+from processes import ROOT, free_ports, wait_until
 from ranges import RangeCluster, RawAndTxnNode
 from raw_client import RawClient, TxnClient
 
@@ -58,7 +58,7 @@ class Operator:
 
     def __call__(self, name, request=b"", **fields):
         """Repeats the call while the member is busy. It must then succeed. Returns its message, or else its bytes."""
-        [outcome] = wait_for(lambda: [one] if (one := self.send(name, request, **fields)).code != Code.Value("BUSY") else None, 60, name)
+        [outcome] = wait_until(lambda: [one] if (one := self.send(name, request, **fields)).code != Code.Value("BUSY") else None, name)
         assert outcome.code == Code.Value("OK"), outcome
         if (response_type := CALLS[name][2]) is None:
             return outcome.response
@@ -116,7 +116,7 @@ def test_the_calls_of_ranges(call):
     call("ranges/order", split={"keys": [b"m"]})
     RawClient(call.cluster).put(b"key", b"value")
     [node] = call("ranges/nodes").nodes
-    left, right = wait_for(lambda: len(ranges := call("ranges/list", limit=10).ranges) == 2 and ranges, 60, "two ranges")
+    left, right = wait_until(lambda: len(ranges := call("ranges/list", limit=10).ranges) == 2 and ranges, "two ranges")
     assert (left.range.end, right.left, right.range.voters, right.range.is_manual_split) == (b"m", left.range.id, [node.id], True)
     assert {copy.range for copy in call("ranges/copies").cover.copies} == {left.range.id, right.range.id}
     assert [(pair.key, pair.value) for pair in call("ranges/dump", dump={}).pairs] == [(b"key", b"value")]

@@ -14,7 +14,7 @@ from kazoo.security import make_digest_acl
 
 from certificates import Authority
 from etcd_client import Client, pb
-from processes import BINARY, Cluster, Node, free_ports, wait_for
+from processes import BINARY, Cluster, Node, free_ports, wait_until
 from raw_client import encode
 from real_zookeeper import ZookeeperServer, running
 from test_auth import PASSWORD, add_user, auth, enable, login
@@ -154,12 +154,12 @@ def test_only_a_node_with_the_login_joins_and_copies_the_tree(tmp_path):
         assert URL.decode().removesuffix("1") + str(joiner.peer_port) not in quorate("member", "list", f"--endpoints={first.endpoint}")
 
         joiner.extra_flags.append(f"--zookeeper-backup-users=file:{logins}")
-        wait_for(joiner.start().ready, 60, "the node has joined")
+        wait_until(joiner.start().ready, "the node has joined")
         with made.client(1, timeout=40, auth_data=[("digest", "alice:secret")]) as link:
             assert link.retry(link.get, "/private")[0] == SECRET
         remove = ["member", "remove", "n2", f"--endpoints={first.endpoint}"]
         assert "permission denied" in quorate(*remove)
-        wait_for(lambda: subprocess.run([BINARY, *remove, f"--zookeeper-login-file={logins}"]).returncode == 0, 60, "n2 is removed")
+        wait_until(lambda: subprocess.run([BINARY, *remove, f"--zookeeper-login-file={logins}"]).returncode == 0, "n2 is removed")
 
 
 def test_a_member_that_only_stores_a_tree_guards_it(tmp_path):
@@ -206,7 +206,7 @@ def test_the_socket_of_a_follower_is_enough(tmp_path):
         leader = cluster.start().leader()
         socket = next(f"unix:{folder}/{node.name}" for node in cluster.nodes if node is not leader)
         assert is_operator(socket) and not is_operator(socket, metadata=[("grpcgateway-accept", "*/*")])
-        wait_for(lambda: subprocess.run([BINARY, "member", "add", "n3", URL.decode(), f"--endpoints={socket}"]).returncode == 0, 60, "n3 is added")
+        wait_until(lambda: subprocess.run([BINARY, "member", "add", "n3", URL.decode(), f"--endpoints={socket}"]).returncode == 0, "n3 is added")
         assert URL.decode() in quorate("member", "list", f"--endpoints={leader.endpoint}")
 
 

@@ -7,7 +7,7 @@ import grpc
 import pytest
 
 from etcd_client import Client
-from processes import BINARY, Cluster, output_when_well, wait_for
+from processes import BINARY, Cluster, output_when_well, wait_until
 
 
 def quorate(*words, code=0):
@@ -22,7 +22,7 @@ def lines(node, text):
 
 
 def told(node, text):
-    return wait_for(lambda: lines(node, text), 20, f"{node.name} says `{text}`; its log ends:\n{node.log()[-1500:]}")
+    return wait_until(lambda: lines(node, text), f"{node.name} says `{text}`; its log ends:\n{node.log()[-1500:]}")
 
 
 def test_each_problem_is_logged_once_and_when_it_ends(tmp_path):
@@ -31,7 +31,7 @@ def test_each_problem_is_logged_once_and_when_it_ends(tmp_path):
         first, second, third = cluster.nodes
         assert "cluster is healthy" in output_when_well("status", "--endpoints", second.endpoint)
         for node in cluster.nodes:  # it rises when all members have published themselves
-            wait_for(lambda node=node: node.metric("quorate_cluster_version") == 7, 10, f"version 7 on {node.name}")
+            wait_until(lambda node=node: node.metric("quorate_cluster_version") == 7, f"version 7 on {node.name}")
         assert "cluster version 7 (release 0.8)\n" in output_when_well("status", "--endpoints", second.endpoint)
         assert json.loads(first.get("/version")[1])["quorate"] == "7"
 
@@ -93,7 +93,7 @@ def test_members_by_name(tmp_path):
         assert [row["id"] for row in added["members"] if row["peer_urls"] == [node.peer_url]] == [added["changed"]]
         assert "never started" in quorate("status", "--endpoints", first.endpoint, code=1)
         node.start()
-        wait_for(lambda: state().get("n2") == ("learner", "up to date"), 30, "n2 has the data")
+        wait_until(lambda: state().get("n2") == ("learner", "up to date"), "n2 has the data")
         member("promote", "n2")
         assert state() == {"n1": ("leader", "up to date"), "n2": ("voter", "up to date")}
         assert member("update", "n2", "http://127.0.0.1:1")["changed"] == added["changed"]

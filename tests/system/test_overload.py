@@ -4,7 +4,7 @@ import grpc
 import pytest
 
 from etcd_client import Client, pb
-from processes import Cluster, wait_for
+from processes import Cluster, wait_until
 
 FOR_EVERY_PROTOCOL = False
 
@@ -19,7 +19,7 @@ def node(tmp_path_factory):
     with Cluster(directory / "cluster", size=1, environment={"QUORATE_DEV_FAULT_FILE": str(directory / "faults")}) as cluster:
         member = cluster.start().nodes[0]
         (directory / "faults").write_text("disk")
-        wait_for(lambda: '"faults":"' in member.log(), 30, "the disk is slow")
+        wait_until(lambda: '"faults":"' in member.log(), "the disk is slow")
         yield member
 
 

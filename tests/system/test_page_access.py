@@ -8,7 +8,7 @@ import urllib.request
 
 from certificates import Authority
 from etcd_client import Client, pb
-from processes import Cluster, free_ports, wait_for
+from processes import Cluster, free_ports, wait_until
 from test_auth import PASSWORD, add_user, enable, login
 
 FOR_EVERY_PROTOCOL = False
@@ -28,7 +28,7 @@ def test_only_root_sees_the_tree_while_authentication_is_on(tmp_path):
     flags = ["--bcrypt-cost=4", f"--zookeeper-listen=127.0.0.1:{free_ports(1)[0]}"]
     with Cluster(tmp_path / "c", size=1, extra_flags=flags) as cluster:
         node = cluster.start().nodes[0]
-        wait_for(lambda: ask(node, "znode?path=/")[0] == 200, 60, "everybody sees it")
+        wait_until(lambda: ask(node, "znode?path=/")[0] == 200, "everybody sees it")
         root = enable(cluster)
         add_user(root, "u", "r")
         assert ask(node, "load")[0] == 401
@@ -36,7 +36,7 @@ def test_only_root_sees_the_tree_while_authentication_is_on(tmp_path):
         for question in ("znode?path=/", "%7Anode?path=/"):
             assert ask(node, question)[0] in (403, 404)
         assert ask(node, "znode?path=/", login(node.endpoint, "u"))[0] == 403
-        wait_for(lambda: "zookeeper" in ask(node, "znode?path=/", root)[1], 60, "root sees it")
+        wait_until(lambda: "zookeeper" in ask(node, "znode?path=/", root)[1], "root sees it")
         session = json.loads(ask(node, "login", body=f"name=root&password={PASSWORD}".encode())[1])["token"]
         assert ask(node, "znode?path=/", session=session)[0] == 200
         assert ask(node, "logout", session=session, body=b"")[0] == 200
@@ -74,4 +74,4 @@ def test_a_certificate_only_for_servers(tmp_path_factory):
     for size, peer_flags in ((1, ["--peer-auto-tls"]), (2, authority.flags("peer", "peer-"))):
         with Cluster(directory / str(size), size=size, tls_flags=[*authority.flags("server"), *peer_flags]) as cluster:
             cluster.start()
-            wait_for(lambda: answering(cluster) == size, 30, "the page shows every member")
+            wait_until(lambda: answering(cluster) == size, "the page shows every member")

@@ -11,7 +11,7 @@ import grpc
 import pytest
 
 from etcd_client import Client, pb
-from processes import BINARY, Cluster, wait_for
+from processes import BINARY, Cluster, wait_until
 from raw_client import encode
 from test_auth import PASSWORD, auth, enable, login
 from test_backup_rights import NOBODY, quorate
@@ -59,7 +59,7 @@ def test_all_replicas_get_the_new_password(tmp_path):
             Client(follower.endpoint, metadata=old_session.metadata).range(b"key")
         compared = quorate("replica", "compare", f"--endpoints={cluster.endpoints}", "--user=root:new one")
         assert "1 equal" in compared, compared
-        (record,) = wait_for(lambda: resets_in(tmp_path / f"{follower.name}.audit"), 20, "the audit record")
+        (record,) = wait_until(lambda: resets_in(tmp_path / f"{follower.name}.audit"), "the audit record")
         assert (record["uid"], record["target_user"], record["result"]) == (os.getuid(), "root", "success")
         assert not list(follower.data_dir.glob("password_reset*"))
         assert not [path for path in tmp_path.rglob("*") if path.is_file() and b"new one" in path.read_bytes()]
@@ -88,7 +88,7 @@ def test_refusals(tmp_path):
         request.options.no_password = True
         auth(Client(node.endpoint), "UserAdd", request)
         assert "root has no password" in reset(node.data_dir)
-        wait_for(lambda: "ResetRootPassword" in node.log(), 20, "without an audit log, the server log has the record")
+        wait_until(lambda: "ResetRootPassword" in node.log(), "without an audit log, the server log has the record")
 
 
 def test_only_the_owner_of_the_data_can_reset(tmp_path):
@@ -108,7 +108,7 @@ def test_only_the_owner_of_the_data_can_reset(tmp_path):
             (request := node.data_dir / "request").write_bytes(encode([(1, 1), (2, incarnation), (3, HASH)]))
             os.chown(request, owner, -1)
             request.rename(node.data_dir / "password_reset")
-            return wait_for(lambda: resets_in(audit)[count:], 30, "the audit record")[0]["result"]
+            return wait_until(lambda: resets_in(audit)[count:], "the audit record")[0]["result"]
 
         incarnation = int(re.search(r"^incarnation (\d+)", (node.data_dir / "identity").read_text(), re.M)[1])
         assert submit(NOBODY, incarnation) == "denied"

@@ -8,7 +8,7 @@ import grpc
 import pytest
 
 from etcd_client import Client
-from processes import Cluster, wait_for
+from processes import CALL_SECONDS, Cluster, wait_until
 
 
 def test_a_leader_that_was_stopped_serves_no_stale_read(cluster):
@@ -20,8 +20,8 @@ def test_a_leader_that_was_stopped_serves_no_stale_read(cluster):
     reader.put(b"x", b"before")
     old.pause()
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
-        reads = [pool.submit(lambda: reader.range(b"x", timeout=8).kvs[0].value) for _ in range(8)]
-        wait_for(lambda: any(node.is_leader() for node in others), 10, "another leader")
+        reads = [pool.submit(lambda: reader.range(b"x", timeout=CALL_SECONDS).kvs[0].value) for _ in range(8)]
+        wait_until(lambda: any(node.is_leader() for node in others), "another leader")
         writer = Client(next(node for node in others if node.is_leader()).endpoint)
         writer.put(b"x", b"after")
         old.resume()
@@ -32,7 +32,7 @@ def test_a_leader_that_was_stopped_serves_no_stale_read(cluster):
             except grpc.RpcError:
                 pass
         assert b"before" not in answers, answers
-    wait_for(lambda: reader.range(b"x").kvs[0].value == b"after", 10, "it is one of the others now")
+    wait_until(lambda: reader.range(b"x").kvs[0].value == b"after", "it is one of the others now")
 
 
 def timeouts_of(node):
@@ -50,7 +50,7 @@ def test_a_time_out_that_is_given_does_not_adapt(cluster):
     time.sleep(1.5)  # the links have been measured
     assert timeouts_of(old) == [1, 1]
     old.pause()
-    wait_for(lambda: any(node.is_leader() for node in others), 10, "another leader")
+    wait_until(lambda: any(node.is_leader() for node in others), "another leader")
     assert not any(has_passed(node, "peer.suspected") for node in others)
 
 
@@ -62,7 +62,7 @@ def test_a_stopped_leader_is_suspected_before_its_links_close(tmp_path):
             others = [node for node in cluster.nodes if node is not old]
             time.sleep(1.5)
             old.pause()
-            wait_for(lambda: any(node.is_leader() for node in others), 10, "another leader")
+            wait_until(lambda: any(node.is_leader() for node in others), "another leader")
             return any(has_passed(node, ".leader_suspected") for node in others)
 
-    wait_for(is_suspected, 180, "a follower suspects its leader")
+    wait_until(is_suspected, "a follower suspects its leader")

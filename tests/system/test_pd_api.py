@@ -9,7 +9,7 @@ import grpc
 import pytest
 
 from backups import etcdctl
-from processes import wait_for
+from processes import CALL_SECONDS, wait_until
 from ranges import RangeCluster, RawAndTxnNode, TxnNode
 from raw_client import TxnClient, decode, encode, memcomparable
 
@@ -23,7 +23,7 @@ FOREVER = 2**63 - 1
 def nodes(tmp_path_factory):
     with RangeCluster(tmp_path_factory.mktemp("pd") / "cluster", 3, ["--range-zone=east"], TxnNode) as cluster:
         cluster.start().split_at([b"m"])
-        wait_for(lambda: get(cluster, "regions/count") == {"count": 2} and len(get(cluster, "health")) == 3, 20, "the split on this node")
+        wait_until(lambda: get(cluster, "regions/count") == {"count": 2} and len(get(cluster, "health")) == 3, "the split on this node")
         yield cluster
 
 
@@ -35,7 +35,7 @@ def channel(nodes):
 
 @pytest.fixture
 def pd(channel):
-    return lambda name, *fields: decode(channel.unary_unary(f"/pdpb.PD/{name}")(encode(fields), timeout=20))
+    return lambda name, *fields: decode(channel.unary_unary(f"/pdpb.PD/{name}")(encode(fields), timeout=CALL_SECONDS))
 
 
 def error_in(response):
@@ -44,22 +44,22 @@ def error_in(response):
 
 def get(cluster, path, method="GET"):
     try:
-        with urllib.request.urlopen(urllib.request.Request(f"http://{cluster.tikv_addresses[0]}/pd/api/v1/{path}", method=method), timeout=20) as page:
+        with urllib.request.urlopen(urllib.request.Request(f"http://{cluster.tikv_addresses[0]}/pd/api/v1/{path}", method=method), timeout=CALL_SECONDS) as page:
             return json.load(page)
     except urllib.error.HTTPError as error:
         return error.code, error.read().decode()
 
 
 def test_a_connect_of_the_newest_client_meets_no_error(nodes, channel, pd):
-    members = decode(channel.unary_unary("/etcdserverpb.Cluster/MemberList")(encode([(1, 1)]), timeout=20))[2]
+    members = decode(channel.unary_unary("/etcdserverpb.Cluster/MemberList")(encode([(1, 1)]), timeout=CALL_SECONDS))[2]
     assert sorted(decode(member)[4][0].decode() for member in members) == sorted(f"http://{one}" for one in nodes.tikv_addresses)
-    registry = decode(channel.unary_unary("/meta_storagepb.MetaStorage/Get")(encode([(2, b"/ms/1/router/registry/")]), timeout=20))
+    registry = decode(channel.unary_unary("/meta_storagepb.MetaStorage/Get")(encode([(2, b"/ms/1/router/registry/")]), timeout=CALL_SECONDS))
     assert not error_in(registry) and not registry[2]
     assert not error_in(pd("GetGCState", NO_KEYSPACE))
     assert "API v2" in error_in(pd("GetGCState", (2, encode([(1, 7)]))))
 
     requests = queue.SimpleQueue()
-    responses = channel.stream_stream("/pdpb.PD/QueryRegion")(iter(requests.get, None), timeout=20)
+    responses = channel.stream_stream("/pdpb.PD/QueryRegion")(iter(requests.get, None), timeout=CALL_SECONDS)
     for key, wanted in zip((b"a", b"z"), nodes.ranges()):
         requests.put(encode([(4, memcomparable(key))]))
         found = decode(next(responses))
@@ -103,7 +103,7 @@ def test_the_http_api_shows_the_cluster(nodes):
     found = [get(nodes, path)["id"] for path in ("region/key/z", "region/key/%6e", "region/key/61?format=hex", f"region/id/{left['id']}")]
     assert found == [right["id"], right["id"], left["id"], left["id"]]
     assert get(nodes, "config")["replication"]["max-replicas"] == 3 and get(nodes, "version")["version"].startswith("v")
-    wait_for(lambda: get(nodes, "min-resolved-ts")["min_resolved_ts"] > 0, 20, "a safe timestamp")
+    wait_until(lambda: get(nodes, "min-resolved-ts")["min_resolved_ts"] > 0, "a safe timestamp")
 
     assert [get(nodes, path)[0] for path in ("region/id/999", "region/id/x", "region/key/%6", "store/5")] == [404, 400, 400, 404]
     for status, text in (get(nodes, "schedulers"), get(nodes, "config", "POST")):
@@ -123,7 +123,7 @@ def test_with_the_flag_the_ports_have_etcds_keys_and_users(tmp_path):
         etcdctl("put", "key", "value", f"--lease={lease}", endpoint=txn)
         assert etcdctl("get", "key", endpoint=raw).stdout == etcdctl("get", "key", endpoint=node.endpoint).stdout == "key\nvalue\n"
 
-        wait_for(lambda: node.cluster_version() >= 1, 20, "the cluster has a version")
+        wait_until(lambda: node.cluster_version() >= 1, "the cluster has a version")
         for words in (("user", "add", "root:secret"), ("user", "grant-role", "root", "root"), ("auth", "enable")):
             etcdctl(*words, endpoint=txn)
         assert "user name is empty" in etcdctl("get", "key", endpoint=txn, check=False).stderr
@@ -137,8 +137,8 @@ def test_with_the_flag_the_ports_have_etcds_keys_and_users(tmp_path):
             requests = queue.SimpleQueue()
             streams = [channel.stream_stream(path)(iter(requests.get, None)) for path in ("/etcdserverpb.Watch/Watch", "/pdpb.PD/QueryRegion")]
             too_large = encode([(1, bytes(3 << 20))])
-            assert channel.unary_unary("/etcdserverpb.KV/Range").future(too_large, timeout=20).code() == grpc.StatusCode.RESOURCE_EXHAUSTED
-            assert channel.stream_stream("/etcdserverpb.Watch/Watch")(iter([too_large]), timeout=20).code() == grpc.StatusCode.RESOURCE_EXHAUSTED
+            assert channel.unary_unary("/etcdserverpb.KV/Range").future(too_large, timeout=CALL_SECONDS).code() == grpc.StatusCode.RESOURCE_EXHAUSTED
+            assert channel.stream_stream("/etcdserverpb.Watch/Watch")(iter([too_large]), timeout=CALL_SECONDS).code() == grpc.StatusCode.RESOURCE_EXHAUSTED
             assert node.stop() == 0
             assert {stream.code() for stream in streams} == {grpc.StatusCode.UNAVAILABLE}
             for _ in streams:

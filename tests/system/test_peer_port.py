@@ -17,7 +17,7 @@ import pytest
 
 from certificates import Authority
 from etcd_client import Client
-from processes import BINARY, Cluster, consensus, wait_for
+from processes import BINARY, Cluster, consensus, wait_until
 
 FOR_EVERY_PROTOCOL = False
 
@@ -154,11 +154,11 @@ def test_a_member_that_was_away_accepts_a_leader_that_has_moved(tmp_path, author
         member(other, "update", moved.name, f"https://127.0.0.19:{moved.peer_port}")
         moved.stop()
         place(moved, authority, 9, "--initial-cluster-state=existing")
-        wait_for(moved.start().healthy, 60, "it runs at its new address")
+        wait_until(moved.start().healthy, "it runs at its new address")
         subprocess.run(["etcdctl", f"--endpoints={moved.endpoint},{other.endpoint}", "move-leader", f"{ids_of(moved)[1]:x}"],
                        check=True, capture_output=True, timeout=60)
         away.extra_flags.append("--initial-cluster-state=existing")
-        wait_for(away.start().healthy, 60, "it follows the leader")
+        wait_until(away.start().healthy, "it follows the leader")
 
 
 def test_hostile_frames_do_no_harm(tmp_path, authority):

@@ -5,7 +5,7 @@ import re
 import subprocess
 
 from etcd_client import Client
-from processes import BINARY, Cluster, consensus, protocols, wait_for
+from processes import BINARY, HANG_SECONDS, Cluster, consensus, protocols, wait_until
 
 
 def checksum(text):
@@ -17,7 +17,7 @@ def checksum(text):
 
 
 def refusal(node):
-    result = subprocess.run(node.arguments(), capture_output=True, text=True, timeout=20, stdin=subprocess.DEVNULL)
+    result = subprocess.run(node.arguments(), capture_output=True, text=True, timeout=HANG_SECONDS, stdin=subprocess.DEVNULL)
     assert result.returncode == 1, result.stderr
     return result.stderr.strip().splitlines()[-1]
 
@@ -66,9 +66,9 @@ def test_members_with_another_protocol_are_refused(tmp_path):
         for node in cluster.nodes:
             node.start()
         for node in cluster.nodes[:2]:
-            wait_for(node.ready, 30, f"{node.name} ready")
+            wait_until(node.ready, f"{node.name} ready")
         words = ["wrong consensus protocol", f"runs {consensus()}", f"runs {others[0]}"]
         for node in cluster.nodes:
-            wait_for(lambda: any(all(word in line for word in words) for line in node.log().splitlines()), 20,
-                     f"{node.name} tells who runs what")
+            wait_until(lambda: any(all(word in line for word in words) for line in node.log().splitlines()),
+                       f"{node.name} tells who runs what")
         assert not stranger.ready()

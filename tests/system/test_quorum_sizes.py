@@ -7,7 +7,7 @@ import grpc
 import pytest
 
 from etcd_client import Client
-from processes import BINARY, Cluster, wait_for
+from processes import BINARY, CALL_SECONDS, HANG_SECONDS, Cluster, wait_until
 from test_members import etcdctl, id_of, quorate_member
 from test_protocol import refusal
 
@@ -27,7 +27,7 @@ def cluster_of(directory, size, flags):
     return Cluster(directory, size=size, consensus="multipaxos", extra_flags=[*FAST, *flags])
 
 
-def put(node, key, timeout=8.0):
+def put(node, key, timeout=CALL_SECONDS):
     """True if it was acknowledged."""
     client = Client(node.endpoint)
     try:
@@ -89,9 +89,9 @@ def test_a_cluster_keeps_its_sizes_and_its_members_must_fit_them(tmp_path):
         cluster.extra_flags = FAST  # nobody needs to be told any more
         joiner.extra_flags = ["--initial-cluster-state=existing"]
         joiner.start()
-        wait_for(joiner.ready, 20, f"{joiner.name} ready; its log ends:\n{joiner.log()[-1500:]}")
-        wait_for(lambda: "any 3 (phase 1) and any 2 (phase 2) of n" in quorate_member(cluster, "list")
-                 and quorate_member(cluster, "list").count(" voter ") == 3, 20, "it votes")
+        wait_until(joiner.ready, f"{joiner.name} ready; its log ends:\n{joiner.log()[-1500:]}")
+        wait_until(lambda: "any 3 (phase 1) and any 2 (phase 2) of n" in quorate_member(cluster, "list")
+                   and quorate_member(cluster, "list").count(" voter ") == 3, "it votes")
 
         # Members that do not fit.
         words = "do not allow this number of voters"
@@ -122,11 +122,11 @@ def test_members_with_other_sizes_are_refused(tmp_path):
         for node in cluster.nodes:
             node.start()
         for node in cluster.nodes[:2]:
-            wait_for(node.ready, 20, f"{node.name} ready")
+            wait_until(node.ready, f"{node.name} ready")
         words = ["wrong quorum sizes", "has 2 and 2", "has 3 and 1"]
         for node in cluster.nodes:
-            wait_for(lambda: any(all(word in line for word in words) for line in node.log().splitlines()), 20,
-                     f"{node.name} tells who has which")
+            wait_until(lambda: any(all(word in line for word in words) for line in node.log().splitlines()),
+                       f"{node.name} tells who has which")
         assert not stranger.ready()
 
 
@@ -150,14 +150,14 @@ def test_a_restored_cluster_has_the_sizes_that_it_is_given(tmp_path):
         cluster.start()
         put(cluster.nodes[0], b"k-saved")
         file = tmp_path / "backup"
-        subprocess.run([BINARY, "snapshot", "save", file, "--endpoints", cluster.endpoints], check=True, timeout=20)
+        subprocess.run([BINARY, "snapshot", "save", file, "--endpoints", cluster.endpoints], check=True, timeout=HANG_SECONDS)
     with cluster_of(tmp_path / "new", 3, []) as cluster:
         for node in cluster.nodes:
             subprocess.run([BINARY, "snapshot", "restore", file, "--consensus=multipaxos", *sizes(3, 1),
                             f"--name={node.name}", f"--data-dir={node.data_dir}",
                             f"--initial-cluster={cluster.initial_cluster()}",
                             f"--initial-cluster-token={cluster.token}",
-                            f"--initial-advertise-peer-urls={node.peer_url}"], check=True, timeout=20)
+                            f"--initial-advertise-peer-urls={node.peer_url}"], check=True, timeout=HANG_SECONDS)
         cluster.start()
         leader = cluster.leader()
         assert '"quorums":"3 and 1"' in leader.log()
@@ -175,11 +175,11 @@ def test_a_register_is_decided_by_the_sizes(tmp_path):
 
         def propose(key):
             return subprocess.run([BINARY, "paxos", "propose", key, "red", "--endpoints", first.endpoint],
-                                  capture_output=True, text=True, timeout=30)
+                                  capture_output=True, text=True, timeout=HANG_SECONDS)
 
         assert propose("colour").stdout == "red\n"
         third.kill()
         assert propose("shade").returncode != 0, "two of three do not pass phase 1"
         third.start()
-        wait_for(third.ready, 20, "all three")
+        wait_until(third.ready, "all three")
         assert propose("shade").stdout == "red\n"

@@ -14,7 +14,7 @@ import pytest
 
 from certificates import Authority
 from etcd_client import Client, pb
-from processes import BINARY, Cluster, free_ports, wait_for
+from processes import BINARY, Cluster, free_ports, wait_until
 from ranges import RangeCluster, RangeNode, RawAndTxnNode
 from raw_client import RawClient, TxnClient, decode, encode
 from repository import Repository
@@ -44,7 +44,7 @@ def range_of(cluster, key):
 
 
 def wait_until_well(cluster):
-    return wait_for(lambda: all(one["state"] == "ok" for one in cluster.ranges()), 60, "all ranges are well")
+    return wait_until(lambda: all(one["state"] == "ok" for one in cluster.ranges()), "all ranges are well")
 
 
 def test_ranges_are_split_moved_and_merged_and_a_node_is_drained(tmp_path):
@@ -78,11 +78,11 @@ def test_ranges_are_split_moved_and_merged_and_a_node_is_drained(tmp_path):
         assert "cannot be moved" in refusal(cluster, "drain", free)
         cluster.range("undrain", leaves)
         assert "has been removed from the cluster" in cluster.range("drain", free, "--remove", at=[cluster.node(free)])
-        wait_for(lambda: not cluster.node(free).alive, 60, "the removed node ends")
-        wait_for(lambda: [one["replicas"] for one in cluster.shares().values()] == [6, 6, 6], 60, "three nodes have all replicas")
+        wait_until(lambda: not cluster.node(free).alive, "the removed node ends")
+        wait_until(lambda: [one["replicas"] for one in cluster.shares().values()] == [6, 6, 6], "three nodes have all replicas")
         assert client.everything() == pairs
         assert cluster.running[0].metric('quorate_ranges{key_space="raw"}') == 6
-        wait_for(lambda: not [kind for kind in findings(cluster) if kind.startswith(("range", "node_"))], 60, "no findings")
+        wait_until(lambda: not [kind for kind in findings(cluster) if kind.startswith(("range", "node_"))], "no findings")
 
 
 def test_a_backup_has_each_key_once_while_ranges_change_and_a_node_fails(tmp_path):
@@ -136,7 +136,7 @@ def test_a_backup_has_each_key_once_while_ranges_change_and_a_node_fails(tmp_pat
 
 def members_of(cluster):
     """The names of all members, and of the voters."""
-    view = json.loads(wait_for(lambda: cluster.member("list", "-w", "json").stdout, 60, "the members"))
+    view = json.loads(wait_until(lambda: cluster.member("list", "-w", "json").stdout, "the members"))
     return sorted(one["name"] for one in view["members"]), sorted(one["name"] for one in view["members"] if one["id"] in view["voters"])
 
 
@@ -156,7 +156,7 @@ def test_member_set_drains_and_removes_several_members_and_its_dry_run_refuses_t
 
         done = cluster.member("set", "n1,n4,n5")
         assert done.returncode == 0 and len((done.stdout + done.stderr).splitlines()) < 15, done
-        wait_for(lambda: len(cluster.running) == 3, 60, "the removed members stop")
+        wait_until(lambda: len(cluster.running) == 3, "the removed members stop")
         assert members_of(cluster) == (["n1", "n4", "n5"], ["n1", "n4", "n5"])
         assert all(one["voters"] == ["n1", "n4", "n5"] for one in cluster.ranges())
         assert RawClient(cluster).everything() == pairs
@@ -186,7 +186,7 @@ def test_a_range_without_majority_is_reported_and_recovered_only_on_demand(tmp_p
         assert "is up, so it is not lost" in refusal(cluster, "recover", "--lost", "n4,n5")
         cluster.node("n4").kill()
         cluster.node("n5").kill()
-        finding = wait_for(lambda: findings(cluster).get("ranges_no_majority"), 60, "the finding")
+        finding = wait_until(lambda: findings(cluster).get("ranges_no_majority"), "the finding")
         assert finding["headline"] == f"range {lost} has no majority" and "quorate range recover --lost " in finding["do"]
         assert cluster.running[0].metric('quorate_ranges_unwell{problem="no_majority",key_space="raw"}') == 1
         assert cluster.running[0].get("/readyz")[0] == 200, "the other ranges work"
@@ -213,7 +213,7 @@ def test_a_dry_run_shows_a_removal_and_a_selection_removes_no_node(tmp_path):
         cluster.start()
         cluster.range("move", cluster.ranges()[0]["id"], "--voters", "n1,n2,n3")
         cluster.node("n4").kill()
-        plan = wait_for(lambda: (one := cluster.run_range("recover", "--lost", "n4")).stdout and one, 60, "the plan")
+        plan = wait_until(lambda: (one := cluster.run_range("recover", "--lost", "n4")).stdout and one, "the plan")
         assert plan.returncode == 1 and "permanently removes n4" in plan.stdout, plan
         assert "nothing to do" in cluster.range("recover", "--lost", "n4", "--key-space", "raw", "--accept-data-loss")
         assert "n4" in members_of(cluster)[0]
@@ -224,7 +224,7 @@ def expect_refusal(lost, reason):
     for node in lost:
         node.start()
     for node in lost:
-        wait_for(lambda: not node.alive, 60, f"{node.name} stops")
+        wait_until(lambda: not node.alive, f"{node.name} stops")
         assert reason in node.log()[node.log_start:] and (node.data_dir / "engine").exists()
 
 
@@ -248,7 +248,7 @@ def test_all_survivors_continue_after_the_membership_group_has_lost_its_quorum(t
         for node in lost:
             node.kill()
         at = [cluster.node("n9")]
-        wait_for(lambda: "no response from n3" in cluster.run_range("recover", "--lost", "n1,n2", at=at).stderr, 60, "a refusal")
+        wait_until(lambda: "no response from n3" in cluster.run_range("recover", "--lost", "n1,n2", at=at).stderr, "a refusal")
 
         plan = cluster.run_range("recover", "--lost", "n1,n2,n3", at=at)
         assert plan.returncode == 1 and "continues with n4,n5,n6,n7,n8,n9" in plan.stdout and "--accept-data-loss" in plan.stderr, plan
@@ -259,15 +259,15 @@ def test_all_survivors_continue_after_the_membership_group_has_lost_its_quorum(t
 
         command = ["recover", "--lost", "n1,n2,n3", "--accept-data-loss"]
         with subprocess.Popen([BINARY, "range", *command, f"--endpoints={at[0].endpoint}"]) as interrupted:
-            wait_for(lambda: any("is frozen for the recovery" in node.log() for node in cluster.running), 60, "the first step")
+            wait_until(lambda: any("is frozen for the recovery" in node.log() for node in cluster.running), "the first step")
             interrupted.kill()
         cluster.node("n6").kill()
         cluster.node("n6").start()
-        wait_for(lambda: cluster.run_range(*command, at=at).returncode == 0, 120, "the recovery")
+        wait_until(lambda: cluster.run_range(*command, at=at).returncode == 0, "the recovery")
 
         assert RawClient(cluster).everything() == pairs
         wait_until_well(cluster)
-        wait_for(lambda: [len(names) for names in members_of(cluster)] == [6, 5], 60, "five of six members vote")
+        wait_until(lambda: [len(names) for names in members_of(cluster)] == [6, 5], "five of six members vote")
         expect_refusal(lost, "was declared lost")
         assert RawClient(cluster).everything() == pairs
 
@@ -284,14 +284,14 @@ def test_only_root_recovers_survivors_that_have_restarted_with_a_user_delete_in_
         for node in cluster.nodes[:2]:  # so that they have stored these users
             node.stop()
             node.start()
-            wait_for(lambda: quorate("status", *root, f"--endpoints={node.endpoint}").returncode == 0, 60, "its return")
+            wait_until(lambda: quorate("status", *root, f"--endpoints={node.endpoint}").returncode == 0, "its return")
         auth(login(cluster.nodes[0].endpoint), "UserDelete", pb.AuthUserDeleteRequest(name="former"))
         for node in cluster.nodes:
             node.kill()
         for node in cluster.nodes[:2]:
             node.start()
         command = ["recover", "--lost", "n3,n4,n5", "--accept-data-loss"]
-        wait_for(lambda: "root role" in refusal(cluster, *command, "--user", f"guest:{PASSWORD}"), 60, "a refusal")
+        wait_until(lambda: "root role" in refusal(cluster, *command, "--user", f"guest:{PASSWORD}"), "a refusal")
         assert "recovered 1 range" in cluster.range(*command, *root)
         assert RawClient(cluster).everything() == {b"a": b"1"}
 
@@ -319,7 +319,7 @@ def test_a_stranger_cannot_recover_a_member_that_has_missed_auth_enable(tmp_path
             with contextlib.suppress(grpc.RpcError, KeyError, IndexError):
                 return decode(call_anonymously(stale, b"node/survey")[1][0])
 
-        own = wait_for(survey, 60, "a survey")
+        own = wait_until(survey, "a survey")
         ids = {member[2][0].decode(): member[1][0] for member in map(decode, own[5])}
 
         def recover(survivors, *sources):
@@ -332,14 +332,14 @@ def test_a_stranger_cannot_recover_a_member_that_has_missed_auth_enable(tmp_path
         assert "reaches no other survivor" in recover([stale, other])
 
         other.start()  # the stranger does not reach its client port
-        wait_for(lambda: recover([stale, other]) == "", 60, "the first step")
-        frozen = wait_for(lambda: (one := survey()) and one[7] and one, 60, "its restart")
+        wait_until(lambda: recover([stale, other]) == "", "the first step")
+        frozen = wait_until(lambda: (one := survey()) and one[7] and one, "its restart")
         sources = [(5, encode([(1, log[1][0]), (2, ids[stale.name]), (3, log[3][0]), (4, log[4][0])])) for log in map(decode, frozen[6])]
         assert re.search("has not seen n4 frozen|reaches no other survivor", recover([stale, other], *sources))
 
         for node in majority:
             node.start()
-        wait_for(lambda: cluster.run_range("recover", "--accept-data-loss", *root, at=majority).returncode == 0, 120, "root brings it back")
+        wait_until(lambda: cluster.run_range("recover", "--accept-data-loss", *root, at=majority).returncode == 0, "root brings it back")
         cluster.wait_healthy()
         assert len(cluster.running) == 5 and RawClient(cluster).everything() == {b"a": b"1"}
 
@@ -353,11 +353,11 @@ def test_the_last_of_three_nodes_needs_a_forced_start_and_recovers_many_ranges_t
         cluster.node("n2").kill()
         cluster.node("n3").kill()
         command = ["recover", "--lost", "n2,n3", "--accept-data-loss"]
-        wait_for(lambda: "restart it with --force-new-cluster" in refusal(cluster, *command), 60, "a refusal")
+        wait_until(lambda: "restart it with --force-new-cluster" in refusal(cluster, *command), "a refusal")
         cluster.node("n1").stop()
         cluster.node("n1").extra_flags = [*STILL, "--force-new-cluster"]
         cluster.node("n1").start()
-        wait_for(lambda: "recovered 200 ranges" in cluster.run_range(*command).stdout, 120, "the recovery")
+        wait_until(lambda: "recovered 200 ranges" in cluster.run_range(*command).stdout, "the recovery")
         assert RawClient(cluster).everything() == {b"a": b"1"}
         assert min(one["id"] for one in cluster.ranges()) > 100_000
 
@@ -387,14 +387,14 @@ def test_recovery_keeps_the_keys_of_a_missed_merge_and_the_writes_in_the_log(tmp
             cluster.node(name).kill()
         cluster.node("n3").start()
 
-        plan = json.loads(wait_for(lambda: cluster.run_range("recover", "--lost", "n4,n5", "-w", "json").stdout, 60, "the plan"))
+        plan = json.loads(wait_until(lambda: cluster.run_range("recover", "--lost", "n4,n5", "-w", "json").stdout, "the plan"))
         assert [(one["key_space"], one["start_hex"], one["survivor"]) for one in plan] == [
             (space, start.hex(), "n3") for space in ("raw", "txn") for start in (b"", b"m")]
         assert [one["copy_range"] for one in plan[1::2]] == list(right.values())
         assert all("merge that this copy has missed" in one["may_be_lost"] for one in plan)
         cluster.range("recover", "--lost", "n4,n5", "--accept-data-loss")
         assert [client.everything() for client in clients] == [pairs, pairs]
-        wait_for(lambda: "transactions_may_be_torn" in findings(cluster), 60, "the finding")
+        wait_until(lambda: "transactions_may_be_torn" in findings(cluster), "the finding")
 
 
 def test_keys_without_any_copy_get_an_empty_range(tmp_path):
@@ -404,9 +404,9 @@ def test_keys_without_any_copy_get_an_empty_range(tmp_path):
         cluster.range("split", "m")
         cluster.range("move", range_of(cluster, "z")["id"], "--voters", "n3")
         client.put(b"a", b"kept")
-        wait_for(lambda: cluster.node("n1").metric('quorate_ranges_replicas{key_space="raw"}') == 1, 60, "the old copy is gone")
+        wait_until(lambda: cluster.node("n1").metric('quorate_ranges_replicas{key_space="raw"}') == 1, "the old copy is gone")
         cluster.node("n3").kill()
-        wait_for(lambda: "this key range will be empty" in cluster.run_range("recover", "--lost", "n3").stdout, 60, "the plan")
+        wait_until(lambda: "this key range will be empty" in cluster.run_range("recover", "--lost", "n3").stdout, "the plan")
         cluster.range("recover", "--lost", "n3", "--accept-data-loss")
         client.put(b"z", b"new")
         assert client.everything() == {b"a": b"kept", b"z": b"new"}
@@ -426,16 +426,16 @@ def test_the_last_of_three_nodes_recovers_all_ranges_of_both_key_spaces(tmp_path
         survivor = cluster.node("n1")
         survivor.stop()
         survivor.extra_flags = ["--force-new-cluster"]
-        wait_for(survivor.start().ready, 60, "the survivor serves")
+        wait_until(survivor.start().ready, "the survivor serves")
         for client in clients:
             assert client.known_addresses() == {cluster.addresses_of(client.key_space)[0]}, "the others may belong to the original"
         assert "recovered 4 ranges" in cluster.range("recover", "--accept-data-loss")
         assert [client.everything() for client in clients] == [pairs, pairs]
         survivor.stop()
         survivor.extra_flags = []
-        wait_for(survivor.start().ready, 60, "the survivor serves")
+        wait_until(survivor.start().ready, "the survivor serves")
         cluster.add_node().start()
-        wait_for(lambda: all(one["voters"] == ["n1", "n4"] for one in cluster.ranges()), 60, "a new node gets replicas")
+        wait_until(lambda: all(one["voters"] == ["n1", "n4"] for one in cluster.ranges()), "a new node gets replicas")
         assert [client.everything() for client in clients] == [pairs, pairs]
 
 
@@ -485,7 +485,7 @@ def test_client_urls_open_no_keys_that_need_a_certificate(tmp_path, authority_na
 
     with subprocess.Popen([BINARY, "serve", *flags], stderr=subprocess.DEVNULL) as server:
         try:
-            wait_for(lambda: run("range", "list-nodes").returncode == 0, 60, "the node answers")
+            wait_until(lambda: run("range", "list-nodes").returncode == 0, "the node answers")
             for space, service in (("raw", "ranges"), ("txn", "transactions")):
                 for words in (["backup", "create", tmp_path / space, "--services", service], ["range", "split", "m", "--key-space", space],
                               ["range", "list", "--key-space", space]):

@@ -6,7 +6,7 @@ import random
 import signal
 import subprocess
 
-from processes import BINARY, wait_for
+from processes import BINARY, wait_until
 from ranges import RangeCluster, RawAndTxnNode, TxnNode
 from raw_client import RawClient, TxnClient
 from repository import Repository
@@ -56,7 +56,7 @@ def test_the_commands_know_both_key_spaces_and_a_node_leaves_both(tmp_path):
         cluster.range("drain", leaves)
         assert [one["replicas"] for one in cluster.ask("list-nodes") if one["name"] == leaves] == [0, 0]
         cluster.range("drain", leaves, "--remove")
-        wait_for(lambda: not cluster.node(leaves).alive, 60, "the removed node ends")
+        wait_until(lambda: not cluster.node(leaves).alive, "the removed node ends")
         assert (raw.everything(), txn.everything()) == ({b"key": b"raw"}, {b"key": b"txn"})
         assert [cluster.running[0].metric(f'quorate_ranges{{key_space="{name}"}}') for name in ("raw", "txn")] == [1, 3]
 
@@ -79,14 +79,14 @@ def test_a_backup_is_one_moment_and_is_restored_into_another_cluster(tmp_path):
         client.prewrite(b"none", b"never committed", client.timestamp(), ttl_ms=1)
         client.prewrite(b"b", b"too late", start := client.timestamp(), ttl_ms=LONG_TTL_MS)
         with running_backup(cluster, repository) as backup:
-            (hold,) = wait_for(lambda: state_of(cluster)["holds"], 60, "the backup's hold")
+            (hold,) = wait_until(lambda: state_of(cluster)["holds"], "the backup's hold")
             client.put(b"large", b"too late")
             cluster.range("split", "key05")
             cluster.node(range_of(cluster, "")["leader"]).kill()
             client.commit(b"b", start, client.timestamp())
             assert backup.wait(120) == 0, backup.stderr.read()
         assert [one["version"] for one in repository.windows("transactions")] == [hold["timestamp"]]
-        wait_for(lambda: not state_of(cluster)["holds"], 10, "the hold is released")
+        wait_until(lambda: not state_of(cluster)["holds"], "the hold is released")  # it would expire only after ten minutes
 
         repository.restore(other)
         assert TxnClient(other.start()).everything() == pairs
@@ -112,30 +112,30 @@ def test_holds_and_old_locks_are_reported_and_a_backup_leaves_no_hold(tmp_path):
             return [hold["timestamp"] for hold in state_of(cluster)["holds"] if hold["name"].startswith("backup-")]
 
         with running_backup(cluster, repository) as backup:
-            wait_for(holds_of_backups, 60, "the hold")
+            wait_until(holds_of_backups, "the hold")
             backup.terminate()
             assert "interrupted. No backup was created" in backup.communicate(timeout=60)[1]
         assert not holds_of_backups() and not list(repository.location.glob("data/*/*"))
         with running_backup(cluster, repository, "--wait", 5):
-            wait_for(holds_of_backups, 60, "the hold")
-        wait_for(lambda: not holds_of_backups(), 60, "the hold of the killed command expires")
+            wait_until(holds_of_backups, "the hold")
+        wait_until(lambda: not holds_of_backups(), "the hold of the killed command expires")
 
-        wait_for(lambda: "old_locks" in findings(cluster), 60, "the finding")
+        wait_until(lambda: "old_locks" in findings(cluster), "the finding")
         assert "slow reader" in findings(cluster)["safe_point_stands_still"]["headline"]
         assert [(lock["key"], lock["start_timestamp"]) for lock in state_of(cluster)["old_locks"]] == [("key", start)]
         assert cluster.running[0].metric("quorate_txn_safe_point_overdue_seconds") > 0
 
         with running_backup(cluster, repository, "--wait", 600) as backup:
-            (at,) = wait_for(holds_of_backups, 60, "the hold")
+            (at,) = wait_until(holds_of_backups, "the hold")
             backup.send_signal(signal.SIGSTOP)
             client.commit(b"key", start, at)
             client.put(b"key", b"newer than the backup")
             cluster.range("release-safe-point", r"slow\x20reader")
             client.raise_safe_point(now := client.timestamp())
-            wait_for(lambda: state_of(cluster)["safe_point"] == at, 60, "the safe point stops at the backup")
+            wait_until(lambda: state_of(cluster)["safe_point"] == at, "the safe point stops at the backup")
             backup.send_signal(signal.SIGCONT)
             assert backup.wait(60) == 0, backup.stderr.read()
-        wait_for(lambda: state_of(cluster)["safe_point"] == now, 60, "the safe point goes on")
+        wait_until(lambda: state_of(cluster)["safe_point"] == now, "the safe point goes on")
         assert not {"old_locks", "safe_point_stands_still"} & set(findings(cluster))
     with RangeCluster(tmp_path / "other", 1, STILL, node_type=TxnNode) as other:
         repository.restore(other)
@@ -149,4 +149,4 @@ def test_timestamps_ahead_of_the_clocks_are_reported(tmp_path):
         assert "timestamps_ahead" not in findings(cluster)
         client.continue_above(next_year)
         assert client.timestamp() > next_year
-        wait_for(lambda: "timestamps_ahead" in findings(cluster), 60, "the finding")
+        wait_until(lambda: "timestamps_ahead" in findings(cluster), "the finding")

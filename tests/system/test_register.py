@@ -10,7 +10,7 @@ import threading
 import grpc
 import pytest
 
-from processes import BINARY, Cluster, wait_for
+from processes import BINARY, CALL_SECONDS, HANG_SECONDS, Cluster, wait_until
 from register_client import Register
 
 FOR_EVERY_PROTOCOL = False  # its protocol is fixed
@@ -48,7 +48,7 @@ def test_ten_thousand_keys_proposed_by_three_under_kill_9(registers):
             kills += 1
             done.wait(0.2)
             node.start()
-            wait_for(node.ready, 20, f"{node.name} ready; its log ends:\n{node.log()[-1500:]}")
+            wait_until(node.ready, f"{node.name} ready; its log ends:\n{node.log()[-1500:]}")
 
     killer = threading.Thread(target=kill_one_after_the_other)
     killer.start()
@@ -75,7 +75,7 @@ def test_ten_thousand_keys_proposed_by_three_under_kill_9(registers):
 
 
 def quorate(*words):
-    return subprocess.run([str(BINARY), *words], capture_output=True, text=True, timeout=30)
+    return subprocess.run([str(BINARY), *words], capture_output=True, text=True, timeout=HANG_SECONDS)
 
 
 def test_the_command_proposes_and_reads(registers):
@@ -123,7 +123,7 @@ def test_etcds_api_is_refused_with_what_to_use_instead(registers):
     channel = grpc.insecure_channel(registers.nodes[0].endpoint, options=[("grpc.enable_http_proxy", 0)])
     for method in ("KV/Put", "KV/Range", "Lease/LeaseGrant", "Cluster/MemberAdd"):
         with pytest.raises(grpc.RpcError) as refused:
-            channel.unary_unary(f"/etcdserverpb.{method}")(b"", timeout=5)
+            channel.unary_unary(f"/etcdserverpb.{method}")(b"", timeout=CALL_SECONDS)
         assert refused.value.code() == grpc.StatusCode.UNIMPLEMENTED
         assert "quorate paxos propose" in refused.value.details()
     channel.close()
@@ -134,5 +134,5 @@ def test_another_protocol_is_refused(registers):
     node.stop()
     node.extra_flags = ["--consensus=raft"]
     node.start()
-    wait_for(lambda: not node.alive, 10, "the node refuses")
+    wait_until(lambda: not node.alive, "the node refuses")
     assert "belongs to a cluster that runs paxos" in node.log()

@@ -11,7 +11,7 @@ import subprocess
 import pytest
 
 from certificates import Authority
-from processes import BINARY, SLOW_DISK_SECONDS, Cluster, free_ports, wait_for
+from processes import BINARY, Cluster, free_ports, wait_until
 from zookeeper_servers import Server
 
 FOR_EVERY_PROTOCOL = False
@@ -103,13 +103,13 @@ def test_client_names_apply_to_open_and_resumed_connections(tmp_path, authority,
 
         file.write_text("ETCD_CLIENT_CERT_ALLOWED_CN=ann,eve\n")
         assert reload(node)[RELOADED]["changed"] == "client-cert-allowed-cn=ann,eve, was ann,bob"
-        wait_for(lambda: CLOSED in node.log() and not bob.is_served(), 60, "the connection is closed")
+        wait_until(lambda: CLOSED in node.log() and not bob.is_served(), "the connection is closed")
         assert not bob.connect() and not bob_at_tree.connect()
         assert ann.is_served() and eve.connect()
 
         file.write_text("ETCD_CLIENT_CERT_ALLOWED_HOSTNAME=elsewhere\n")
         reload(node)
-        wait_for(lambda: not ann.is_served(), 60, "no certificate has that host")
+        wait_until(lambda: not ann.is_served(), "no certificate has that host")
         file.write_text("")
         assert reload(node)[RELOADED]["changed"] == "client-cert-allowed-hostname=(any name), was elsewhere"
         assert bob.connect()
@@ -128,10 +128,10 @@ def test_a_bad_file_changes_nothing(tmp_path, authority):
         for mistake in refused_by_a_start:
             file.write_text(changed + mistake)
             assert REFUSED in reload(node), mistake
-            wait_for(lambda: node.metric("quorate_restart_blocked") == 1, 60, mistake)
+            wait_until(lambda: node.metric("quorate_restart_blocked") == 1, mistake)
             assert f"would not start again: the settings in '{file}' are invalid" in quorate("doctor", f"--endpoints={node.endpoint}").stdout
             file.write_text(valid)
-            wait_for(lambda: node.metric("quorate_restart_blocked") == 0, 60, "the file is valid again")
+            wait_until(lambda: node.metric("quorate_restart_blocked") == 0, "the file is valid again")
         for mistake in ("export ETCD_NAME=n1", "ETCD_NAME='n1"):
             file.write_text(changed + mistake)
             assert reload(node)[REFUSED]["error"].startswith(f"{file}, line 3: ")
@@ -161,15 +161,15 @@ def test_allowed_names_that_omit_a_peer_are_reported_before_and_after_the_reload
 
         finding = "the settings of member n1 do not allow the peer certificate of n3"
         file.write_text(f"ETCD_PEER_CERT_ALLOWED_{variable}={without_n3}\n")
-        wait_for(lambda: finding in diagnosis(), 60, "the omission is reported")
-        wait_for(lambda: finding in quorate("member", "can-stop", "n1", *flags).stdout, 60, "a refusal")
+        wait_until(lambda: finding in diagnosis(), "the omission is reported")
+        wait_until(lambda: finding in quorate("member", "can-stop", "n1", *flags).stdout, "a refusal")
         reload(n1)
-        wait_for(lambda: CLOSED in n1.log(), 60, "the link is closed")
-        wait_for(lambda: finding in diagnosis(), 60, "the omission is still reported")
+        wait_until(lambda: CLOSED in n1.log(), "the link is closed")
+        wait_until(lambda: finding in diagnosis(), "the omission is still reported")
 
         file.write_text(f"ETCD_PEER_CERT_ALLOWED_{variable}={of_all}\n")
         reload(n1)
-        wait_for(lambda: "no problems" in diagnosis(), SLOW_DISK_SECONDS, "the advice has helped")
+        wait_until(lambda: "no problems" in diagnosis(), "the advice has helped")
 
 
 def test_a_mistake_in_a_zoo_cfg_is_reported_before_the_restart(tmp_path):
@@ -184,9 +184,9 @@ def test_a_mistake_in_a_zoo_cfg_is_reported_before_the_restart(tmp_path):
     try:
         server.wait()
         file.write_text(valid + "maxClientCnxns=many\n")
-        wait_for(lambda: f"would not start again: the settings in '{file}' are invalid" in diagnosis(), 60, "the mistake is reported")
+        wait_until(lambda: f"would not start again: the settings in '{file}' are invalid" in diagnosis(), "the mistake is reported")
         file.write_text(valid + "maxClientCnxns=10\n")
-        wait_for(lambda: "no problems" in diagnosis(), SLOW_DISK_SECONDS, "the file is valid again")
+        wait_until(lambda: "no problems" in diagnosis(), "the file is valid again")
     finally:
         server.end()
 
@@ -202,7 +202,7 @@ def test_a_configuration_file_and_what_needs_a_restart(tmp_path, authority):
         file = tmp_path / "member.yml"
         file.write_text(json.dumps(settings))
         node.extra_flags = [f"--config-file={file}"]
-        wait_for(node.start().ready, 60, "the start")
+        wait_until(node.start().ready, "the start")
 
         def reload_with(more):
             file.write_text(json.dumps(settings | more))
@@ -218,7 +218,7 @@ def test_a_configuration_file_and_what_needs_a_restart(tmp_path, authority):
         lines = reload_with({"client-transport-security": security | {"trusted-ca-file": str(Authority(tmp_path, "other").path("other"))}})
         assert NAMES_STAY in lines and set(lines[NEEDS_RESTART]["settings"].split(", ")) == {"trusted-ca-file", "client-cert-allowed-cn"}
         assert not bob.connect()
-        wait_for(lambda: "rejected connection" in node.log(), 60, "warnings are logged again")
+        wait_until(lambda: "rejected connection" in node.log(), "warnings are logged again")
 
         misspelled = security | {"trusted-ca-file": str(authority.path("ca")), "alowed-cn": ["ann"]}
         assert "correct it to allowed-cn" in reload_with({"client-transport-security": misspelled})[REFUSED]["error"]
@@ -227,7 +227,7 @@ def test_a_configuration_file_and_what_needs_a_restart(tmp_path, authority):
         assert NEEDS_RESTART not in reload_with({})
         file.write_text(json.dumps(settings | {"log-level": "debug"}))
         node.process.send_signal(signal.SIGHUP)
-        wait_for(lambda: "log-level=debug, was info" in node.log(), 60, "a plain signal")
+        wait_until(lambda: "log-level=debug, was info" in node.log(), "a plain signal")
 
 
 def test_tikv_names_are_reloaded_unless_the_client_urls_would_bypass_them(tmp_path, authority):
@@ -237,7 +237,7 @@ def test_tikv_names_are_reloaded_unless_the_client_urls_would_bypass_them(tmp_pa
         (node,) = cluster.nodes
         node.extra_flags = [f"--listen-client-urls=https://{node.endpoint}"]
         file = use_environment_file(node, "ETCD_TIKV_CERT_ALLOWED_CN=ann,bob\nETCD_CLIENT_CERT_ALLOWED_CN=ann,bob\n")
-        wait_for(node.start().ready, 60, "the start")
+        wait_until(node.start().ready, "the start")
         bob = Caller(authority, "bob", port)
         assert bob.connect()
         file.write_text("ETCD_TIKV_CERT_ALLOWED_CN=ann\nETCD_CLIENT_CERT_ALLOWED_CN=ann,bob\n")
@@ -245,7 +245,7 @@ def test_tikv_names_are_reloaded_unless_the_client_urls_would_bypass_them(tmp_pa
         assert bob.connect()
         file.write_text("ETCD_TIKV_CERT_ALLOWED_CN=ann\nETCD_CLIENT_CERT_ALLOWED_CN=ann\n")
         assert NEEDS_RESTART not in reload(node)
-        wait_for(lambda: not bob.is_served(), 60, "the connection is closed")
+        wait_until(lambda: not bob.is_served(), "the connection is closed")
         assert not bob.connect()
 
 
@@ -264,11 +264,11 @@ def test_a_member_whose_name_is_dropped_loses_its_links(tmp_path, authority):
                 reload(node)
 
         allow("n1,n2,n3", cluster.nodes)
-        wait_for(lambda: any("must prove again which member it is" in node.log() for node in cluster.nodes), 60, "a new rule for identities")
+        wait_until(lambda: any("must prove again which member it is" in node.log() for node in cluster.nodes), "a new rule for identities")
         cluster.wait_linked().wait_healthy()
 
         allow("n1,n2", [n1, n2])
-        wait_for(lambda: not n3.healthy() and n1.healthy() and n2.healthy(), 60, "n3 is cut off, also from detours")
+        wait_until(lambda: not n3.healthy() and n1.healthy() and n2.healthy(), "n3 is cut off, also from detours")
         assert all(any(CLOSED in line and "`n3` is not allowed" in line for line in node.log().splitlines()) for node in (n1, n2))
         assert quorate("status", f"--endpoints={cluster.endpoints}").returncode == 1
 

@@ -42,7 +42,7 @@ def history(tmp_path_factory):
             revision = link.range(b"none", timeout=60).header.revision
             commit_all(link, [[*others, put(key)] for key in changed])
         member.stop()
-        cluster.leader(60)
+        cluster.leader()
         cluster.start()
         yield member, revision, changed
 

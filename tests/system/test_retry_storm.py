@@ -4,7 +4,7 @@ import threading
 import time
 
 from etcd_client import Client, pb
-from processes import wait_for
+from processes import wait_until
 from test_snapshot import wait_equal
 
 FOR_EVERY_PROTOCOL = False  # several storms at once are too much for two cores
@@ -52,7 +52,7 @@ class Storm:
     def __exit__(self, *_):
         with self.lock:
             self.is_over = True
-        wait_for(lambda: self.in_flight == 0, 30, "the last answers")
+        wait_until(lambda: self.in_flight == 0, "the last answers")
         for client in self.clients:
             client.close()
 
@@ -66,7 +66,7 @@ def test_recovers_from_a_stall_of_ten_seconds_while_clients_retry(cluster):
     """O-01: the cluster does not work for ever on requests that clients have given up. It recovers by itself, and no queue
     grows."""
     with Storm(cluster.nodes) as storm:
-        wait_for(lambda: storm.succeeded > IN_FLIGHT, 20, "the load runs")
+        wait_until(lambda: storm.succeeded > IN_FLIGHT, "the load runs")
         for node in cluster.nodes:
             node.pause()
         time.sleep(STALL)
@@ -74,7 +74,7 @@ def test_recovers_from_a_stall_of_ten_seconds_while_clients_retry(cluster):
         for node in cluster.nodes:
             node.resume()
         assert failed > IN_FLIGHT, "they did ask again"
-        wait_for(lambda: storm.succeeded - before > 5 * IN_FLIGHT, 60, "the storm is served again while it goes on")
+        wait_until(lambda: storm.succeeded - before > 5 * IN_FLIGHT, "the storm is served again while it goes on")
         for node in cluster.nodes:
             assert node.alive and resident_kib(node) < MAX_RESIDENT_KIB, f"{node.name}: {resident_kib(node)} KiB"
     wait_equal(cluster)

@@ -11,7 +11,7 @@ import pytest
 
 from etcd_client import Client
 from network import Network, run
-from processes import BINARY, Cluster, free_ports, wait_for
+from processes import BINARY, CALL_SECONDS, Cluster, free_ports, wait_until
 from ranges import RangeCluster, RangeNode
 from raw_client import RawClient
 from register_client import Register
@@ -82,7 +82,7 @@ def start(*nodes):
 
 def wait_until_repaired(*nodes):
     for node in nodes:
-        wait_for(lambda: node.ready() and node.healthy() and not node.metric("quorate_disk_rolled_back"), 60, f"{node.name} serves")
+        wait_until(lambda: node.ready() and node.healthy() and not node.metric("quorate_disk_rolled_back"), f"{node.name} serves")
 
 
 def names(prefix, count):
@@ -93,7 +93,7 @@ def patiently(call):
     def attempt():
         with contextlib.suppress(grpc.RpcError):
             return call()
-    return wait_for(attempt, 60, "a response")
+    return wait_until(attempt, "a response")
 
 
 def put(node, key):
@@ -148,7 +148,7 @@ def test_a_stale_majority_is_repaired_from_the_prover(full, running):
     start(n1, n2)
     assert_all_serve(full, names("k", 20))
     # The evidence is retired, so the two need no prover for their next start.
-    wait_for(lambda: n3.get("/can-stop", 10)[0] == 200, 60, "n3 may stop")
+    wait_until(lambda: n3.get("/can-stop")[0] == 200, "n3 may stop")
     for node in full.nodes:
         node.stop()
     start(n1, n2)
@@ -164,14 +164,14 @@ def test_restarts_do_not_hide_an_old_disk(cluster):
     n3.kill()
     roll_back(n1)
     start(n2, n1)
-    wait_for(lambda: n1.metric("quorate_disk_rolled_back") and n1.metric('quorate_trace_total{trace_point="peer.link_up"}'), 60, "a verdict")
+    wait_until(lambda: n1.metric("quorate_disk_rolled_back") and n1.metric('quorate_trace_total{trace_point="peer.link_up"}'), "a verdict")
     for _ in range(3):
         n1.kill()
         n1.start()
-        wait_for(lambda: "the disk of member n1 was rolled back" in says("doctor", f"--endpoints={n1.endpoint}"), 60, "a finding")
+        wait_until(lambda: "the disk of member n1 was rolled back" in says("doctor", f"--endpoints={n1.endpoint}"), "a finding")
     with pytest.raises(grpc.RpcError):
         Client(n2.endpoint).range(b"acknowledged", timeout=8)
-    assert "start n3" in n1.get("/readyz", 20)[1]
+    assert "start n3" in n1.get("/readyz")[1]
     n3.start()
     wait_until_repaired(*cluster.nodes)
     assert etcd_keys(n1) == etcd_keys(n2) == {"acknowledged"}
@@ -188,13 +188,13 @@ def test_a_repair_waits_for_a_voter_whose_removal_is_uncommitted(tmp_path):
         remover = cluster.leader()
         (holder,) = (node for node in others if node is not remover)
         leaving = id_of(cluster, holder)
-        wait_for(lambda: remover.get("/can-stop", 10)[0] == 200, 60, "steady links")
+        wait_until(lambda: remover.get("/can-stop")[0] == 200, "steady links")
         for node in (rolled_back, holder):  # the leader's read round passes, but no entry does
             for source, target in ((remover, node), (node, remover)):
                 run(*network.inside(target.name), "nft", f"add rule inet cut arriving ip saddr {source.peer_host} ip length > 180 drop")
         before = len(remover.log())
         with subprocess.Popen(["etcdctl", f"--endpoints={remover.endpoint}", "member", "remove", leaving]) as request:
-            wait_for(lambda: "membership in use" in remover.log()[before:] or request.poll() is not None, 60, "the entry")
+            wait_until(lambda: "membership in use" in remover.log()[before:] or request.poll() is not None, "the entry")
             remover.kill()
             request.kill()
         network.heal()
@@ -203,7 +203,7 @@ def test_a_repair_waits_for_a_voter_whose_removal_is_uncommitted(tmp_path):
         roll_back(rolled_back)
 
         start(remover, rolled_back)
-        wait_for(lambda: ROLLED_BACK in rolled_back.log(), 60, "a verdict")
+        wait_until(lambda: ROLLED_BACK in rolled_back.log(), "a verdict")
         with pytest.raises(grpc.RpcError):
             Client(remover.endpoint).range(b"acknowledged", timeout=5)
         holder.start()
@@ -213,7 +213,7 @@ def test_a_repair_waits_for_a_voter_whose_removal_is_uncommitted(tmp_path):
 
 def advice_of_doctor(cluster, pattern):
     endpoints = ",".join(node.endpoint for node in cluster.nodes if node.alive)
-    return wait_for(lambda: re.search(pattern, says("doctor", f"--endpoints={endpoints}")), 60, f"the advice {pattern}")
+    return wait_until(lambda: re.search(pattern, says("doctor", f"--endpoints={endpoints}")), f"the advice {pattern}")
 
 
 @once
@@ -233,7 +233,7 @@ def test_the_printed_command_heals_a_newest_disk_that_starts_late(cluster):
     wait_until_repaired(n1, n2)
     n3.start()
     says(*advice_of_doctor(cluster, rf"run `quorate (member rejoin --data-dir {n3.data_dir})`")[1].split())
-    wait_for(lambda: (n3.data_dir / "quarantined-1" / "engine").exists(), 60, "the data is moved aside")
+    wait_until(lambda: (n3.data_dir / "quarantined-1" / "engine").exists(), "the data is moved aside")
     wait_until_repaired(*cluster.nodes)
 
 
@@ -256,7 +256,7 @@ def add_line(cluster, line):
 
 def is_forced_at_start(node):
     node.start()
-    wait_for(lambda: node.get("/version")[0] == 200, 60, "it has started")
+    wait_until(lambda: node.get("/version")[0] == 200, "it has started")
     return "this is now the only member" in node.log()[node.log_start:]
 
 
@@ -297,7 +297,7 @@ def test_the_printed_line_is_refused_while_the_others_have_a_leader(listed):
     start(n1, n2)
     put(n1, "new")
     n3.start()
-    wait_for(lambda: n3.metric("quorate_quarantined"), 60, "the quarantine")
+    wait_until(lambda: n3.metric("quorate_quarantined"), "the quarantine")
     for node in (n1, n2):
         node.kill()
     add_line(listed, advice_of_doctor(listed, r"`(force-new-cluster n3/\w+)`")[1])
@@ -318,7 +318,7 @@ def test_a_second_removal_keeps_the_directory_of_the_first(listed):
     for count in (1, 2):
         before = len(n3.log())
         file.write_text("".join(line for line in lines.splitlines(keepends=True) if not line.startswith("n3=")))
-        wait_for(lambda: "this server continues without data" in n3.log()[before:], 60, "the removal")
+        wait_until(lambda: "this server continues without data" in n3.log()[before:], "the removal")
         assert len(list(n3.data_dir.parent.glob(f"{n3.data_dir.name}.removed-*"))) == count
         file.write_text(lines)
         wait_until_repaired(n3)
@@ -364,11 +364,11 @@ def test_the_only_prover_has_replaced_a_member(cluster):
     put(n1, "before")
     etcdctl(cluster, "member", "remove", removed)
     n4 = grow(cluster)
-    wait_for(lambda: n1.get("/can-stop", 10)[0] == 200, 60, "three voters")
+    wait_until(lambda: n1.get("/can-stop")[0] == 200, "three voters")
     put(n4, "after")
     roll_back(n1, n2)
     n1.start()
-    wait_for(lambda: ROLLED_BACK in n1.log(), 60, "the prover has connected")
+    wait_until(lambda: ROLLED_BACK in n1.log(), "the prover has connected")
     wait_until_repaired(n1, n2.start(), n4)
     assert etcd_keys(n1) == {"before", "after"}
 
@@ -382,16 +382,16 @@ def test_a_learner_repairs_all_voters(cluster, is_known):
     cluster.nodes.remove(learner)
     etcdctl(cluster, "member", "add", learner.name, f"--peer-urls={learner.peer_url}", "--learner")
     cluster.nodes.append(learner)
-    wait_for(learner.start().ready, 60, "the learner")
+    wait_until(learner.start().ready, "the learner")
     if is_known:
         take_copies(*voters)
     cluster.wait_linked()
     put(voters[0], "key")
-    wait_for(lambda: patiently(lambda: Client(learner.endpoint).range(b"key", serializable=True)).kvs, 60, "the learner's copy")
+    wait_until(lambda: patiently(lambda: Client(learner.endpoint).range(b"key", serializable=True)).kvs, "the learner's copy")
     roll_back(*voters)
     for voter in voters:
         voter.start()
-        wait_for(lambda: ROLLED_BACK in voter.log()[voter.log_start:], 60, "the prover has connected")
+        wait_until(lambda: ROLLED_BACK in voter.log()[voter.log_start:], "the prover has connected")
     wait_until_repaired(*voters)
     assert etcd_keys(voters[0]) == {"key"}
 
@@ -402,14 +402,14 @@ def test_a_founder_on_its_first_disk_does_not_go_on_alone(tmp_path):
         (n1,) = cluster.start().nodes
         take_copies(n1)
         others = [grow(cluster), grow(cluster)]
-        wait_for(lambda: n1.get("/can-stop", 10)[0] == 200, 60, "three voters")
+        wait_until(lambda: n1.get("/can-stop")[0] == 200, "three voters")
         put(n1, "key")
         for node in others:
             node.kill()
         roll_back(n1)
         wait_until_repaired(n1.start())
         start(*others)
-        wait_for(lambda: n1.metric("quorate_quarantined"), 60, "the quarantine")
+        wait_until(lambda: n1.metric("quorate_quarantined"), "the quarantine")
         assert etcd_keys(others[0]) == {"key"}
         n1.stop()
         says("member", "rejoin", f"--data-dir={n1.data_dir}")
@@ -435,7 +435,7 @@ def test_cold_backups_that_were_taken_in_turn_serve_again(tmp_path):
             server.end()
             put_back(server.folder / "data")
         start(*ensemble.servers[:2])
-        wait_for(lambda: ROLLED_BACK in ensemble.servers[0].log(), 60, "a verdict")
+        wait_until(lambda: ROLLED_BACK in ensemble.servers[0].log(), "a verdict")
         ensemble.servers[2].start()
         trees = [znodes(server) for server in ensemble.servers]
         assert trees[0] == trees[1] == trees[2] >= {"before1", "before2"}
@@ -464,29 +464,29 @@ def test_after_a_fork_the_minority_keeps_its_data_and_can_rejoin(full, tmp_path)
     for _ in range(2):
         n3.kill()
         n3.start()
-        wait_for(lambda: finding in n3.get("/readyz", 20)[1] and n3.metric("quorate_quarantined"), 60, "the quarantine")
+        wait_until(lambda: finding in n3.get("/readyz")[1] and n3.metric("quorate_quarantined"), "the quarantine")
     for command in ("status", "doctor"):
         for node in (n1, n3):
-            wait_for(lambda: finding in says(command, f"--endpoints={node.endpoint}"), 60, f"{command} on {node.name}")
+            wait_until(lambda: finding in says(command, f"--endpoints={node.endpoint}"), f"{command} on {node.name}")
     assert "n3 quarantined" in says("status", f"--endpoints={n1.endpoint}")
     assert "quorate member rejoin" in says("doctor", f"--endpoints={n1.endpoint}")
     assert n1.metric("quorate_diverged_peers") == 1 and "Mode: " not in ask(n3.port, "srvr")
     with pytest.raises(grpc.RpcError, match="it is quarantined"):
-        Client(n3.endpoint).range(b"lost0", serializable=True, timeout=30)
-    assert "linearizable_read failed: it is quarantined" in n3.get("/readyz", 20)[1], "it does not wait for a read to time out"
+        Client(n3.endpoint).range(b"lost0", serializable=True, timeout=CALL_SECONDS)
+    assert "linearizable_read failed: it is quarantined" in n3.get("/readyz")[1], "it does not wait for a read to time out"
     for command in ("endpoint status", "get lost0 --consistency=s"):
         words = ["etcdctl", f"--endpoints={n3.endpoint}", "--command-timeout=1s", *command.split()]
-        wait_for(lambda: "it is quarantined" in subprocess.run(words, capture_output=True, text=True).stderr, 30, command)
+        wait_until(lambda: "it is quarantined" in subprocess.run(words, capture_output=True, text=True).stderr, command)
     assert etcd_keys(n1) == names("new", 40)
 
     n2.stop()  # so that the repair cannot finish
     assert "quarantined-1" in says("member", "rejoin", f"--data-dir={n3.data_dir}")
-    wait_for(lambda: "member n3 is rejoining" in n3.log() and n3.metric("quorate_groups_in_repair"), 60, "the rejoin")
+    wait_until(lambda: "member n3 is rejoining" in n3.log() and n3.metric("quorate_groups_in_repair"), "the rejoin")
     diagnosis = says("doctor", f"--endpoints={n3.endpoint}")
     assert "member n3 is rejoining" in diagnosis and "damaged" not in diagnosis
     n2.start()
     assert_all_serve(full, names("new", 40))
-    wait_for(lambda: "cluster is healthy" in says("status", f"--endpoints={n1.endpoint}"), 60, "no finding")
+    wait_until(lambda: "cluster is healthy" in says("status", f"--endpoints={n1.endpoint}"), "no finding")
 
     with Cluster(tmp_path / "saved", 1, ["--force-new-cluster"], data_dirs=[n3.data_dir / "quarantined-1"], node_type=FullNode) as saved:
         alone = saved.nodes[0]
@@ -513,8 +513,8 @@ def test_ranges_that_were_rolled_back_on_all_replicas_keep_their_keys_until_the_
             store.put(key, b"new")
         roll_back(*stale)
         start(*stale)
-        wait_for(lambda: "quorate range recover" in says("doctor", f"--endpoints={cluster.nodes[4].endpoint}"), 60, "a finding")
-        wait_for(lambda: [bool(one["leader"]) for one in cluster.ranges()] == [False, False, True, True], 60, "two outdated ranges")
+        wait_until(lambda: "quorate range recover" in says("doctor", f"--endpoints={cluster.nodes[4].endpoint}"), "a finding")
+        wait_until(lambda: [bool(one["leader"]) for one in cluster.ranges()] == [False, False, True, True], "two outdated ranges")
         assert "ALL WRITES since a split or merge" in cluster.run_range("recover").stdout
         cluster.range("recover", "--accept-data-loss")
         wait_until_repaired(*cluster.nodes)
@@ -527,7 +527,7 @@ def test_a_former_cluster_does_not_remove_a_member_of_the_new_one(cluster):
     etcdctl(cluster, "member", "remove", id_of(cluster, n1))
     n1.process.wait(60)
     put(n3, "former")
-    wait_for(n3.linked, 60, "n3 has dropped n1")
+    wait_until(n3.linked, "n3 has dropped n1")
     n3.pause()
     for node in (n1, n2):
         node.kill()
@@ -535,7 +535,7 @@ def test_a_former_cluster_does_not_remove_a_member_of_the_new_one(cluster):
     start(n1, n2)
     wait_until_repaired(n1, n2)
     n3.resume()
-    wait_for(lambda: "were founded separately" in n1.log(), 60, "a refusal")
+    wait_until(lambda: "were founded separately" in n1.log(), "a refusal")
     assert etcd_keys(n1) == set()
 
 
@@ -560,7 +560,7 @@ def test_two_restores_of_one_backup_do_not_mix(cluster):
     restore(n1, n2)
     put(n1, "second")
     n3.start()
-    wait_for(lambda: "peer rejected" in n3.log()[n3.log_start:], 60, "a refusal")
+    wait_until(lambda: "peer rejected" in n3.log()[n3.log_start:], "a refusal")
     assert etcd_keys(n1) == etcd_keys(n2) == {"second"} and not n3.ready()
 
 
@@ -575,6 +575,6 @@ def test_the_register_is_repaired_from_the_prover(tmp_path):
         roll_back(n1, n2)
         start(n1, n2)
         for node in (n1, n2):
-            wait_for(lambda: "disk is repaired" in node.log(), 60, f"{node.name} is repaired")
+            wait_until(lambda: "disk is repaired" in node.log(), f"{node.name} is repaired")
         n3.kill()
         assert Register([n1]).propose(b"key", b"second") == b"first"

@@ -6,7 +6,7 @@ import pytest
 
 from certificates import Authority
 from network import PEER_PORT, Network, Unavailable, run
-from processes import Cluster, wait_for
+from processes import Cluster, wait_until
 from test_network_cut import writes_again
 from test_peer_port import DETACH_TEST_DISKS, QUICK
 
@@ -46,7 +46,7 @@ def test_members_find_each_other_at_new_addresses_without_dns(tmp_path, variant)
             node.stop()
             network.move(node.name)
             node.start()
-            wait_for(lambda: node.get("/readyz")[0] == 200, 60, f"{node.name} is ready")
+            wait_until(lambda: node.get("/readyz")[0] == 200, f"{node.name} is ready")
         n1.stop()
         for node in (n2, n3):
             writes_again([node], b"without n1")
@@ -62,10 +62,10 @@ def test_the_only_link_between_the_others_may_not_stop(tmp_path, detours, reason
         n2.start()
 
         def is_explained():
-            status, text = n1.get("/can-stop", 10)
+            status, text = n1.get("/can-stop")
             assert status != 200
             return reason in text
 
-        wait_for(is_explained, 60, "a refusal that names the link")
+        wait_until(is_explained, "a refusal that names the link")
         network.heal()
-        wait_for(lambda: n1.get("/can-stop", 10)[0] == 200, 60, "n1 may stop")
+        wait_until(lambda: n1.get("/can-stop")[0] == 200, "n1 may stop")

@@ -2,7 +2,7 @@
 
 import os
 
-from processes import wait_for
+from processes import wait_until
 from ranges import RangeCluster, TxnNode
 from raw_client import TxnClient
 
@@ -25,7 +25,7 @@ def test_ranges_shrink_and_merge_and_a_dead_clients_commit_survives(tmp_path):
         for key in [bytes([letter]) for letter in b"abcd"] * 30:
             newest[key] = os.urandom(5000)
             client.put(key, newest[key])
-        wait_for(lambda: len(cluster.ranges()) > 1, 60, "old versions make the range split")
+        wait_until(lambda: len(cluster.ranges()) > 1, "old versions make the range split")
         assert cluster.ask("show-transactions")["safe_point"] <= held
 
         before = client.timestamp()
@@ -33,6 +33,6 @@ def test_ranges_shrink_and_merge_and_a_dead_clients_commit_survives(tmp_path):
         cluster.kill_all()
         cluster.start()
         assert (last := client.timestamp()) > before
-        wait_for(lambda: (cluster.ask("show-transactions") or {}).get("safe_point", 0) > last, 60, "the safe point")
-        wait_for(lambda: len(ranges := cluster.ranges()) == 1 and ranges[0]["size_bytes"] < 30_000, 90, "one small range")
+        wait_until(lambda: (cluster.ask("show-transactions") or {}).get("safe_point", 0) > last, "the safe point")
+        wait_until(lambda: len(ranges := cluster.ranges()) == 1 and ranges[0]["size_bytes"] < 30_000, "one small range")
         assert client.everything() == newest

@@ -2,7 +2,7 @@
 
 import os
 
-from processes import BINARY, Cluster, wait_for
+from processes import BINARY, Cluster, wait_until
 from saved_index import SAVED, check_saved_index, fill
 
 FOR_EVERY_PROTOCOL = False
@@ -23,6 +23,6 @@ def test_a_failed_save_is_logged_with_its_reason(tmp_path):
         node = cluster.start().nodes[0]
         (node.data_dir / "engine" / "keys-1a.index").mkdir()
         fill(node)
-        wait_for(lambda: "cannot save the key index" in node.log(), 60, "the warning")
+        wait_until(lambda: "cannot save the key index" in node.log(), "the warning")
         assert "keys-1a.index" in node.log()
         assert node.metric(SAVED) == 0

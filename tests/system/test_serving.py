@@ -11,7 +11,7 @@ import pytest
 
 from etcd_client import Client
 from power import PowerDomain  # noqa: E402
-from processes import Cluster, Node, free_ports, wait_for
+from processes import Cluster, Node, free_ports, wait_until
 from small_disks import fill, small_disks
 from test_lasting_faults import needs_root, succeeds
 from test_rolled_back_disks import patiently, says
@@ -33,7 +33,7 @@ class TreeNode(Node):
 
 
 def series(node, prefix):
-    return [float(line.split()[-1]) for line in node.get("/metrics", 30)[1].splitlines() if line.startswith(prefix)]
+    return [float(line.split()[-1]) for line in node.get("/metrics")[1].splitlines() if line.startswith(prefix)]
 
 
 def serving(node):
@@ -58,7 +58,7 @@ def stream_at(node, metric, *words):
         before = counts()
         with open(path, "w") as output, subprocess.Popen(["etcdctl", f"--endpoints={cluster.endpoints}", *words], stdout=output) as process:
             try:
-                wait_for(lambda: counts() != before, 60, f"etcdctl {words[0]}")
+                wait_until(lambda: counts() != before, f"etcdctl {words[0]}")
                 if counts()[node] != before[node]:
                     yield path
                     return
@@ -69,14 +69,14 @@ def stream_at(node, metric, *words):
 
 def check_diagnosis(full):
     for path in ("/readyz", "/health"):
-        status, body = full.get(path, 30)
+        status, body = full.get(path)
         assert status == 503 and FULL_DISK in body
     for path in ("/livez", "/health?serializable=true"):
-        assert full.get(path, 30)[0] == 200, "a restart would not help"
+        assert full.get(path)[0] == 200, "a restart would not help"
     assert "not currently serving" in ask(full.port, "srvr")
     assert [ask(full.port, word) for word in ("isro", "ruok")] == ["null", "imok"]
     for command in ("status", "doctor"):
-        wait_for(lambda: FULL_DISK in says(command, f"--endpoints={full.endpoint}"), 60, command)
+        wait_until(lambda: FULL_DISK in says(command, f"--endpoints={full.endpoint}"), command)
     for command in ("endpoint status", "member list"):
         ended = etcdctl(full.endpoint, *command.split())
         assert ended.returncode == 0, ended.stderr
@@ -90,7 +90,7 @@ def check_new_clients(full):
         ended = etcdctl(endpoints, *command.split())
         assert ended.returncode == 0, ended.stderr
     with contextlib.closing(Client(f"ipv4:{endpoints}")) as store:  # it uses the first address that accepts a connection
-        wait_for(lambda: time.sleep(0.7) or succeeds(lambda: store.range(b"other")), 30, "a client that reconnects late moves")
+        wait_until(lambda: time.sleep(0.7) or succeeds(lambda: store.range(b"other")), "a client that reconnects late moves")
     with contextlib.closing(Client(full.endpoint)) as store, pytest.raises(grpc.RpcError) as error:
         store.range(b"master", serializable=True)
     assert error.value.code() == grpc.StatusCode.UNAVAILABLE
@@ -116,16 +116,16 @@ def test_a_follower_with_a_full_disk_sends_its_clients_away_and_returns(tmp_path
         enter(stream_at(full, KEEP_ALIVES, "lease", "keep-alive", f"{lease:x}"))
 
         filler = fill(disk, 20)
-        wait_for(lambda: "disk is full" in says("doctor", f"--endpoints={other.endpoint}"), 60, "the member notices")
-        wait_for(lambda: any("Mode: leader" in ask(node.port, "srvr") for node in cluster.nodes[1:]), 60, "another member leads the tree")
+        wait_until(lambda: "disk is full" in says("doctor", f"--endpoints={other.endpoint}"), "the member notices")
+        wait_until(lambda: any("Mode: leader" in ask(node.port, "srvr") for node in cluster.nodes[1:]), "another member leads the tree")
         for _ in range(100):
             patiently(lambda: store.put(b"large", os.urandom(100_000)))
             tree.retry(tree.set, "/", os.urandom(100_000))
         store.put(b"master", b"new")
         tree.set("/master", b"new")
         frozen_at = time.monotonic()
-        wait_for(lambda: masters == [b"old", b"new"], 30, "the session sees the new master")
-        wait_for(lambda: events.read_text().split() == ["PUT", "master", "new"], 30, "the watch sees the new master")
+        wait_until(lambda: masters == [b"old", b"new"], "the session sees the new master")
+        wait_until(lambda: events.read_text().split() == ["PUT", "master", "new"], "the watch sees the new master")
         assert serving(full) == [0, 0] and serving(other) == [1, 1]
 
         began, received = time.monotonic(), sum(series(full, RECEIVED))
@@ -137,10 +137,10 @@ def test_a_follower_with_a_full_disk_sends_its_clients_away_and_returns(tmp_path
         with concurrent.futures.ThreadPoolExecutor() as pool:
             refused = sum(series(full, PUTS))
             put = pool.submit(etcdctl, full.endpoint, "put", "retried", "value")
-            wait_for(lambda: sum(series(full, PUTS)) > refused, 60, "a client with only this endpoint is refused")
+            wait_until(lambda: sum(series(full, PUTS)) > refused, "a client with only this endpoint is refused")
             filler.unlink()
             assert put.result().returncode == 0, put.result().stderr
-        wait_for(lambda: full.get("/readyz")[0] == 200 and serving(full) == [1, 1], 60, "the member returns")
+        wait_until(lambda: full.get("/readyz")[0] == 200 and serving(full) == [1, 1], "the member returns")
         assert store.range(b"retried").kvs[0].version == 1 and store.lease_keep_alive(lease).TTL > 0
         assert enter(client(full)).get("/master")[1].ephemeralOwner == session.client_id[0]
         assert ask(full.port, "isro") == "rw"
@@ -162,9 +162,9 @@ def test_a_watch_leaves_a_follower_that_falls_behind_while_its_disk_hangs(tmp_pa
         for _ in range(300):  # more than it keeps in memory
             patiently(lambda: store.put(b"large", bytes(500_000)))
         patiently(lambda: store.put(b"master", b"new"))
-        wait_for(lambda: "new" in events.read_text(), 60, "the watch sees the new master")
+        wait_until(lambda: "new" in events.read_text(), "the watch sees the new master")
         assert hung.metric('quorate_service_serving{service="etcd"}') == 0
-        assert hung.get("/livez", 30)[0] == 200
+        assert hung.get("/livez")[0] == 200
 
 
 def test_a_member_that_gets_a_snapshot_admits_clients_when_it_is_current(tmp_path):
@@ -172,7 +172,7 @@ def test_a_member_that_gets_a_snapshot_admits_clients_when_it_is_current(tmp_pat
         late = leave_behind(cluster.start(), 400, "a/")
         store, impatient = Client(cluster.leader().endpoint), Client(late.endpoint)
         late.start()
-        wait_for(lambda: said(late, "receiving a snapshot"), 60, "a snapshot")
+        wait_until(lambda: said(late, "receiving a snapshot"), "a snapshot")
         for _ in range(50):  # these follow both the snapshot and the member's first read index
             revision = patiently(lambda: store.put(b"later", os.urandom(400_000))).header.revision
         time.sleep(3)  # a shorter lag is allowed

@@ -9,7 +9,7 @@ import pytest
 from certificates import Authority
 from kazoo.exceptions import NoAuthError
 from kazoo.security import make_digest_acl
-from processes import BINARY, Cluster, consensus, free_ports, wait_for
+from processes import BINARY, Cluster, consensus, free_ports, wait_until
 from zookeeper_servers import SUPER_USER, Server, ask, client
 
 FOR_EVERY_PROTOCOL = False
@@ -104,7 +104,7 @@ def test_the_superuser_needs_no_zoo_cfg(tmp_path, monkeypatch):
         server = Server(tmp_path / "unused", free_ports(1)[0], "")
         cluster.nodes[0].extra_flags = [f"--zookeeper-listen=127.0.0.1:{server.port}"]
         cluster.start()
-        wait_for(lambda: "Mode: " in ask(server.port, "srvr"), 60, "the tree is served")
+        wait_until(lambda: "Mode: " in ask(server.port, "srvr"), "the tree is served")
         with client(server) as anyone, client(server, auth_data=[("digest", "super:secret")]) as superuser:
             anyone.create("/hers", b"x", acl=[make_digest_acl("alice", "a", all=True)])
             assert superuser.get("/hers")[0] == b"x"

@@ -9,7 +9,7 @@ import pytest
 
 from etcd_client import Client
 from power import PowerDomain
-from processes import Cluster, free_ports, wait_for
+from processes import Cluster, free_ports, wait_until
 from test_lasting_faults import QUICK, doctor, needs_root, succeeds
 from zookeeper_wire import Link, acl, data, text
 
@@ -26,18 +26,18 @@ def test_a_leader_with_a_hung_engine_gives_way(tmp_path):
             sick, other, _ = cluster.nodes
             sick.extra_flags = ["--leader-priority=2", f"--wal-dir={tmp_path / 'wal'}"]
             cluster.start()
-            wait_for(sick.is_leader, 60, "the preferred member leads")
+            wait_until(sick.is_leader, "the preferred member leads")
             client = Client(other.endpoint)
             subprocess.run(["fsfreeze", "--freeze", disk.mount_point], check=True)
             try:
                 for _ in range(150):  # enough to stall the engine
-                    wait_for(lambda: succeeds(lambda: client.put(b"k", os.urandom(200_000))), 60, "a put")
-                wait_for(lambda: "[-]storage failed" in sick.get("/readyz/storage")[1], 60, "it is not ready")
-                wait_for(lambda: "n1: the storage engine makes no progress" in doctor(cluster), 60, "the doctor says so")
-                wait_for(lambda: cluster.leader() is not sick, 60, "another member leads")
+                    wait_until(lambda: succeeds(lambda: client.put(b"k", os.urandom(200_000))), "a put")
+                wait_until(lambda: "[-]storage failed" in sick.get("/readyz/storage")[1], "it is not ready")
+                wait_until(lambda: "n1: the storage engine makes no progress" in doctor(cluster), "the doctor says so")
+                wait_until(lambda: cluster.leader() is not sick, "another member leads")
             finally:
                 subprocess.run(["fsfreeze", "--unfreeze", disk.mount_point], check=True)
-            wait_for(sick.ready, 60, "it recovers")
+            wait_until(sick.ready, "it recovers")
     finally:
         disk.remove()
 
@@ -47,10 +47,10 @@ def test_a_preferred_member_that_flaps_stops_getting_the_leadership(tmp_path):
         preferred, *others = cluster.nodes
         preferred.extra_flags = ["--leader-priority=2"]
         cluster.start()
-        wait_for(preferred.is_leader, 60, "the preferred member leads")
+        wait_until(preferred.is_leader, "the preferred member leads")
         for _ in range(10):
             preferred.pause()
-            wait_for(lambda: any(node.is_leader() for node in others), 60, "another member leads")
+            wait_until(lambda: any(node.is_leader() for node in others), "another member leads")
             time.sleep(0.9)
             preferred.resume()
             time.sleep(2.5)  # enough for a first transfer
@@ -58,7 +58,7 @@ def test_a_preferred_member_that_flaps_stops_getting_the_leadership(tmp_path):
                 break
         else:
             raise AssertionError("it got the leadership back each time")
-        wait_for(preferred.is_leader, 120, "it leads once it is stable")
+        wait_until(preferred.is_leader, "it leads once it is stable")
 
 
 def test_restarts_of_each_leader_do_not_keep_a_dead_client_alive(tmp_path):
@@ -67,7 +67,7 @@ def test_restarts_of_each_leader_do_not_keep_a_dead_client_alive(tmp_path):
         for node, port in zip(cluster.nodes, ports):
             node.extra_flags = [f"--zookeeper-listen=127.0.0.1:{port}"]
         first = cluster.start().nodes[0]
-        wait_for(lambda: all(node.cluster_version() >= 4 for node in cluster.nodes), 60, "the cluster version is raised")
+        wait_until(lambda: all(node.cluster_version() >= 4 for node in cluster.nodes), "the cluster version is raised")
         etcd, tree = Client(first.endpoint), Link(ports[0], 4000)
         assert tree.ask(1, text("/dead") + data(b"") + acl([(31, "world", "anyone")]) + struct.pack(">i", 1), "")[2] == 0
         etcd.put(b"dead", b"", lease=etcd.lease_grant(5).ID)
@@ -80,5 +80,5 @@ def test_restarts_of_each_leader_do_not_keep_a_dead_client_alive(tmp_path):
             is_gone = Link(ports[0]).ask(3, text("/dead") + b"\0", "")[2] != 0
             return is_gone and Client(first.endpoint).range(b"dead").count == 0
 
-        wait_for(have_ended, 90, "the lease and the session end")
+        wait_until(have_ended, "the lease and the session end")
         assert Client(first.endpoint).range(b"long").count == 1

@@ -8,7 +8,7 @@ import pytest
 from link_scenario import AddLearner, Dropout, Pause, Scenario, Write, all_links, remote_site
 from link_trial import run_trial
 from network import Unavailable
-from processes import Cluster
+from processes import HANG_SECONDS, Cluster
 from ranges import RangeCluster
 from raw_client import RawClient
 from routed_network import Link, RoutedNetwork
@@ -53,7 +53,7 @@ def test_a_short_dropout_of_a_follower_fails_no_write(tmp_path, api):
 
 
 def test_a_snapshot_is_sent_once_despite_dropouts(tmp_path):
-    learner = AddLearner(Link(30, 10), dropout_seconds=0.7, period_seconds=3, limit_seconds=60)
+    learner = AddLearner(Link(30, 10), dropout_seconds=0.7, period_seconds=3, limit_seconds=HANG_SECONDS)
     flags = ("--snapshot-count=20", "--snapshot-catchup-entries=10")
     assert_loses_nothing(Scenario("etcd", all_links(Link()), [learner], quiet_sites=(1, 2), stored_megabytes=8, flags=flags, max_link_megabytes=12), tmp_path)
 

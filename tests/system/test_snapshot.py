@@ -11,7 +11,7 @@ import threading
 import pytest
 
 from etcd_client import Client, pb
-from processes import Cluster, file_sizes, wait_for
+from processes import CALL_SECONDS, Cluster, file_sizes, wait_until
 from test_power_loss import power  # noqa: F401: a fixture
 
 pytestmark = pytest.mark.fixed_timeout
@@ -38,7 +38,7 @@ def write(endpoint, txns, prefix, in_flight=16):
             put.key = f"{prefix}{i:06}/{j:03}".encode()
             put.value = f"{i}/{j} ".encode().ljust(VALUE_BYTES, b".")
         room.acquire()
-        future = call.future(txn, timeout=30)
+        future = call.future(txn, timeout=CALL_SECONDS)
         future.add_done_callback(lambda _: room.release())
         futures.append(future)
     for future in futures:
@@ -66,7 +66,7 @@ def hash_of(client, revision):
     digest = hashlib.sha256()
     key = b"\0"
     while True:
-        page = client.range(key, range_end=b"\0", limit=5000, revision=revision, serializable=True, timeout=30)
+        page = client.range(key, range_end=b"\0", limit=5000, revision=revision, serializable=True, timeout=CALL_SECONDS)
         for kv in page.kvs:
             digest.update(kv.SerializeToString())
         if not page.more:
@@ -79,8 +79,8 @@ def wait_equal(cluster):
     clients = [Client(node.endpoint) for node in cluster.nodes]
     try:
         revision = max(client.status().header.revision for client in clients)
-        wait_for(lambda: all(client.status().header.revision >= revision for client in clients), 120,
-                 f"every member at revision {revision}")
+        wait_until(lambda: all(client.status().header.revision >= revision for client in clients),
+                   f"every member at revision {revision}")
         hashes = {hash_of(client, revision) for client in clients}
         assert len(hashes) == 1, f"the members' data differs at revision {revision}: {hashes}"
         return revision
@@ -101,7 +101,7 @@ def leave_behind(cluster, txns, prefix, away=None):
         write(cluster.leader().endpoint, txns // 10, f"{prefix}{part}/")
         largest = max(largest, *(log_bytes(node) for node in cluster.nodes if node is not away))
     assert largest < LOG_LIMIT, f"a log took {largest >> 20} MiB while a member was away"
-    wait_for(lambda: all(node.metric(DISCARDS) > count for node, count in discards.items()), 60, "the logs are discarded")
+    wait_until(lambda: all(node.metric(DISCARDS) > count for node, count in discards.items()), "the logs are discarded")
     return away
 
 
@@ -109,10 +109,10 @@ def leave_behind(cluster, txns, prefix, away=None):
 def test_logs_stay_bounded_and_the_member_comes_back(tmp_path):
     with Cluster(tmp_path / "cluster", extra_flags=FLAGS) as cluster:
         cluster.start()
-        wait_for(lambda: all(node.cluster_version() >= 5 for node in cluster.nodes), 60, "a cluster version with compression")
+        wait_until(lambda: all(node.cluster_version() >= 5 for node in cluster.nodes), "a cluster version with compression")
         away = leave_behind(cluster, 2100, "a/")
         away.start()
-        wait_for(lambda: said(away, "snapshot installed"), 60, f"a snapshot installed; {away.log()[-2000:]}")
+        wait_until(lambda: said(away, "snapshot installed"), f"a snapshot installed; {away.log()[-2000:]}")
         revision = wait_equal(cluster)
         assert revision > 2100
         assert wire_ratio(away) < 0.1
@@ -138,7 +138,7 @@ def test_a_client_of_all_members_does_not_notice_a_long_catch_up(tmp_path):
         def all_have_served():
             members.add(client.put(b"k", b"v").header.member_id)
             return len(members) == 3
-        wait_for(all_have_served, 120, "the client uses the member again")
+        wait_until(all_have_served, "the client uses the member again")
         assert said(away, "snapshot installed")
 
 
@@ -150,17 +150,17 @@ def test_killed_in_the_middle(tmp_path, victim):
         away = leave_behind(cluster, 400, "a/")
         away.start()
         for _ in range(3):
-            wait_for(lambda: said(away, "receiving a snapshot"), 60, f"a snapshot begun; {away.log()[-2000:]}")
+            wait_until(lambda: said(away, "receiving a snapshot"), f"a snapshot begun; {away.log()[-2000:]}")
             assert not said(away, "snapshot installed"), "the transfer was over before anything could happen"
             hit = away if victim == "receiver" else cluster.leader()
             hit.kill()
             if hit is not away:
-                wait_for(lambda: said(away, "snapshot not installed") or said(away, "snapshot installed"), 60,
-                         f"the end of a transfer; {away.log()[-2000:]}")
+                wait_until(lambda: said(away, "snapshot not installed") or said(away, "snapshot installed"),
+                           f"the end of a transfer; {away.log()[-2000:]}")
             hit.start()
             if hit is not away:
                 break
-        wait_for(lambda: said(away, "snapshot installed"), 120, f"a snapshot installed; {away.log()[-2000:]}")
+        wait_until(lambda: said(away, "snapshot installed"), f"a snapshot installed; {away.log()[-2000:]}")
         cluster.wait_healthy()
         wait_equal(cluster)
 
@@ -175,7 +175,7 @@ def test_the_receiver_loses_power(tmp_path, power):  # noqa: F811
         domain = power[cluster.nodes.index(away)]
         for moment in ("receiving a snapshot", "snapshot installed"):
             away.start()
-            wait_for(lambda: said(away, moment), 120, f"'{moment}'; {away.log()[-2000:]}")
+            wait_until(lambda: said(away, moment), f"'{moment}'; {away.log()[-2000:]}")
             domain.lose_power()
             away.kill()
             domain.unmount()
@@ -192,7 +192,7 @@ def write_large(endpoint, count):
     call = client.channel.unary_unary("/etcdserverpb.KV/Put", request_serializer=lambda m: m.SerializeToString(),
                                       response_deserializer=pb.PutResponse.FromString)
     for _ in range(count // 10):
-        futures = [call.future(pb.PutRequest(key=b"large%d" % i, value=b"." * 1_000_000), timeout=30) for i in range(10)]
+        futures = [call.future(pb.PutRequest(key=b"large%d" % i, value=b"." * 1_000_000), timeout=CALL_SECONDS) for i in range(10)]
         for future in futures:
             future.result()
     client.close()

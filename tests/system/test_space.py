@@ -11,7 +11,7 @@ import grpc
 import pytest
 
 from etcd_client import Client, pb
-from processes import Cluster, wait_for
+from processes import Cluster, wait_until
 from ranges import RangeCluster, RawAndTxnNode, TxnNode
 from raw_client import DiskFull, RawClient, TxnClient, encode
 from small_disks import small_disks
@@ -70,7 +70,7 @@ def test_deleted_space_returns_by_itself_even_after_a_restart(tmp_path):
         assert not client.send("RawDeleteRange", b"k", (2, b"k"), (3, b"k0190"))
         node.stop()
         cluster.start()
-        wait_for(lambda: engine_bytes(node) < before / 10, 120, "the space")
+        wait_until(lambda: engine_bytes(node) < before / 10, "the space")
         assert len(client.everything()) == (2000 if FULL_SIZE else 200)
 
 
@@ -83,12 +83,12 @@ def test_defragment_frees_the_space_of_all_services(tmp_path):
         txn.put(b"k", os.urandom(900_000))
         etcd.put(b"k", os.urandom(900_000))
         link.ask(1, text("/k") + data(os.urandom(900_000)) + acl(OPEN_ACL) + bytes(4), "")
-        wait_for(lambda: defragment(node) or engine_bytes(node) > 3_600_000, 60, "all values are in files")
+        wait_until(lambda: defragment(node) or engine_bytes(node) > 3_600_000, "all values are in files")
         raw.put(b"k", b"short")
         assert not txn.send("UnsafeDestroyRange", b"k", (2, b"k"), (3, b"l"))
         etcd.compact(etcd.delete(b"k").header.revision)
         link.ask(2, text("/k") + bytes(4), "")
-        wait_for(lambda: defragment(node) or engine_bytes(node) < 500_000, 60, "the space")
+        wait_until(lambda: defragment(node) or engine_bytes(node) < 500_000, "the space")
 
 
 def test_large_values_go_to_blob_files_and_their_space_returns(tmp_path):
@@ -103,9 +103,9 @@ def test_large_values_go_to_blob_files_and_their_space_returns(tmp_path):
             defragment(node)
             return any(node.data_dir.glob("engine/*.blob"))
 
-        wait_for(has_blob_files, 60, "a blob file")
+        wait_until(has_blob_files, "a blob file")
         etcd.compact(etcd.delete(b"deleted").header.revision)
-        wait_for(lambda: defragment(node) or engine_bytes(node) < 100_000, 60, "the space")
+        wait_until(lambda: defragment(node) or engine_bytes(node) < 100_000, "the space")
         node.kill()
         cluster.start()
         assert Client(node.endpoint).range(b"kept").kvs[0].value == kept
@@ -117,15 +117,15 @@ def test_similar_values_share_a_dictionary_also_on_a_new_member(tmp_path):
     with Cluster(tmp_path / "c", 1, ["--wal-retention=1s", "--snapshot-catchup-entries=10"]) as cluster:
         cluster.start()
         first = cluster.nodes[0]
-        wait_for(lambda: first.cluster_version() >= 5, 60, "a cluster version with dictionaries")
+        wait_until(lambda: first.cluster_version() >= 5, "a cluster version with dictionaries")
         etcd = Client(first.endpoint)
         for key, value in values.items():
             etcd.put(key, value)
-        wait_for(lambda: first.metric(DISCARDS), 60, "a new member needs a snapshot")
+        wait_until(lambda: first.metric(DISCARDS), "a new member needs a snapshot")
         assert grow(cluster, learner=True).metric('quorate_trace_total{trace_point="group.snapshot_installed"}')
         for node in cluster.nodes:
             defragment(node)  # converts the first values too, but only if the member has a dictionary
-            wait_for(lambda: engine_bytes(node) < 1_000_000, 60, "a fifth of the values' size")
+            wait_until(lambda: engine_bytes(node) < 1_000_000, "a fifth of the values' size")
             node.kill()
         cluster.start()
         for node in cluster.nodes:
@@ -143,7 +143,7 @@ def test_blob_files_are_reclaimed_on_a_full_disk(tmp_path):
             for written in itertools.count():
                 etcd.put(b"%d.%d" % (written % 4, written), os.urandom(50_000))
         etcd.compact(etcd.delete(b"1", range_end=b"4").header.revision)  # each file keeps some values
-        wait_for(lambda: engine_bytes(node) < written * 50_000 * 0.7, 120, "the space")
+        wait_until(lambda: engine_bytes(node) < written * 50_000 * 0.7, "the space")
         assert node.alive
 
 
@@ -159,9 +159,9 @@ def test_a_backlog_of_expired_keys_is_visible_and_is_erased_without_pauses(tmp_p
         def backlog():
             return cluster.nodes[0].metric('quorate_ranges_expiry_backlog_seconds{key_space="raw"}')
 
-        wait_for(lambda: not client.everything() and backlog() == 0 and cluster.ranges()[0]["size_bytes"] == 0, 60, "all keys are erased")
+        wait_until(lambda: not client.everything() and backlog() == 0 and cluster.ranges()[0]["size_bytes"] == 0, "all keys are erased")
         keys = (b"%d" % number for number in itertools.count())  # while writes go on, a few keys wait for the periodic scan
-        wait_for(lambda: client.put(next(keys), b"", ttl=1) or backlog() > 0, 60, "the metric shows a backlog")
+        wait_until(lambda: client.put(next(keys), b"", ttl=1) or backlog() > 0, "the metric shows a backlog")
 
 
 def fill_with_transactions(client, count):
@@ -196,7 +196,7 @@ def test_transactions_delete_their_way_out_of_full_disks(tmp_path):
         delete_with_transactions(client, batches)
         state = json.loads(cluster.range("gc", "--keep=0", "--wait=300", "-w", "json"))
         assert (state["gc_backlog_ranges"], state["standstill"]) == (0, ""), "the retention still applies"
-        wait_for(lambda: all(shutil.disk_usage(disk).free > megabytes << 19 for disk in disks), 120, "half of each disk is free")
+        wait_until(lambda: all(shutil.disk_usage(disk).free > megabytes << 19 for disk in disks), "half of each disk is free")
         client.put(b"again", b"")
         assert set(client.everything()) == {b"a", b"again"}
         assert cluster.running == cluster.nodes
@@ -219,7 +219,7 @@ def test_a_member_catches_up_with_deletions_on_a_full_disk(tmp_path):
         cluster.nodes[0].start()
         delete_with_transactions(client, batches[31:])
         cluster.range("gc", "--keep=0", "--wait=300")
-        wait_for(lambda: all(shutil.disk_usage(disk).free > 16 << 20 for disk in disks), 120, "half of each disk is free")
+        wait_until(lambda: all(shutil.disk_usage(disk).free > 16 << 20 for disk in disks), "half of each disk is free")
         assert cluster.running == cluster.nodes
 
 

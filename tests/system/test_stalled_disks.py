@@ -10,7 +10,7 @@ import time
 import pytest
 
 from etcd_client import Client
-from processes import Cluster, is_traced, wait_for
+from processes import Cluster, is_traced, wait_until
 from test_serving import TreeNode, serving
 from zookeeper_servers import client
 
@@ -28,7 +28,7 @@ def stalled(*nodes):
     words = ["strace", "-f", "-qqq", "-o", os.devnull, "-e", "trace=fdatasync,fsync", "-e", "inject=fdatasync,fsync:delay_enter=600s"]
     with subprocess.Popen([*words, *processes]) as tracer:
         try:
-            wait_for(lambda: all(is_traced(node.process) for node in nodes), 60, "strace has attached")
+            wait_until(lambda: all(is_traced(node.process) for node in nodes), "strace has attached")
             yield
         finally:
             tracer.kill()  # the kernel then lets all held calls go on
@@ -38,7 +38,7 @@ def stalled(*nodes):
 def cluster(tmp_path):
     with Cluster(tmp_path / "c", node_type=TreeNode) as made:
         made.start()
-        wait_for(lambda: all(serving(node) == [1, 1] for node in made.nodes), 60, "all members serve")
+        wait_until(lambda: all(serving(node) == [1, 1] for node in made.nodes), "all members serve")
         yield made
 
 
@@ -71,7 +71,7 @@ def test_a_leader_whose_disk_stalls_gives_way_without_a_failed_write(cluster):
     leader = cluster.leader()
     store = Client(leader.endpoint)
     with client(leader, timeout=30) as tree, stalled(leader):
-        wait_for(lambda: store.put(b"key", b"", timeout=60) and not leader.is_leader(), 60, "another member leads")
+        wait_until(lambda: store.put(b"key", b"", timeout=60) and not leader.is_leader(), "another member leads")
         write_and_read(store, tree)
 
 

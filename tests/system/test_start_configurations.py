@@ -10,7 +10,7 @@ import grpc
 
 from certificates import Authority
 from etcd_client import Client
-from processes import BINARY, free_ports, wait_for
+from processes import BINARY, CALL_SECONDS, free_ports, wait_until
 
 FOR_EVERY_PROTOCOL = False
 
@@ -215,15 +215,15 @@ def test_each_starts_and_serves(tmp_path):
             nodes[name] = (directory / "log", *stack.enter_context(running(configuration, directory, log, authority)))
         for name, (log, process, endpoint, _) in nodes.items():
             credentials = authority.credentials("server") if "{k}" in "".join(CONFIGURATIONS[name][:3]) else None
-            client = wait_for(lambda: process.poll() is not None or connected(endpoint, credentials), 30,
-                              f"{name} serves; see {log}")
+            client = wait_until(lambda: process.poll() is not None or connected(endpoint, credentials),
+                                f"{name} serves; see {log}")
             assert process.poll() is None, f"{name}: {log.read_text()[-1500:]}"
             client.put(b"from", name.encode())
             assert client.range(b"from").kvs[0].value == name.encode()
             for words in CONFIGURATIONS[name][3]:
                 assert words in log.read_text(), name
         for probe in ("livez", "readyz"):
-            with urllib.request.urlopen(f"http://127.0.0.1:{nodes['kubeadm'][3]}/{probe}", timeout=10) as answer:
+            with urllib.request.urlopen(f"http://127.0.0.1:{nodes['kubeadm'][3]}/{probe}", timeout=CALL_SECONDS) as answer:
                 assert answer.status == 200
 
 

@@ -10,7 +10,7 @@ import time
 import grpc
 import pytest
 
-from processes import BINARY, wait_for
+from processes import BINARY, CALL_SECONDS, wait_until
 from ranges import RangeCluster, RangeNode, RawAndTxnNode, TxnNode
 from raw_client import RawClient, decode
 
@@ -79,14 +79,14 @@ def test_a_client_that_reads_nothing_takes_limited_memory(tmp_path, is_on_disk):
         get = context_of(cluster.ranges()[0]) + field(2, b"key")
         assert call(node, "RawPut", get + field(3, b"x" * (2 << 20))) == b""
         if is_on_disk:
-            wait_for(lambda: any(node.data_dir.glob("engine/*.sst")), 60, "a flush")
+            wait_until(lambda: any(node.data_dir.glob("engine/*.sst")), "a flush")
             assert node.stop() == 0
             cluster.start()
         batch = b"".join(field(1, field(13, get)) + field(2, number) for number in range(500))  # a gigabyte of answers
         with grpc.insecure_channel(node.tikv_address, [("grpc.http2.bdp_probe", 0)]) as channel:
             unread = channel.stream_stream("/tikvpb.Tikv/BatchCommands")(iter([batch]))
-            wait_for(lambda: node.metric('quorate_tikv_commands_total{key_space="raw",command="RawGet"}') == 500 and
-                     node.metric('quorate_tikv_pending_commands{key_space="raw"}') <= 484, 60, "32 MiB of responses")
+            wait_until(lambda: node.metric('quorate_tikv_commands_total{key_space="raw",command="RawGet"}') == 500 and
+                       node.metric('quorate_tikv_pending_commands{key_space="raw"}') <= 484, "32 MiB of responses")
             time.sleep(1)  # further responses would be built now
             assert node.resident_bytes() < 600 << 20
             assert len(call(node, "RawGet", get)) > 2 << 20
@@ -123,7 +123,7 @@ def test_overlapping_range_deletions_take_little_memory(tmp_path):
         with grpc.insecure_channel(node.tikv_address) as channel:
             list(channel.stream_stream("/tikvpb.Tikv/BatchCommands")(
                 iter([b"".join(field(1, command) + field(2, number) for number, command in enumerate(commands))]), timeout=120))
-        wait_for(lambda: call(node, "RawGet", context + field(2, b"z")) and any(node.data_dir.glob("engine/*.sst")), 120, "a flush")
+        wait_until(lambda: call(node, "RawGet", context + field(2, b"z")) and any(node.data_dir.glob("engine/*.sst")), "a flush")
         peak = re.search(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{node.process.pid}/status").read_text())
         assert int(peak[1]) * 1024 - before < 60 << 20
 
@@ -136,9 +136,9 @@ def test_a_range_without_a_majority_says_so_and_comes_back(tmp_path):
         put = context_of(one) + field(2, b"key")
         for node in others:
             node.kill()
-        wait_for(lambda: b"has no majority" in call(survivor, "RawPut", put), 60, "an error that names the reason")
+        wait_until(lambda: b"has no majority" in call(survivor, "RawPut", put), "an error that names the reason")
         others[0].start()
-        wait_for(lambda: any(node.ready() and call(node, "RawPut", put) == b"" for node in cluster.running), 60, "a put")
+        wait_until(lambda: any(node.ready() and call(node, "RawPut", put) == b"" for node in cluster.running), "a put")
 
 
 def test_a_client_at_the_wrong_port_learns_the_right_flag(tmp_path):
@@ -192,7 +192,7 @@ def test_a_rebuilt_cluster_refuses_the_clients_of_the_former_one(tmp_path):
 
         def call(path, request):
             with grpc.insecure_channel(node.tikv_address) as channel:
-                return decode(channel.unary_unary(path)(request, timeout=20))
+                return decode(channel.unary_unary(path)(request, timeout=CALL_SECONDS))
 
         def id_after_start():
             cluster.start()

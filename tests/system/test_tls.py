@@ -15,7 +15,7 @@ import pytest
 
 from certificates import Authority
 from etcd_client import Client
-from processes import BINARY, Cluster, free_ports, wait_for
+from processes import BINARY, CALL_SECONDS, HANG_SECONDS, Cluster, free_ports, wait_until
 
 FOR_EVERY_PROTOCOL = False
 
@@ -50,7 +50,7 @@ def revoke(authority, name):
     subprocess.run([*common, "-gencrl", "-out", authority.path("crl")], check=True, capture_output=True)
 
 
-def run(command, stdin="", timeout=30, **environment):
+def run(command, stdin="", timeout=HANG_SECONDS, **environment):
     return subprocess.run([str(word) for word in command], input=stdin, capture_output=True, text=True, timeout=timeout,
                           env={**os.environ, **environment})
 
@@ -96,7 +96,7 @@ def test_curl_gets_pages(node):
 
 def test_python_etcd3(node):
     paths = node.authority.path
-    client = etcd3.client(host="localhost", port=node.client_port, timeout=10, ca_cert=str(paths("ca")),
+    client = etcd3.client(host="localhost", port=node.client_port, timeout=CALL_SECONDS, ca_cert=str(paths("ca")),
                           cert_cert=str(paths("client")), cert_key=str(paths("client-key")))
     client.put("python", "x" * 1_000_000)
     assert client.get("python")[0] == b"x" * 1_000_000
@@ -234,7 +234,7 @@ class Writers:
             fresh = Client(node.endpoint, credentials=self.authority.credentials(self.certificate))
             try:
                 for client in (fresh, lasting):
-                    client.put(b"key-%d" % number, b"%d" % self.done, timeout=10.0)
+                    client.put(b"key-%d" % number, b"%d" % self.done, timeout=CALL_SECONDS)
                 self.done += 1
             except (grpc.RpcError, OSError) as error:
                 self.failures.append(str(error))
@@ -244,7 +244,7 @@ class Writers:
     def go_on(self, count=4):
         """Waits for so many more requests."""
         goal = self.done + count
-        wait_for(lambda: self.done >= goal or self.failures, 60, "requests go on")
+        wait_until(lambda: self.done >= goal or self.failures, "requests go on")
 
 
 def test_certificates_and_authority_change_under_load(tmp_path):
@@ -284,7 +284,7 @@ def test_certificates_and_authority_change_under_load(tmp_path):
         added = run([BINARY, "member", "add", joined.name, joined.peer_url, f"--endpoints={cluster.nodes[0].endpoint}"])
         assert added.returncode == 0, added.stderr
         joined.start()
-        wait_for(joined.ready, 30, f"the new member serves; {joined.log()[-1500:]}")
+        wait_until(joined.ready, f"the new member serves; {joined.log()[-1500:]}")
 
 
 def test_only_members_with_a_certificate_take_part(tmp_path):
@@ -297,9 +297,9 @@ def test_only_members_with_a_certificate_take_part(tmp_path):
         for member in cluster.nodes:
             member.start()
         for member in cluster.nodes[:2]:
-            wait_for(member.ready, 30, f"{member.name} is ready; {member.log()[-1500:]}")
-        wait_for(lambda: any("rejected connection on peer endpoint" in member.log() for member in cluster.nodes), 20,
-                 "a refused member is named")
+            wait_until(member.ready, f"{member.name} is ready; {member.log()[-1500:]}")
+        wait_until(lambda: any("rejected connection on peer endpoint" in member.log() for member in cluster.nodes),
+                   "a refused member is named")
         assert not cluster.nodes[2].ready()
         generated = pathlib.Path(cluster.nodes[0].data_dir) / "fixtures" / "client" / "cert.pem"
         text = run(["openssl", "x509", "-noout", "-ext", "subjectAltName", "-in", generated]).stdout

@@ -12,7 +12,7 @@ import grpc
 import pytest
 
 from etcd_client import Client, pb
-from processes import Cluster, wait_for
+from processes import Cluster, wait_until
 
 FOR_EVERY_PROTOCOL = False
 
@@ -76,7 +76,7 @@ class Collector(grpc.GenericRpcHandler):
         return b""
 
     def wait(self, count):
-        wait_for(lambda: len(self.received) >= count, 10, f"{count} spans; there are {len(self.received)}")
+        wait_until(lambda: len(self.received) >= count, f"{count} spans; there are {len(self.received)}")
         taken, self.received = self.received, []
         return taken
 
@@ -152,7 +152,7 @@ def test_a_collector_that_hangs_costs_nothing(tmp_path):
 
         with contextlib.closing(Client(node.endpoint)) as client:
             client.put(b"k", b"v")
-            wait_for(dropped, 20, "spans are dropped")
+            wait_until(dropped, "spans are dropped")
             for _ in range(100):
                 client.put(b"k", b"v", timeout=5)
         assert "cannot export traces to the collector" in node.log()

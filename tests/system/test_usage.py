@@ -8,7 +8,7 @@ import grpc
 import pytest
 
 from etcd_client import Client, pb
-from processes import BINARY, Cluster, wait_for
+from processes import BINARY, Cluster, wait_until
 from ranges import RangeCluster, RawAndTxnNode
 from raw_client import RawClient, TxnClient, encode
 from test_auth import PASSWORD, add_user, enable, login, permit
@@ -157,12 +157,12 @@ def test_doctor_names_what_has_filled_the_quota(tmp_path, key_of, expected):
         with contextlib.suppress(grpc.RpcError):
             for i in range(1000):
                 client.put(key_of(i), bytes(2000))
-        said = wait_for(lambda: "NOSPACE" in (text := run(cluster, "doctor").stdout) and text, 60, "the alarm")
+        said = wait_until(lambda: "NOSPACE" in (text := run(cluster, "doctor").stdout) and text, "the alarm")
         assert all(part in " ".join(said.split()) for part in expected), said
         assert "room again" not in said
         bundle = run(cluster, "doctor", "--bundle", "-").stdout
         assert "alarm_no_space" in bundle and "/app/" not in bundle and "/lock" not in bundle
 
         client.compact(client.delete(b"/", range_end=b"0").header.revision, physical=True)
-        said = wait_for(lambda: "there is room again" in (text := run(cluster, "doctor").stdout) and text, 60, "only the alarm is left")
+        said = wait_until(lambda: "there is room again" in (text := run(cluster, "doctor").stdout) and text, "only the alarm is left")
         assert "takes" not in said

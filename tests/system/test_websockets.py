@@ -9,7 +9,7 @@ import pytest
 import websocket
 
 from etcd_client import Client
-from processes import Cluster
+from processes import CALL_SECONDS, Cluster
 
 FOR_EVERY_PROTOCOL = False
 
@@ -28,7 +28,7 @@ def encoded(data):
 
 def connect(node, path, **options):
     return contextlib.closing(
-        websocket.create_connection(f"ws://{node.endpoint}{path}", timeout=30, http_no_proxy=["*"], **options))
+        websocket.create_connection(f"ws://{node.endpoint}{path}", timeout=CALL_SECONDS, http_no_proxy=["*"], **options))
 
 
 def ask(socket, request):
@@ -38,7 +38,7 @@ def ask(socket, request):
 
 def post(node, path, request):
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    with opener.open(f"http://{node.endpoint}{path}", json.dumps(request).encode(), timeout=30) as answer:
+    with opener.open(f"http://{node.endpoint}{path}", json.dumps(request).encode(), timeout=CALL_SECONDS) as answer:
         return json.load(answer)
 
 

@@ -7,7 +7,7 @@ import grpc
 import pytest
 
 from etcd_client import Client, pb
-from processes import Cluster
+from processes import CALL_SECONDS, Cluster
 
 pytestmark = pytest.mark.fixed_timeout
 
@@ -22,7 +22,7 @@ def node(tmp_path_factory):
 
 def put(node, value, options=(), compression=None):
     with grpc.insecure_channel(node.endpoint, [("grpc.enable_http_proxy", 0), *options], compression) as channel:
-        channel.unary_unary("/etcdserverpb.KV/Put")(pb.PutRequest(key=b"k", value=value).SerializeToString(), timeout=20)
+        channel.unary_unary("/etcdserverpb.KV/Put")(pb.PutRequest(key=b"k", value=value).SerializeToString(), timeout=CALL_SECONDS)
 
 
 @pytest.mark.parametrize("authority", ["#initially=[127.0.0.1:2379]", "/run/etcd.sock", "http://host"])
@@ -43,7 +43,7 @@ def test_requests_with_gzip(node):
 
 def test_metrics_are_compressed_for_clients_that_ask(node):
     request = urllib.request.Request(f"http://{node.endpoint}/metrics", headers={"Accept-Encoding": "gzip"})
-    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=20) as answer:
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=CALL_SECONDS) as answer:
         assert answer.headers["Content-Encoding"] == "gzip"
         assert b"etcd_server_has_leader 1" in gzip.decompress(answer.read())
     assert "etcd_server_has_leader 1" in node.get("/metrics")[1]

@@ -9,7 +9,7 @@ import time
 import pytest
 
 from certificates import Authority
-from processes import Cluster, free_ports, wait_for
+from processes import CALL_SECONDS, Cluster, free_ports, wait_until
 from test_back_pressure import creation
 from test_serving import TreeNode
 from zookeeper_wire import Link, data, text
@@ -35,7 +35,7 @@ def fill_window(link, requests):
     with contextlib.suppress(socket.timeout):
         while True:
             link.socket.sendall(requests)
-    link.socket.settimeout(20)
+    link.socket.settimeout(CALL_SECONDS)
 
 
 @pytest.mark.parametrize("threads", [0, 1])
@@ -69,8 +69,7 @@ def test_frozen_clients_lose_their_locks_and_live_ones_keep_them(tmp_path, trans
                 reading.receive()
             return not exists(observer, "/frozen") and not exists(observer, "/frozen_flood")
 
-        # A closed window may double the timeout. The rest is for the samples, and for a busy machine.
-        wait_for(step, 2 * TIMEOUT_MS / 1000 + 12, "the sessions of the frozen clients expire")
+        wait_until(step, "the sessions of the frozen clients expire")
         for _ in range(15):  # the live clients stalled a little later
             step()
         assert exists(observer, "/pinging") and exists(observer, "/reading")
@@ -94,4 +93,4 @@ def test_a_reader_among_stalled_clients_gets_its_own_responses_and_no_others(tmp
                 assert reader.ask(4, text(path) + b"\0", "b")[3] == [value]  # it also checks the xid
             return node.metric("quorate_client_memory_cut_offs_total")
 
-        wait_for(reads_all, 60, "the stalled clients lose their memory")
+        wait_until(reads_all, "the stalled clients lose their memory")

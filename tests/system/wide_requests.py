@@ -22,7 +22,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
 
 from etcd_client import Client, pb  # noqa: E402
 from large_work import put_many  # noqa: E402
-from processes import Cluster, free_ports, wait_for  # noqa: E402
+from processes import Cluster, free_ports, wait_for, wait_until  # noqa: E402
 from zookeeper_tree import Tree  # noqa: E402
 from zookeeper_wire import Link, acl, data, text, transaction, vector  # noqa: E402
 
@@ -171,7 +171,7 @@ class WideZnodeRequests:
 
     def close_watcher(self):
         self.watcher.close()
-        wait_for(lambda: "zk_watch_count\t0\n" in self.tree.ask(self.leader, "mntr"), 60, "the watches are removed")
+        wait_until(lambda: "zk_watch_count\t0\n" in self.tree.ask(self.leader, "mntr"), "the watches are removed")
 
     def close_session(self):
         self.link.close()

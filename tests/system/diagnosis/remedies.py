@@ -4,7 +4,7 @@ import json
 import re
 import shutil
 
-from processes import wait_for
+from processes import wait_until
 
 NAMES = r"(n\d(?:(?:, | and )n\d)*)"
 REMEDIES = []
@@ -27,7 +27,7 @@ def named(site, names):
 
 
 def run_until_accepted(site, *words):
-    wait_for(lambda: site.quorate(*words).returncode == 0, 60, f"quorate {words}")
+    wait_until(lambda: site.quorate(*words).returncode == 0, f"quorate {words}")
 
 
 @remedy(rf": start {NAMES}; if a start fails")

@@ -18,7 +18,7 @@ import pytest
 
 from etcd_client import Client
 from installation import Installation
-from processes import SLOW_DISK_SECONDS, wait_for
+from processes import wait_until
 from remedies import carry_out
 from small_disks import fill
 
@@ -62,7 +62,7 @@ def expire(*names):
 def restart_with_expired_peer_certificate(site):
     site.issue_certificate("n3-peer", days=-1)
     site.restart("n3")
-    wait_for(lambda: "this member's certificate has expired" in site.node("n3").log(), 60, "the member warns")
+    wait_until(lambda: "this member's certificate has expired" in site.node("n3").log(), "the member warns")
 
 
 def omit_client_certificate(site):
@@ -182,12 +182,12 @@ def test_doctor_names_the_cause_and_its_action_heals(tmp_path, row):
 
     with Installation(tmp_path, **row.setup) as site:
         if row.setup.get("is_started", True):
-            wait_for(is_well, 60, "the new cluster is well")
+            wait_until(is_well, "the new cluster is well")
         row.fault(site)
-        actions = wait_for(actions_if_diagnosed, SLOW_DISK_SECONDS, f"the first line has: {row.first_line}")
+        actions = wait_until(actions_if_diagnosed, f"the first line has: {row.first_line}")
         if row.tolerance:
-            wait_for(all_agree, 60, "status, doctor and the web UI agree")
+            wait_until(all_agree, "status, doctor and the web UI agree")
         for action in actions:
             carry_out(site, action)
-        wait_for(is_well, 60, "the action heals the cluster")
-        wait_for(lambda: site.etcdctl("put", "after", "the repair").returncode == 0, 60, "a write succeeds")
+        wait_until(is_well, "the action heals the cluster")
+        wait_until(lambda: site.etcdctl("put", "after", "the repair").returncode == 0, "a write succeeds")

@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 from library_members import BUILT, Program, killed_at_end, read_counter
-from processes import ROOT, free_ports, wait_for
+from processes import ROOT, free_ports, wait_until
 
 PREFIX = BUILT / "prefix"
 (LIBRARY,) = PREFIX.glob("lib*/**/libquorate_c.so")
@@ -44,10 +44,10 @@ def test_counters_in_three_languages_share_a_cluster_and_load_each_others_snapsh
     with start(COUNTERS) as counters:
         assert [read_counter(counter) for counter in counters] == [0, 0, 0]
         for counter in counters:
-            wait_for(lambda: counter.ask("5 apples").isdigit(), 60, "a command")
+            wait_until(lambda: counter.ask("5 apples").isdigit(), "a command")
         for _ in range(70):  # a snapshot is due after 64 MiB
-            wait_for(lambda: counters[1].ask("1".ljust(1_000_000)).isdigit(), 60, "a large command")
-        wait_for(lambda: all(map(has_snapshot, counters)), 60, "the snapshots")
+            wait_until(lambda: counters[1].ask("1".ljust(1_000_000)).isdigit(), "a large command")
+        wait_until(lambda: all(map(has_snapshot, counters)), "the snapshots")
         (value,) = {read_counter(counter) for counter in counters}
         assert value >= 85
         for counter in counters:

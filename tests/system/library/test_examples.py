@@ -9,7 +9,7 @@ import pytest
 from ipv6_host import ipv6_host  # noqa: F401
 from library_members import BUILT, Program, check_counter, killed_at_end, read_counter, repeating
 from power import three_domains
-from processes import wait_for
+from processes import wait_until
 from sqlite_members import PROGRAM, Sqlite, listed
 
 
@@ -47,7 +47,7 @@ class Crash:
         for is_last in (False, False, True):
             time.sleep(1.5)  # a machine on disk commits about once a second
             before = progress()
-            wait_for(lambda: progress() > before + 20, 60, "the load goes on")
+            wait_until(lambda: progress() > before + 20, "the load goes on")
             if is_last:
                 return
             for domain in self.domains:
@@ -96,7 +96,7 @@ def test_the_counter_keeps_every_answered_command(crash, tmp_path):
             doubts.append(counter)
         except OSError:
             doubts.append(counter)
-            wait_for(lambda: counter.process is not process, 60, "the restart")
+            wait_until(lambda: counter.process is not process, "the restart")
 
     with killed_at_end([start(Program(name, place, tmp_path)) for name, place in zip("abc", crash.directories)]) as counters:
         with repeating(*(functools.partial(add, counter) for counter in counters)):
@@ -132,14 +132,14 @@ def test_a_member_of_sqlite_is_replaced_under_load(members, tmp_path):
     a, b, c = members
     added = {}
     with repeating(Producer(b, added).add):
-        wait_for(lambda: len(added) > 20 and a.voters() == ["a", "b", "c"], 60, "the first jobs")
+        wait_until(lambda: len(added) > 20 and a.voters() == ["a", "b", "c"], "the first jobs")
         c.kill()
         a.request("DELETE", "/members/c")
         d = Sqlite("d", tmp_path)
         members.append(d)
         a.request("PUT", "/members/d", d.address)
         d.start([a, d], "join")
-        wait_for(lambda: d.voters() == ["a", "b", "d"], 60, "the new member votes")
+        wait_until(lambda: d.voters() == ["a", "b", "d"], "the new member votes")
     a.kill()
     Producer(d, added).add()
     assert jobs_of(d) == added

@@ -11,7 +11,7 @@ import time
 import pytest
 
 from library_members import repeating
-from processes import wait_for
+from processes import HANG_SECONDS, wait_until
 from test_machines import NODE, Member, Session, force_save, join, listed, members, start, wait_for_voters  # noqa: F401
 from test_operations import QUICK, files_of, recover, wait_until_ready
 
@@ -25,11 +25,11 @@ def start_with(members, names, **options):
 
 
 def wait_until_erased(group, *hosts):
-    wait_for(lambda: not any((files_of(host) / f"group-{group}").exists() for host in hosts), 60, "the files are deleted")
+    wait_until(lambda: not any((files_of(host) / f"group-{group}").exists() for host in hosts), "the files are deleted")
 
 
 def wait_until_left(*hosts):
-    wait_for(lambda: all("files of a group were deleted" in host.log_path.read_text() for host in hosts), 60, "the group has left")
+    wait_until(lambda: all("files of a group were deleted" in host.log_path.read_text() for host in hosts), "the group has left")
 
 
 @pytest.mark.parametrize("delay", ["open", "load"])
@@ -48,10 +48,10 @@ def test_a_move_waits_for_the_new_state_machines_and_can_be_canceled(members, tm
         host.close()
         host.start(groups=1)
 
-    wait_for(lambda: "still moving" in a.attempt("place_group 2 d e f", NODE)[1], 20, "the move waits")
+    wait_until(lambda: "still moving" in a.attempt("place_group 2 d e f", NODE)[1], "the move waits")
     assert session.submit(a) == str(session.commands)
     assert a.call("hosts", 2) == "moving d e f"
-    wait_for(lambda: len(re.findall("is not running|applied 0", b.call("move_progress 2", NODE))) == 3, 60, "the progress shows the reason")
+    wait_until(lambda: len(re.findall("is not running|applied 0", b.call("move_progress 2", NODE))) == 3, "the progress shows the reason")
     b.close()
     b.start(timeout_ms=60_000)
     for _ in range(3):  # the queued calls must not undo the cancellation
@@ -85,8 +85,8 @@ def test_a_half_copied_group_is_reported_and_the_others_are_recovered(members, r
         return float(re.search(r";quorate_log_written_bytes_total (.*?);", a.call("metrics", NODE))[1])
 
     limit = written() + 12_000_000
-    wait_for(lambda: b.call("begin_move 3 a b c", NODE) or "moving" in b.call("hosts", 3), 60, "the move begins")
-    deadline = time.monotonic() + 60
+    wait_until(lambda: b.call("begin_move 3 a b c", NODE) or "moving" in b.call("hosts", 3), "the move begins")
+    deadline = time.monotonic() + HANG_SECONDS
     while written() < limit:
         assert time.monotonic() < deadline
     for member in (b, c, d):
@@ -111,16 +111,16 @@ def test_one_group_is_recovered_and_its_former_hosts_do_not_serve(members, proto
     c.call("place_group 2 c d e", NODE)
     session, other = Session(c, group=2), Session(a)
     force_save(session, c)
-    wait_for(lambda: "needs no recovery" in a.attempt("plan_recovery 2", NODE)[1], 60, "a healthy group has no plan")
+    wait_until(lambda: "needs no recovery" in a.attempt("plan_recovery 2", NODE)[1], "a healthy group has no plan")
     e.kill()  # so that the next command is on c's disk
     session.submit(c)
     d.kill(), c.kill()
     wait_until_ready(c.start())  # it no longer knows that the command is committed
 
     with repeating(lambda: other.submit(b)):
-        plan, description = wait_for(lambda: (answer := a.attempt("plan_recovery 2", NODE))[0] == "ok" and answer[1], 60, "a plan").split(" ", 1)
+        plan, description = wait_until(lambda: (answer := a.attempt("plan_recovery 2", NODE))[0] == "ok" and answer[1], "a plan").split(" ", 1)
         assert "continue on c alone" in description and "d does not respond;e does not respond" in description
-        wait_for(lambda: "out of date" in a.attempt("recover_group 2 1", NODE)[1], 60, "another plan is refused")
+        wait_until(lambda: "out of date" in a.attempt("recover_group 2 1", NODE)[1], "another plan is refused")
         for _ in range(2):
             a.call(f"recover_group 2 {plan}", NODE)
         a.call("place_group 2 a b c", NODE)
@@ -148,7 +148,7 @@ def test_a_source_that_has_lost_its_copy_since_the_plan_starts_no_timeline(membe
     a.start(groups=1), b.start()
     plan, description = a.call("plan_recovery 2", NODE).split(" ", 1)
     assert "continue on a alone" in description and "waits until the state machine on a runs" in description
-    wait_for(lambda: "must open the group" in a.attempt(f"recover_group 2 {plan}", NODE)[1], 60, "the recovery begins")
+    wait_until(lambda: "must open the group" in a.attempt(f"recover_group 2 {plan}", NODE)[1], "the recovery begins")
     a.close()
     for state in files_of(a).glob("group-2/state-*"):
         state.unlink()
@@ -159,7 +159,7 @@ def test_a_source_that_has_lost_its_copy_since_the_plan_starts_no_timeline(membe
         with contextlib.suppress(OSError):
             return a.attempt(f"recover_group 2 {plan}", NODE)[0] == "ok" or "has lost entries" in a.log_path.read_text()
 
-    wait_for(restart_and_recover, 120, "the source has noticed the loss, or still has its whole log")
+    wait_until(restart_and_recover, "the source has noticed the loss, or still has its whole log")
     if "has lost entries" in a.log_path.read_text():
         a.call("recover_group 2 " + a.call("plan_recovery 2", NODE).split()[0], NODE)
     a.call("place_group 2 a b", NODE)
@@ -176,7 +176,7 @@ def test_a_member_finds_a_majority_of_which_it_knows_nobody(members):
         old.kill()
         members.remove(old)
         wait_for_voters(c, voters)
-    wait_for(lambda: c.attempt("can_stop d", NODE)[0] == "ok", 60, "the groups have followed the removal")
+    wait_until(lambda: c.attempt("can_stop d", NODE)[0] == "ok", "the groups have followed the removal")
     c.kill(), d.kill()
     assert Session(e.start(members=listed(members))).submit(e) == "1"
 

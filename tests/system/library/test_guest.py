@@ -8,7 +8,7 @@ import pytest
 
 from certificates import Authority
 from library_members import BUILT, Program, killed_at_end
-from processes import free_ports, wait_for
+from processes import free_ports, wait_until
 from test_machines import NODE, Member, Session, listed
 
 
@@ -28,10 +28,10 @@ class Guest(Program):
         return value
 
     def wait_for_answer(self, line, answer="ok"):
-        wait_for(lambda: self.ask(line) == answer, 60, f"'{line}' answers '{answer}'")
+        wait_until(lambda: self.ask(line) == answer, f"'{line}' answers '{answer}'")
 
     def wait_for_log(self, text):
-        wait_for(lambda: text in self.log_path.read_text(), 60, f"the log has '{text}'")
+        wait_until(lambda: text in self.log_path.read_text(), f"the log has '{text}'")
 
 
 @pytest.fixture
@@ -131,7 +131,7 @@ def test_tls_keeps_out_a_member_with_a_certificate_for_another_host(tmp_path):
                          key=authority.path(f"{name}-key"), authority=authority.path("ca"))
         a, b, c = members
         assert Session(a).submit(b) == "1"
-        wait_for(lambda: f"is not valid for the member at {c.address}" in c.log_path.read_text(), 60, "c is refused")
+        wait_until(lambda: f"is not valid for the member at {c.address}" in c.log_path.read_text(), "c is refused")
         assert c.attempt("read")[0] == "not_done"
         assert c.attempt("remove_member b", NODE)[0] != "ok"
         assert a.call("voters", NODE).split() == ["a", "b", "c"]

@@ -3,7 +3,7 @@
 import re
 
 from library_members import BUILT, Program, killed_at_end
-from processes import ROOT, free_ports, wait_for
+from processes import ROOT, free_ports, wait_until
 
 DAY = 86400  # a TTL that outlasts any test
 
@@ -15,14 +15,14 @@ class Member(Program):
             reply = self.ask(line)
             return None if reply.startswith("error: ") else reply
 
-        return wait_for(attempt, 120, f"{self.name}: {line}")
+        return wait_until(attempt, f"{self.name}: {line}")
 
     def acquire(self, name, owner, seconds):
         return int(self.request(f"acquire {name} {owner} {seconds}").removeprefix("token "))
 
     def wait_until_free(self, name):
         """Only reads, so nothing but the timer can expire the lease."""
-        wait_for(lambda: self.request(f"show {name}") == "free", 120, f"the timer frees {name}")
+        wait_until(lambda: self.request(f"show {name}") == "free", f"the timer frees {name}")
 
 
 def cluster(names, directory):

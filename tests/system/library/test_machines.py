@@ -8,7 +8,7 @@ import pytest
 
 from certificates import Authority
 from library_members import BUILT, Program, killed_at_end, repeating
-from processes import free_ports, wait_for
+from processes import free_ports, wait_for, wait_until
 
 NODE = 0  # in the place of a group's number
 SPARE_MIB = 128  # the most memory that a member may use beside its state
@@ -35,7 +35,7 @@ class Member(Program):
     def call(self, call, group=1):
         """The value. Repeats the call while it has had no effect, and also after `unknown` if that is safe."""
         again = ["not_done"] if call.startswith("submit") else ["not_done", "unknown"]
-        code, text = wait_for(lambda: (answer := self.attempt(call, group))[0] not in again and answer, 120, f"{self.name}: {call[:50]}")
+        code, text = wait_until(lambda: (answer := self.attempt(call, group))[0] not in again and answer, f"{self.name}: {call[:50]}")
         assert code == "ok", f"{self.name}: {call[:50]}: {code}: {text}"
         return text
 
@@ -67,7 +67,7 @@ def start(members, **options):
 
 
 def leader_first(members, group=1):
-    leader = wait_for(lambda: members[0].call("leader", group), 60, "a leader")
+    leader = wait_until(lambda: members[0].call("leader", group), "a leader")
     return sorted(members, key=lambda member: member.name != leader)
 
 
@@ -134,7 +134,7 @@ def test_an_exception_stops_only_its_group_and_the_repaired_program_goes_on(memb
             if is_restarted:
                 member.kill()
                 member.start()
-            wait_for(lambda: member.attempt("term")[0] == "stopped", 60, "the group stops")
+            wait_until(lambda: member.attempt("term")[0] == "stopped", "the group stops")
             code, text = member.attempt("submit add")
             step = re.search(r"broken at step (\d+)", text)[1]
             assert code == "stopped" and len(re.findall(rf"\b{step}\b", text)) >= 2, f"the library names the index too: {text}"
@@ -153,7 +153,7 @@ def test_the_others_go_on_if_only_the_machine_of_the_leader_throws(members):
     a.start(broken=True).call("transfer a")
     session = Session(b)
     assert [session.submit(b, "throw"), session.submit(c)] == ["1", "2"]
-    wait_for(lambda: b.call("leader") in ("b", "c"), 60, "the stopped member gives up leadership")
+    wait_until(lambda: b.call("leader") in ("b", "c"), "the stopped member gives up leadership")
     force_save(session, b)
     a.close()
     assert a.start(broken=False).state() == b.state()
@@ -166,11 +166,11 @@ def test_the_version_rises_when_the_last_member_is_upgraded(members):
         assert {session.submit(other, "version") for other in members} == {"1"}
         member.close()
         member.start(version=2).state()
-    wait_for(lambda: session.submit(members[0], "version") == "2", 60, "version 2")
+    wait_until(lambda: session.submit(members[0], "version") == "2", "version 2")
     members[2].close()
     members[2].start(version=1)
     assert session.submit(members[0], "version") == "2"
-    wait_for(lambda: stopped_by_version(members[2]), 60, "the old program stops")
+    wait_until(lambda: stopped_by_version(members[2]), "the old program stops")
 
 
 def stopped_by_version(member):
@@ -202,7 +202,7 @@ def test_a_leader_that_is_removed_stops_and_the_others_go_on(members):
     leader, *others = leader_first(members)
     session = Session(leader)
     others[0].call(f"remove_member {leader.name}", NODE)
-    wait_for(lambda: leader.attempt("voters", NODE)[0] == "stopped", 60, "the removed node stops")
+    wait_until(lambda: leader.attempt("voters", NODE)[0] == "stopped", "the removed node stops")
     assert leader.attempt("submit add")[0] == "stopped"
     leader.close()
     assert [session.submit(member) for member in others] == ["1", "2"]

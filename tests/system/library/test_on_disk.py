@@ -8,7 +8,7 @@ import subprocess
 
 from library_members import killed_at_end
 from network import Relay
-from processes import free_ports, wait_for
+from processes import HANG_SECONDS, free_ports, wait_for, wait_until
 from small_disks import small_disks
 from test_machines import NODE, Member, Session, join, leader_first, listed, wait_for_voters
 
@@ -48,7 +48,7 @@ def behind_relays(members):
             relay.end()
 
 
-def logged(member, pattern, seconds=60):
+def logged(member, pattern, seconds=HANG_SECONDS):
     return wait_for(lambda: re.search(pattern, member.log_path.read_text()), seconds, f"{member.name} logs {pattern}")
 
 
@@ -107,7 +107,7 @@ def test_a_snapshot_is_compressed_and_survives_a_dropout(tmp_path):
         late.start()
         logged(late, "receiving a snapshot")
         late.process.send_signal(signal.SIGSTOP)
-        wait_for(lambda: f'quorate_peer_linked{{member="{late.name}"}} 0' in leader.call("metrics", NODE), 60, "the link is down")
+        wait_until(lambda: f'quorate_peer_linked{{member="{late.name}"}} 0' in leader.call("metrics", NODE), "the link is down")
         late.process.send_signal(signal.SIGCONT)
         for relay in relays:
             relay.order("clear")
@@ -148,8 +148,8 @@ def test_the_backlog_counts_the_entries_in_the_job_queue(tmp_path):
 
         assert backlog() == 0
         leader.call("burst 1000 sleep 3")
-        wait_for(lambda: backlog() > 0, 60, "a backlog")
-        wait_for(lambda: backlog() == 0 and follower.state()[0] == 1000, 60, "its end")
+        wait_until(lambda: backlog() > 0, "a backlog")
+        wait_until(lambda: backlog() == 0 and follower.state()[0] == 1000, "its end")
 
 
 def test_a_state_machine_is_destroyed_on_its_own_thread(tmp_path):

@@ -8,7 +8,7 @@ import pytest
 from bad_sectors import BLOCK_BYTES, mounted_disk
 from certificates import Authority
 from library_members import BUILT, killed_at_end, repeating
-from processes import free_ports, wait_for
+from processes import free_ports, wait_until
 from small_disks import fill, small_disks
 from test_machines import NODE, Member, Session, force_save, join, leader_first, listed, members, start, wait_for_voters  # noqa: F401
 
@@ -38,12 +38,12 @@ def failure_of(member):
         except OSError:
             return member.log_path.read_text().splitlines()[-1]
         return code == "stopped" and text
-    return wait_for(attempt, 60, f"{member.name} stops")
+    return wait_until(attempt, f"{member.name} stops")
 
 
 def wait_until_ready(*members):
     for member in members:
-        wait_for(lambda member=member: member.call("ready", NODE) == "yes", 60, f"{member.name} is ready")
+        wait_until(lambda member=member: member.call("ready", NODE) == "yes", f"{member.name} is ready")
 
 
 def move(*members):
@@ -103,9 +103,9 @@ def test_a_recovery_deletes_a_group_whose_state_has_not_reached_the_survivor(mem
     number = 2 if has_hosted else 3
     c.call(f"place_group {number} a", NODE)
     Session(c).submit(c)
-    wait_for(lambda: has_hosted == ("files of a group were deleted" in c.log_path.read_text()), 60, "c has left the group")
+    wait_until(lambda: has_hosted == ("files of a group were deleted" in c.log_path.read_text()), "c has left the group")
     a.kill()
-    wait_for(lambda: "still moving" in c.attempt(f"place_group {number} c", NODE)[1], 60, "the move begins")
+    wait_until(lambda: "still moving" in c.attempt(f"place_group {number} c", NODE)[1], "the move begins")
     b.kill(), c.kill()
     assert recover(c) == "ok"
     assert c.start().state()[0] == 1
@@ -181,8 +181,8 @@ def test_a_member_whose_state_machine_has_stopped_is_not_ready_and_stays_bounded
     a.close()
     wait_until_ready(a.start(broken=True))
     Session(b).submit(b, "throw")
-    wait_for(lambda: a.call("ready", NODE) == "no", 60, "the member is not ready")
-    wait_for(lambda: b.call("leader") in ("b", "c"), 60, "the stopped member gives up leadership")
+    wait_until(lambda: a.call("ready", NODE) == "no", "the member is not ready")
+    wait_until(lambda: b.call("leader") in ("b", "c"), "the stopped member gives up leadership")
     b.call(f"pipeline {Session(b).id} 240 add " + "x" * 500_000)
     assert sum(path.stat().st_size for path in files_of(a).rglob("*") if path.is_file()) < 80 << 20
     Session(a, group=2).submit(a)
@@ -204,7 +204,7 @@ def test_a_member_with_a_full_disk_is_not_ready_and_shows_no_frozen_state(member
         for _ in range(200):
             session.submit(other, "add " + "x" * 50_000)
         # Readiness is about all groups, and another one may lag first: the full disk has given it a new leader.
-        wait_for(lambda: 'other members service="group 1"' in full.log_path.read_text().removeprefix(earlier_log), 30, "group 1 is behind")
+        wait_until(lambda: 'other members service="group 1"' in full.log_path.read_text().removeprefix(earlier_log), "group 1 is behind")
         assert full.call("ready", NODE) == "no"
         code, text = full.attempt("read_local")
         assert code == "not_done" and "its disk is full" in text
@@ -225,11 +225,11 @@ def test_a_group_moves_under_load_returns_and_is_deleted(members):
         for hosts in ("a b c", "c d e", "a +c"):
             b.call(f"place_group 1 {hosts}", NODE)
     for former in (b, d, e):
-        wait_for(lambda former=former: not (files_of(former) / "group-1").exists(), 60, f"{former.name} deletes its files")
+        wait_until(lambda former=former: not (files_of(former) / "group-1").exists(), f"{former.name} deletes its files")
         assert former.attempt("read") == ("stopped", "group 1 is not placed on this member, but on a")
     assert a.state() == c.state() == (load.commands, 0, 0)
     assert c.attempt("transfer c")[0] == "refused", "a learner does not lead"
-    wait_for(lambda: b.attempt("can_stop a", NODE) == ("not_done", "group 1 would have no quorum without a"), 60, "a must not stop")
+    wait_until(lambda: b.attempt("can_stop a", NODE) == ("not_done", "group 1 would have no quorum without a"), "a must not stop")
     assert b.attempt("place_group 1 a nobody", NODE)[0] == "refused"
 
     b.call("place_group 1 a d e", NODE)
@@ -239,10 +239,10 @@ def test_a_group_moves_under_load_returns_and_is_deleted(members):
     assert e.state()[0] == int(e.call("save")) == load.commands
     e.kill()
     b.call("delete_group 1", NODE)
-    wait_for(lambda: d.attempt("submit add") == ("stopped", "group 1 was deleted"), 60, "the calls fail")
+    wait_until(lambda: d.attempt("submit add") == ("stopped", "group 1 was deleted"), "the calls fail")
     e.start()
     for host in (d, e):
-        wait_for(lambda host=host: not (files_of(host) / "group-1").exists(), 60, f"{host.name} deletes its files")
+        wait_until(lambda host=host: not (files_of(host) / "group-1").exists(), f"{host.name} deletes its files")
     b.call("place_group 1 b d", NODE)
     assert Session(b).submit(b) == b.call("timeline") == "1", "the number is used again, for an empty group"
     assert Session(b, group=2).submit(d) == "1"
@@ -263,7 +263,7 @@ def test_the_commands_of_a_session_keep_their_order_when_the_leader_is_killed(me
     leader, caller, other = leader_first(members)
     count = 10_000
     caller.process.stdin.write(f"1 pipeline {Session(caller).id} {count} add\n".encode())
-    wait_for(lambda: other.state()[0] > 0, 60, "the commands begin")
+    wait_until(lambda: other.state()[0] > 0, "the commands begin")
     leader.kill()
     assert caller.process.stdout.readline().decode().split() == ["ok", *map(str, range(1, count + 1))]
 

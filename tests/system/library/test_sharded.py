@@ -5,7 +5,7 @@ import itertools
 import urllib.parse
 
 from library_members import BUILT, Program, killed_at_end, repeating
-from processes import ROOT, free_ports, wait_for
+from processes import ROOT, free_ports, wait_until
 
 
 def attempt(port, method, path, body):
@@ -35,7 +35,7 @@ class Member(Program):
         self.listed = f"{name}=127.0.0.1:{peer_port}:{self.port}"
 
     def request(self, method, path, body=None):
-        return wait_for(lambda: attempt(self.port, method, path, body), 120, f"{self.name}: {method} {path}")
+        return wait_until(lambda: attempt(self.port, method, path, body), f"{self.name}: {method} {path}")
 
     def shards(self):
         """For each shard's number, "local" or "remote", and its members."""
@@ -50,7 +50,7 @@ def wait_for_placement(members, is_wanted):
         return is_wanted({number: names for number, (_, names) in shards.items()}) and all(
             (where == "local") == (member.name in names) for where, names in shards.values())
 
-    wait_for(lambda: all(map(has_settled, members)), 120, "the placement")
+    wait_until(lambda: all(map(has_settled, members)), "the placement")
 
 
 def rebalance(members):
@@ -62,7 +62,7 @@ def rebalance(members):
         members[0].request("POST", "/rebalance", "")
         return is_spread({number: names for number, (_, names) in members[0].shards().items()})
 
-    wait_for(spread, 120, "three replicas of each shard")
+    wait_until(spread, "three replicas of each shard")
     wait_for_placement(members, is_spread)
 
 

@@ -11,7 +11,7 @@ import time
 import pytest
 
 from library_members import killed_at_end, repeating
-from processes import wait_for
+from processes import wait_for, wait_until
 from small_disks import small_disks
 from sqlite_members import PROGRAM, Sqlite, leader_first, listed
 
@@ -64,7 +64,7 @@ def join(members, new):
 
 
 def logged(member, pattern):
-    return wait_for(lambda: re.search(pattern, member.log()), 120, f"{member.name} logs {pattern}")
+    return wait_until(lambda: re.search(pattern, member.log()), f"{member.name} logs {pattern}")
 
 
 def test_a_database_that_fills_most_of_the_disk_is_sent_and_backed_up_under_writes(tmp_path):
@@ -76,7 +76,7 @@ def test_a_database_that_fills_most_of_the_disk_is_sent_and_backed_up_under_writ
         with repeating(lambda: counts.append(leader.send("POST", "/execute", "UPDATE blobs SET data = randomblob(100) WHERE id = 11"))):
             new = join(members, on_disk("d", tmp_path, disks[3]))
             backup = pathlib.Path(leader.request("POST", "/backups"))
-            wait_for(lambda: "d" in leader.voters(), 120, "d votes")
+            wait_until(lambda: "d" in leader.voters(), "d votes")
         assert counts and set(counts) == {(200, "")}
         assert "snapshot installed" in new.log() and new.query(CHECKSUM) == leader.query(CHECKSUM)
         assert backup.stat().st_size > 115e6
@@ -165,7 +165,7 @@ def test_writes_and_other_reads_go_on_beside_a_long_query(tmp_path):
     with concurrent.futures.ThreadPoolExecutor() as pool, cluster([Sqlite(name, tmp_path) for name in "abc"]) as (a, b, _):
         endless = pool.submit(b.send, "POST", "/query", slow)
         threads = pathlib.Path(f"/proc/{b.process.pid}/task")
-        wait_for(lambda: any("quorate-read" in path.read_text() for path in threads.glob("*/comm")), 60, "a reader")
+        wait_until(lambda: any("quorate-read" in path.read_text() for path in threads.glob("*/comm")), "a reader")
         for count in range(1, 40):
             (a if count % 2 else b).execute("INSERT INTO blobs(data) VALUES(1)")
             assert b.query("SELECT count(*) FROM blobs") == str(count)
@@ -179,7 +179,7 @@ def test_a_member_is_promoted_and_demoted_and_all_are_told(tmp_path):
         b.request("PUT", "/members/d?learner", d.address)
         members.append(d.start([a, d], "join"))
         logged(d, r"the members are a b c d\(learner\)\n")
-        wait_for(lambda: b.status("learner") == [["d", d.address, f"http://localhost:{d.port}"]], 60, "the metadata")
+        wait_until(lambda: b.status("learner") == [["d", d.address, f"http://localhost:{d.port}"]], "the metadata")
 
         b.request("POST", "/members/d/promote")
         assert b.voters() == ["a", "b", "c", "d"]

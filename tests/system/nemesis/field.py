@@ -12,10 +12,9 @@ import subprocess
 
 from network import Network, Relay, Unavailable
 from power import PowerDomain
-from processes import FREQUENT_COMPARISONS, Cluster, free_ports, wait_for
+from processes import FREQUENT_COMPARISONS, Cluster, free_ports, wait_until
 
 CLOCK_SOURCE = pathlib.Path(__file__).resolve().parent / "clock_step.c"
-SERVING_SECONDS = 60
 
 
 class Clock:
@@ -145,7 +144,7 @@ class Field:
             return all(node.ready() and node.healthy() for node in self.nodes)
 
         try:
-            wait_for(is_whole, SERVING_SECONDS, "all nodes serve again")
+            wait_until(is_whole, "all nodes serve again")
         except AssertionError as error:
             raise AssertionError(f"{error}; {self._who_does_not_serve()}") from None
 

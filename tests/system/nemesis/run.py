@@ -19,7 +19,7 @@ sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent), str(pathlib.Path(_
 
 from faults import KINDS  # noqa: E402
 from field import Field  # noqa: E402
-from processes import BINARY, choose_consensus, consensus, wait_for  # noqa: E402
+from processes import BINARY, choose_consensus, consensus, wait_until  # noqa: E402
 from restores import Restores  # noqa: E402
 from schedule import strikes  # noqa: E402
 from second_judge import disagreement  # noqa: E402
@@ -102,7 +102,7 @@ class Nemesis:
         ended = time.monotonic()
         self.field.recover(set().union(*(fault.may_die for fault in faults)))
         before = self.load.acknowledged_puts()
-        wait_for(lambda: self.load.acknowledged_puts() >= before + NEW_WRITES, 30, "new writes after the fault")
+        wait_until(lambda: self.load.acknowledged_puts() >= before + NEW_WRITES, "new writes after the fault")
         return time.monotonic() - ended
 
 

@@ -2,7 +2,7 @@
 
 import itertools
 
-from processes import wait_for
+from processes import wait_until
 from range_faults import Faults, Operator
 from ranges import Bank, RangeCluster, TxnNode, figures_of
 from repository import Repository
@@ -54,7 +54,7 @@ def check_bank(directory, options):
             with BankOperator(cluster, options.seed) as operator:
                 faults.inject(0 if options.quick else options.seconds, least=2 if options.quick else len(faults.kinds))
                 repository.create(cluster)
-                wait_for(lambda: all(operator.seen.values()), 60, "a split, a merge and a move")
+                wait_until(lambda: all(operator.seen.values()), "a split, a merge and a move")
             judge(bank)
         conclude(faults, operator)
     check_restored(directory / "restored", repository)

@@ -9,7 +9,7 @@ import threading
 import time
 
 from power import PowerDomain
-from processes import wait_for
+from processes import HANG_SECONDS, wait_until
 from ranges import RangeCluster, RangeNode
 
 
@@ -119,7 +119,7 @@ class Faults:
     def drain_node(self):
         """Another node loses power while the replicas move."""
         leaving, other = self.pick(2)
-        wait_for(lambda: self.cluster.run_range("drain", leaving.name, "--no-wait").returncode == 0, 60, f"{leaving.name} drains")
+        wait_until(lambda: self.cluster.run_range("drain", leaving.name, "--no-wait").returncode == 0, f"{leaving.name} drains")
         time.sleep(self.random.uniform(0, 0.5))
         self.cut_power([other])
         self.cluster.start()
@@ -145,7 +145,7 @@ class Operator(threading.Thread):
         return self
 
     def __exit__(self, error, *_):
-        deadline = time.monotonic() + 60  # during a short series of faults, all orders of one kind may have failed
+        deadline = time.monotonic() + HANG_SECONDS  # during a short series of faults, all orders of one kind may have failed
         while not error and not all(self.seen.values()) and time.monotonic() < deadline:
             time.sleep(0.1)
         self.ended.set()

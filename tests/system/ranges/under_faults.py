@@ -4,7 +4,7 @@ import pathlib
 import re
 import subprocess
 
-from processes import wait_for
+from processes import HANG_SECONDS, wait_for
 from range_faults import Faults, Operator
 from ranges import GoClient, RangeNode, TxnNode, figures_of, go_program
 
@@ -38,7 +38,7 @@ class History(GoClient):
               "{written:.0f} acknowledged, {refused:.0f} refused, {unknown:.0f} without an answer".format(**counts), flush=True)
 
 
-def wait_whole(cluster, seconds=120):
+def wait_whole(cluster, seconds=HANG_SECONDS):
     """Returns the ranges when they cover all keys, and each has a leader and three replicas on running nodes."""
     names = {node.name for node in cluster.running}
 
