@@ -28,7 +28,7 @@ elseif(NOT QUORATE_PURE_ONLY)
   if(NOT Protobuf_FOUND)
     find_package(Protobuf 3.21 QUIET)
   endif()
-  foreach(package Snappy RocksDB CLI11 spdlog yaml-cpp prometheus-cpp)
+  foreach(package Snappy RocksDB CLI11 spdlog yaml-cpp)
     find_package(${package} CONFIG QUIET)
   endforeach()
   find_library(MIMALLOC_LIBRARY mimalloc)
@@ -48,7 +48,7 @@ elseif(NOT QUORATE_PURE_ONLY)
     "OpenSSL_FOUND|OpenSSL 3|libssl-dev" "ZLIB_FOUND|zlib|zlib1g-dev" "Protobuf_FOUND|protobuf 3.21|libprotobuf-dev"
     "has_protoc|protoc|protobuf-compiler" "Snappy_FOUND|Snappy|libsnappy-dev" "RocksDB_FOUND|RocksDB|librocksdb-dev"
     "CLI11_FOUND|CLI11|libcli11-dev" "spdlog_FOUND|spdlog|libspdlog-dev" "yaml-cpp_FOUND|yaml-cpp|libyaml-cpp-dev"
-    "prometheus-cpp_FOUND|prometheus-cpp|prometheus-cpp-dev" "MIMALLOC_LIBRARY|mimalloc|libmimalloc-dev"
+    "MIMALLOC_LIBRARY|mimalloc|libmimalloc-dev"
     "CURL_FOUND|libcurl 7.87|libcurl4-openssl-dev" "ZSTD_INCLUDE_DIR|zstd|libzstd-dev"
     "NGHTTP2_INCLUDE_DIR|nghttp2|libnghttp2-dev" "GSSAPI_INCLUDE_DIR|MIT Kerberos|libkrb5-dev" "CRYPT_INCLUDE_DIR|libxcrypt|libcrypt-dev")
   if(QUORATE_TESTS OR QUORATE_FUZZ)

@@ -47,7 +47,7 @@ void add_times(server::Metrics& metrics, std::string_view name, std::string_view
     if (const Histogram& histogram = times.histograms[succeeded]; histogram.count() > 0) {
       server::Metrics::Labels with_success = labels;
       with_success.emplace_back("success", success_text(succeeded));
-      metrics.histogram(name, help, histogram, server::kNsPerSecond, std::move(with_success));
+      metrics.histogram(name, help, histogram, server::kNsPerSecond, with_success);
     }
   }
 }

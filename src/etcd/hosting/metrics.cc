@@ -226,9 +226,9 @@ void add_snapshots(server::Metrics& metrics, const node::SnapshotCounts& counts)
 void add_stages(server::Metrics& metrics, const EtcdMetricSources& sources) {
   for (std::size_t i = 0; i < group::PutLatencyStages::kNames.size(); ++i) {
     const group::PutLatencyStages::Sum& sum = sources.stages.sums()[i];
-    metrics.summary_of("quorate_put_stage_seconds", "Time spent in each stage of sampled put requests.", sum.count,
-                       std::chrono::duration<double>(sum.total).count(),
-                       {{"stage", std::string(group::PutLatencyStages::kNames[i])}});
+    metrics.histogram_of_totals("quorate_put_stage_seconds", "Time spent in each stage of sampled put requests.",
+                                sum.count, std::chrono::duration<double>(sum.total).count(),
+                                {{"stage", std::string(group::PutLatencyStages::kNames[i])}});
   }
 }
 

@@ -1,67 +1,24 @@
 #include "library/runtime/metrics.h"
 
-#include <algorithm>
 #include <cstdint>
-#include <map>
 #include <string_view>
 
-#include "base/text.h"
+#include "codec/prometheus_text.h"
 #include "node/consistency/consistency_check.h"
 
 namespace quorate::library {
 namespace {
 
-/// Collects the samples by metric, because the format requires all samples of a metric to be adjacent.
-class MetricsText {
+class MetricsText : public codec::PrometheusText {
  public:
-  /// A name that ends with "_total" is a counter. `labels`: `key="value"`, or empty.
-  void add(const std::string& name, std::string_view help, std::uint64_t value, const std::string& labels = "") {
-    lines_of(name, help, name.ends_with("_total") ? "counter" : "gauge") += sample(name, labels, std::to_string(value));
-  }
-
-  void add_times(const std::string& name, std::string_view help, const Histogram& nanoseconds) {
-    std::string& lines = lines_of(name, help, "histogram");
-    std::uint64_t count = 0;
-    for (std::size_t i = 0; i < nanoseconds.counts().size(); ++i) {
-      count += nanoseconds.counts()[i];
-      const std::string bound = i < nanoseconds.bounds().size() ? seconds(nanoseconds.bounds()[i]) : "+Inf";
-      lines += sample(name + "_bucket", label("le", bound), std::to_string(count));
+  /// A name that ends with "_total" is a counter.
+  void add(std::string_view name, std::string_view help, std::uint64_t value, const Labels& labels = {}) {
+    if (name.ends_with("_total")) {
+      counter(name, help, static_cast<double>(value), labels);
+    } else {
+      gauge(name, help, static_cast<double>(value), labels);
     }
-    lines += sample(name + "_sum", "", seconds(nanoseconds.sum())) + sample(name + "_count", "", std::to_string(count));
   }
-
-  [[nodiscard]] std::string text() const {
-    return join(lines_, "", [](const auto& one) { return one.second; });
-  }
-
-  [[nodiscard]] static std::string label(std::string_view key, std::string_view value) {
-    std::string text = std::string(key) + "=\"";
-    for (const char one : value) {
-      text.append(one == '"' || one == '\\' ? "\\" : "").push_back(one);
-    }
-    return text + '"';
-  }
-
- private:
-  /// Formats nanoseconds as seconds. Avoids floating point, whose formatting would depend on the program's locale.
-  static std::string seconds(std::int64_t nanoseconds) {
-    constexpr std::int64_t kSecond = 1'000'000'000;
-    std::string text =
-        std::to_string(nanoseconds / kSecond) + "." + std::to_string(kSecond + nanoseconds % kSecond).substr(1);
-    return text.erase(std::max(text.find_last_not_of('0'), text.find('.') + 1) + 1);
-  }
-  static std::string sample(const std::string& name, const std::string& labels, const std::string& value) {
-    return name + (labels.empty() ? "" : "{" + labels + "}") + " " + value + "\n";
-  }
-  std::string& lines_of(const std::string& name, std::string_view help, std::string_view type) {
-    std::string& lines = lines_[name];
-    if (lines.empty()) {
-      lines = "# HELP " + name + " " + std::string(help) + "\n# TYPE " + name + " " + std::string(type) + "\n";
-    }
-    return lines;
-  }
-
-  std::map<std::string, std::string> lines_;
 };
 
 void add_node_state(MetricsText& out, bool is_ready, bool is_stopped) {
@@ -71,7 +28,7 @@ void add_node_state(MetricsText& out, bool is_ready, bool is_stopped) {
 }
 
 void add_group_metrics(MetricsText& out, const Member& member, const v1::GroupStatus& group) {
-  const std::string of = MetricsText::label("group", std::to_string(group.number));
+  const MetricsText::Labels of = {{"group", std::to_string(group.number)}};
   const StateMachineStatus state_machine = member.groups().state_machine_status(group.number);
   const bool has_replica = member.node().host().has_group(group_of(group.number, group.timeline));
   out.add("quorate_group_has_leader", "1 if this member knows a leader.", !group.leader.empty(), of);
@@ -93,7 +50,7 @@ void add_group_metrics(MetricsText& out, const Member& member, const v1::GroupSt
 
 void add_link_metrics(MetricsText& out, const Member& member) {
   for (const peer::LinkStatus& link : member.node().host().links()) {
-    const std::string to = MetricsText::label("member", member.name_of(link.node));
+    const MetricsText::Labels to = {{"member", member.name_of(link.node)}};
     out.add("quorate_peer_linked", "1 if there is a connection to that member.", link.up, to);
     out.add("quorate_peer_link_losses_total", "The number of lost connections to that member.", link.losses, to);
     out.add("quorate_peer_sent_bytes_total", "Bytes sent to that member.", link.sent_bytes, to);
@@ -123,8 +80,8 @@ std::string metrics_of(const Member& member, const posix::PosixFiles& files) {
           member.node().consistency()->comparisons());
   out.add("quorate_replica_mismatches_total", "Comparisons that confirmed a difference between replicas.",
           member.node().consistency()->mismatches());
-  out.add_times("quorate_log_sync_duration_seconds", "The latency of the log's fsync calls.",
-                files.write_times().syncs);
+  out.histogram("quorate_log_sync_duration_seconds", "The latency of the log's fsync calls.", files.write_times().syncs,
+                /*unit=*/1e9);
   return out.text();
 }
 

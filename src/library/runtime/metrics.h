@@ -1,6 +1,5 @@
 #pragma once
-// A node's metrics in the Prometheus text format. The server's metrics code is not reused, because it would make the
-// library depend on prometheus-cpp.
+// A node's metrics in the Prometheus text format.
 //
 // Called on the loop.
 

@@ -20,7 +20,7 @@ struct RangeSeries {
   void gauge(std::string_view name, std::string_view help, std::uint64_t value,
              server::Metrics::Labels labels = {}) const {
     labels.insert(labels.end(), common.begin(), common.end());
-    metrics.gauge(name, help, static_cast<double>(value), std::move(labels));
+    metrics.gauge(name, help, static_cast<double>(value), labels);
   }
   void counter(std::string_view name, std::string_view help, std::uint64_t value) const {
     metrics.counter(name, help, static_cast<double>(value), common);
