@@ -4,15 +4,14 @@
 #include <cerrno>
 #include <climits>
 #include <csignal>
-#include <cstdio>
-#include <cstring>
-#include <filesystem>
+#include <functional>
 
 #include <fcntl.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "env/posix/files.h"
+#include "env/posix/file_replacement.h"
+#include "env/posix/system_error.h"
 #include "etcd/rpc.pb.h"
 
 namespace quorate {
@@ -25,19 +24,13 @@ constexpr int kShortCallTimeoutMs = 10'000;
 constexpr int kSilenceTimeoutMs = 600'000;
 constexpr off_t kWrittenBackAtOnce = 4 << 20;
 constexpr int kNiceness = 10;
-
-std::unexpected<Error> refused(const std::string& what) {
-  return fail(errno == ENOSPC || errno == EDQUOT ? ErrorCode::no_space : ErrorCode::io,
-              "cannot " + what + ": " + std::strerror(errno));
-}
+constexpr const char* kPartSuffix = ".part";
 
 /// Appends the received chunks to a file.
 class FileWriter {
  public:
-  explicit FileWriter(const std::string& path)
-      : path_(path), file_(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)) {}
+  explicit FileWriter(posix::FileReplacement& file) : file_(file) {}
 
-  [[nodiscard]] bool is_open() const { return file_.is_open(); }
   Status take(std::string_view message) {
     etcdserverpb::SnapshotResponse response;
     if (!response.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
@@ -46,17 +39,10 @@ class FileWriter {
     return append(response.blob());
   }
   Status append(std::string_view blob) {
-    while (!blob.empty()) {
-      const ssize_t written = ::write(file_.get(), blob.data(), blob.size());
-      if (written < 0) {
-        return refused("write '" + path_ + "'");
-      }
-      blob.remove_prefix(static_cast<std::size_t>(written));
-      size_ += written;
-    }
+    QUORATE_TRY(file_.append(blob));
+    size_ += std::ssize(blob);
     return write_back();
   }
-  Status sync() { return ::fsync(file_.get()) == 0 ? Status() : refused("sync '" + path_ + "'"); }
 
  private:
   /// Flushes the file in chunks, and waits for each. One large flush at the end would stall a node that shares the
@@ -64,15 +50,15 @@ class FileWriter {
   Status write_back() {
     for (; size_ - written_back_ >= kWrittenBackAtOnce; written_back_ += kWrittenBackAtOnce) {
       constexpr unsigned kAndWait = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
-      if (::sync_file_range(file_.get(), written_back_, kWrittenBackAtOnce, kAndWait) != 0) {
-        return refused("write '" + path_ + "'");
+      if (::sync_file_range(file_.descriptor(), written_back_, kWrittenBackAtOnce, kAndWait) != 0) {
+        const int number = errno;
+        return std::unexpected(posix::system_error("write '" + file_.temporary_path() + "'", number));
       }
     }
     return {};
   }
 
-  std::string path_;
-  posix::Descriptor file_;
+  posix::FileReplacement& file_;
   off_t size_ = 0;
   off_t written_back_ = 0;
 };
@@ -81,16 +67,11 @@ class FileWriter {
 /// is harmless.
 void lower_priority() { (void)::setpriority(PRIO_PROCESS, 0, kNiceness); }
 
-Status fetch(const std::string& part, client::RpcClient& member) {
-  FileWriter writer(part);
-  if (!writer.is_open()) {
-    return refused("create '" + part + "'");
-  }
+Status fetch(FileWriter& writer, client::RpcClient& member) {
   lower_priority();
   member.set_timeout(kSilenceTimeoutMs);
-  QUORATE_TRY(member.call("/etcdserverpb.Maintenance/Snapshot", "",
-                          [&writer](std::string_view message) { return writer.take(message); }));
-  return writer.sync();
+  return member.call("/etcdserverpb.Maintenance/Snapshot", "",
+                     [&writer](std::string_view message) { return writer.take(message); });
 }
 
 /// Path of the unfinished file, which Ctrl-C deletes.
@@ -109,40 +90,25 @@ void remove_when_interrupted(const std::string& part) {
   }
 }
 
-Status take_name(const std::string& part, const std::string& path) {
-  if (std::rename(part.c_str(), path.c_str()) != 0) {
-    return refused("rename '" + part + "' to '" + path + "'");
-  }
-  const std::string parent = std::filesystem::absolute(path).parent_path();
-  const posix::Descriptor directory(::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  return directory.is_open() && ::fsync(directory.get()) == 0 ? Status() : refused("sync '" + parent + "'");
-}
-
-Status write_chunks(const std::string& part, env::RecordCursor& chunks, bool (*is_interrupted)()) {
-  FileWriter writer(part);
-  if (!writer.is_open()) {
-    return refused("create '" + part + "'");
-  }
+Status write_chunks(FileWriter& writer, env::RecordCursor& chunks, bool (*is_interrupted)()) {
   for (; chunks.valid(); chunks.next()) {
     QUORATE_TRY(writer.append(chunks.value()));
     if (is_interrupted()) {
       return fail(ErrorCode::io, "interrupted");
     }
   }
-  QUORATE_TRY(chunks.status());
-  return writer.sync();
+  return chunks.status();
 }
 
-/// `done`: the result of writing `part`.
-Result<etcd::SnapshotStatus> verify_and_rename(const std::string& part, const std::string& path, Status done) {
-  Result<etcd::SnapshotStatus> status = done ? etcd::read_snapshot_status(part, true) : std::unexpected(done.error());
-  if (status) {
-    done = take_name(part, path);
-  }
-  if (!status || !done) {
-    ::unlink(part.c_str());
-    return std::unexpected(status ? done.error() : status.error());
-  }
+/// Replaces `path` by the file that `fill` writes, if that is a valid snapshot.
+Result<etcd::SnapshotStatus> save_verified(const std::string& path, const std::function<Status(FileWriter&)>& fill) {
+  Result<posix::FileReplacement> file = posix::FileReplacement::begin(path, {.suffix = kPartSuffix});
+  QUORATE_TRY(file);
+  FileWriter writer(*file);
+  QUORATE_TRY(fill(writer));
+  Result<etcd::SnapshotStatus> status = etcd::read_snapshot_status(file->temporary_path(), true);
+  QUORATE_TRY(status);
+  QUORATE_TRY(file->commit());
   return status;
 }
 
@@ -156,15 +122,13 @@ Result<std::unique_ptr<client::RpcClient>> connect_for_snapshot(const client::En
 }
 
 Result<etcd::SnapshotStatus> save_snapshot(const std::string& path, client::RpcClient& member) {
-  const std::string part = path + ".part";
-  remove_when_interrupted(part);
-  return verify_and_rename(part, path, fetch(part, member));
+  remove_when_interrupted(path + kPartSuffix);
+  return save_verified(path, [&](FileWriter& writer) { return fetch(writer, member); });
 }
 
 Result<etcd::SnapshotStatus> save_snapshot(const std::string& path, env::RecordCursor& chunks,
                                            bool (*is_interrupted)()) {
-  const std::string part = path + ".part";
-  return verify_and_rename(part, path, write_chunks(part, chunks, is_interrupted));
+  return save_verified(path, [&](FileWriter& writer) { return write_chunks(writer, chunks, is_interrupted); });
 }
 
 }  // namespace quorate

@@ -16,6 +16,7 @@
 
 #include "base/quoting.h"
 #include "env/posix/address.h"
+#include "env/posix/file_replacement.h"
 #include "env/posix/system_error.h"
 #include "server/command_line/output.h"
 #include "server/data/etcd_fence.h"
@@ -179,21 +180,6 @@ std::unexpected<Error> not_ours(const std::string& path, const std::vector<std::
 
 }  // namespace
 
-Status write_whole(const std::string& path, const std::string& text) {
-  const std::string unfinished = path + ".new";
-  errno = 0;
-  const posix::Descriptor file(::open(unfinished.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
-  const bool is_written = file.is_open() &&
-                          ::write(file.get(), text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
-                          ::fsync(file.get()) == 0 && ::rename(unfinished.c_str(), path.c_str()) == 0;
-  if (!is_written) {
-    const int reason = errno == 0 ? ENOSPC : errno;  // a short write sets no errno
-    ::unlink(unfinished.c_str());
-    return std::unexpected(posix::system_error("write '" + path + "'", reason));
-  }
-  return {};
-}
-
 std::string absolute_path(const std::string& path) {
   std::error_code ignored;
   fs::path whole = fs::absolute(path, ignored).lexically_normal();
@@ -273,7 +259,7 @@ Status ClusterDirectory::write_nodes(std::vector<NodePlan> nodes) {
     }
     text += "\n";
   }
-  QUORATE_TRY(write_whole(path_ + "/cluster", text));
+  QUORATE_TRY(posix::replace_file(path_ + "/cluster", text));
   nodes_ = std::move(nodes);
   return {};
 }

@@ -55,9 +55,6 @@ inline constexpr std::size_t kMaxNodes = 9;
 /// Returns `path` as an absolute path without ".", ".." or a trailing slash.
 [[nodiscard]] std::string absolute_path(const std::string& path);
 
-/// Replaces the file atomically.
-[[nodiscard]] Status write_whole(const std::string& path, const std::string& text);
-
 class ClusterDirectory {
  public:
   /// The folder at `path` if it has the marker file. Creates nothing and waits for no lock.

@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "dev/status_output.h"
+#include "env/posix/file_replacement.h"
 #include "env/posix/system_error.h"
 #include "server/command_line/output.h"
 #include "server/faults/fault_file.h"
@@ -39,7 +40,7 @@ Status set_faults(const Cluster& cluster, const NodePlan& node, DevFaults wanted
     return {};
   }
   std::ifstream log(cluster.folder().log_file(node), std::ios::ate);
-  QUORATE_TRY(write_whole(path, wanted.text() + "\n"));
+  QUORATE_TRY(posix::replace_file(path, wanted.text() + "\n"));
   std::string news;
   const bool took_effect = wait_until([&] {
     log.clear();
@@ -49,7 +50,7 @@ Status set_faults(const Cluster& cluster, const NodePlan& node, DevFaults wanted
     return news.contains(FaultFile::kChanged);
   });
   if (!took_effect) {
-    QUORATE_TRY(write_whole(path, before.text() + "\n"));
+    QUORATE_TRY(posix::replace_file(path, before.text() + "\n"));
     return fail(ErrorCode::io, node.name + " is not responding: it is frozen or runs an older version",
                 "stop it and start it again");
   }

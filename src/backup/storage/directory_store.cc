@@ -16,9 +16,9 @@
 #include "base/text.h"
 #include "env/posix/descriptor.h"
 #include "env/posix/entropy.h"
+#include "env/posix/file_replacement.h"
 #include "env/posix/input/input_file.h"
 #include "env/posix/system_error.h"
-#include "server/data/wal_directory.h"
 
 namespace quorate::backup {
 namespace {
@@ -34,16 +34,7 @@ Status make_durable_folder(const std::filesystem::path& path) {
   }
   QUORATE_TRY(make_durable_folder(path.parent_path()));
   QUORATE_TRY(check_file_call(::mkdir(path.c_str(), 0700) == 0 || errno == EEXIST, "create", path));
-  return server::sync_directory(path.parent_path());
-}
-
-Status write_durably(const posix::Descriptor& file, ByteView bytes, const std::string& path) {
-  while (!bytes.empty()) {
-    const ssize_t written = ::write(file.get(), bytes.data(), bytes.size());
-    QUORATE_TRY(check_file_call(written >= 0, "write", path));
-    bytes.remove_prefix(static_cast<std::size_t>(written));
-  }
-  return check_file_call(::fsync(file.get()) == 0, "sync", path);
+  return posix::sync_directory(path.parent_path());
 }
 
 /// While it exists, a thread of root accesses files as the repository's owner, who must be able to read and delete
@@ -114,24 +105,6 @@ Result<std::vector<std::string>> names_in_folder(const posix::Descriptor& folder
   return fail(ErrorCode::io, "'" + path + "' has more than " + std::to_string(kMaxListedNames) + " files");
 }
 
-Status replace_file(const posix::Descriptor& folder, const std::filesystem::path& path, ByteView bytes) {
-  const std::string name = path.filename();
-  const std::string unfinished = name + "." + hex(posix::SystemEntropy().next());
-  const posix::Descriptor file(
-      ::openat(folder.get(), unfinished.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-  QUORATE_TRY(check_file_call(file.is_open(), "create", path));
-  Status done = write_durably(file, bytes, path);
-  if (done) {
-    done =
-        check_file_call(::renameat(folder.get(), unfinished.c_str(), folder.get(), name.c_str()) == 0, "create", path);
-  }
-  if (!done) {
-    ::unlinkat(folder.get(), unfinished.c_str(), 0);
-    return done;
-  }
-  return check_file_call(::fsync(folder.get()) == 0, "sync the folder of", path);
-}
-
 class DirectoryStore final : public ObjectStore {
  public:
   explicit DirectoryStore(const std::string& path) : root_(std::filesystem::absolute(path)) {}
@@ -145,7 +118,9 @@ class DirectoryStore final : public ObjectStore {
     const AsRepositoryOwner as_owner(*root);
     const Result<posix::Descriptor> folder = descend(std::move(*root), root_, folder_of(name), Access::create);
     QUORATE_TRY(folder);
-    return replace_file(*folder, root_ / name, bytes);
+    // The suffix is random, because several processes may write the same object.
+    const std::string suffix = "." + hex(posix::SystemEntropy().next());
+    return posix::replace_file(root_ / name, bytes, {.suffix = suffix, .directory = &*folder});
   }
 
   Result<std::string> get_object(const std::string& name) override {

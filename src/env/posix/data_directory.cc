@@ -18,6 +18,7 @@
 #include "base/text.h"
 #include "base/version.h"
 #include "env/posix/entropy.h"
+#include "env/posix/file_replacement.h"
 #include "env/posix/system_error.h"
 
 namespace quorate::posix {
@@ -567,7 +568,6 @@ Status DataDirectory::make_marker() {
   return {};
 }
 
-/// Writes the identity file atomically: a temporary file is synced, and then renamed over the old file.
 Status DataDirectory::write_identity() {
   const std::string text = encode({.version = kDataDirectoryVersion,
                                    .who = identity_,
@@ -577,21 +577,7 @@ Status DataDirectory::write_identity() {
                                    .marked_at = sharing_.has_marker ? incarnation_.value() : 0,
                                    .required_version = required_version_,
                                    .later_lines = later_lines_});
-  const std::string what = "write '" + path_ + "/identity'";
-  const Descriptor file(
-      ::openat(directory_.get(), "identity.new", O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600));
-  if (!file.is_open()) {
-    return refused(what, errno);
-  }
-  const ssize_t written = ::pwrite(file.get(), text.data(), text.size(), 0);
-  if (written != static_cast<ssize_t>(text.size())) {
-    return refused(what, written < 0 ? errno : ENOSPC);
-  }
-  if (::fsync(file.get()) != 0 || ::renameat(directory_.get(), "identity.new", directory_.get(), "identity") != 0 ||
-      ::fsync(directory_.get()) != 0) {
-    return refused(what, errno);
-  }
-  return {};
+  return replace_file(path_ + "/identity", text, {.directory = &directory_});
 }
 
 }  // namespace quorate::posix

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "codec/quoted.h"
 #include "env/posix/data_directory.h"
+#include "env/posix/file_replacement.h"
 #include "etcd/files/etcd_data_directory.h"
 #include "etcd/files/restore.h"
 #include "server/data/etcd_fence.h"
@@ -359,7 +360,7 @@ class RestoredFolder {
       log_takeover(log);
     }
     discard(kMovingFolder);
-    return server::sync_directory(data_);
+    return posix::sync_directory(data_);
   }
 
   void log_takeover(server::EventLog& log) const {

@@ -12,6 +12,7 @@
 
 #include "consensus/protocols/protocols.h"
 #include "env/posix/data_directory.h"
+#include "env/posix/file_replacement.h"
 #include "env/posix/system_error.h"
 #include "etcd/files/restore.h"
 #include "server/data/stopped_directory.h"
@@ -82,15 +83,15 @@ Status make_folder_durably(const fs::path& folder) {
   if (::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) {
     return std::unexpected(posix::system_error("make directory '" + folder.string() + "'", errno));
   }
-  return server::sync_directory(folder / "..");
+  return posix::sync_directory(folder / "..");
 }
 
 Status rename_durably(const fs::path& from, const fs::path& to) {
   if (::rename(from.c_str(), to.c_str()) != 0) {
     return std::unexpected(posix::system_error("rename '" + from.string() + "' to '" + to.string() + "'", errno));
   }
-  QUORATE_TRY(server::sync_directory(to.parent_path()));
-  return server::sync_directory(from.parent_path());
+  QUORATE_TRY(posix::sync_directory(to.parent_path()));
+  return posix::sync_directory(from.parent_path());
 }
 
 Status move_entries(const fs::path& from, const std::vector<std::string>& names, const fs::path& to) {

@@ -2,7 +2,6 @@
 
 #include <array>
 #include <cerrno>
-#include <cstdio>
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -10,6 +9,7 @@
 
 #include "codec/field_list.h"
 #include "env/posix/descriptor.h"
+#include "env/posix/file_replacement.h"
 #include "env/posix/system_error.h"
 
 namespace quorate::etcd {
@@ -44,21 +44,18 @@ PasswordResetFiles::PasswordResetFiles(const std::string& data_dir)
       request_path_(data_dir + "/password_reset"),
       result_path_(request_path_ + ".result") {}
 
-/// The file gets the owner of `identity`, which the member writes at each start. It needs no sync.
+/// The file gets the owner of `identity`, which the member writes at each start. It needs no sync, and a sync would
+/// block the member's loop.
 Status PasswordResetFiles::publish(const std::string& path, const std::string& content) const {
-  const std::string temporary = path + ".new";
-  ::unlink(temporary.c_str());
-  const posix::Descriptor file(::open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   struct stat identity{};
-  if (!file.is_open() || ::stat(identity_path_.c_str(), &identity) != 0 ||
-      (identity.st_uid != ::geteuid() && ::fchown(file.get(), identity.st_uid, identity.st_gid) != 0) ||
-      ::write(file.get(), content.data(), content.size()) != std::ssize(content) ||
-      std::rename(temporary.c_str(), path.c_str()) != 0) {
-    const Error error = posix::system_error("write '" + path + "'", errno);
-    ::unlink(temporary.c_str());
-    return std::unexpected(error);
+  if (::stat(identity_path_.c_str(), &identity) != 0) {
+    return std::unexpected(posix::system_error("write '" + path + "'", errno));
   }
-  return {};
+  posix::ReplaceOptions options{.syncs = false};
+  if (identity.st_uid != ::geteuid()) {
+    options.owner = posix::FileOwner{identity.st_uid, identity.st_gid};
+  }
+  return posix::replace_file(path, content, options);
 }
 
 Status PasswordResetFiles::submit(const ResetRequest& request) const {

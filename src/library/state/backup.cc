@@ -10,6 +10,7 @@
 #include "codec/crc32c.h"
 #include "codec/reader.h"
 #include "codec/writer.h"
+#include "env/posix/file_replacement.h"
 #include "group/restored_log.h"
 #include "library/state/block_file.h"
 #include "library/state/manifest.h"
@@ -25,8 +26,7 @@ constexpr std::size_t kBackupRecordHeadBytes = 8;  // the sizes of key and value
 
 class BackupSink final : public SnapshotSink {
  public:
-  BackupSink(std::filesystem::path backup, const GroupFiles& files)
-      : backup_(std::move(backup)), unfinished_(backup_.string() + ".part"), files_(files) {}
+  BackupSink(std::filesystem::path backup, const GroupFiles& files) : backup_(std::move(backup)), files_(files) {}
 
   Status write(const env::RecordPage& page) override {
     if (!out_) {
@@ -46,40 +46,37 @@ class BackupSink final : public SnapshotSink {
   [[nodiscard]] bool uses_data_disk() const override { return uses_data_disk_; }
 
   void abandon() override {
-    if (std::error_code ignored; out_) {
-      out_.reset();
-      std::filesystem::remove(unfinished_, ignored);
-    }
+    out_.reset();
+    unfinished_.reset();
   }
 
  private:
   Status begin() {
-    std::error_code reason;
-    if (std::filesystem::exists(backup_, reason)) {
+    if (std::error_code ignored; std::filesystem::exists(backup_, ignored)) {
       return file_error("create", backup_, std::make_error_code(std::errc::file_exists));
     }
-    std::filesystem::remove(unfinished_, reason);
-    Result<std::unique_ptr<env::File>> file = open_real_file(unfinished_, env::OpenMode::create_new, files_.config());
+    const FileConfig& config = files_.config();
+    Result<posix::FileReplacement> created =
+        posix::FileReplacement::begin(backup_, {.suffix = ".part", .syncs = config.syncs_real_files});
+    QUORATE_TRY(created);
+    const std::filesystem::path path = created->temporary_path();
+    Result<std::unique_ptr<env::File>> file = duplicate_real_file(created->descriptor(), path, config);
     QUORATE_TRY(file);
-    uses_data_disk_ = are_on_one_disk(unfinished_, files_.config().state_machine_root);
-    out_.emplace(std::move(*file), files_.config().block_bytes, files_.is_cancelled()).write(kBackupMagic);
+    uses_data_disk_ = are_on_one_disk(path, config.state_machine_root);
+    unfinished_.emplace(std::move(*created));
+    out_.emplace(std::move(*file), config.block_bytes, files_.is_cancelled()).write(kBackupMagic);
     return {};
   }
 
   Status finish() {
     QUORATE_TRY(out_->finish());
-    std::error_code reason;
-    std::filesystem::rename(unfinished_, backup_, reason);
-    if (reason) {
-      return file_error("create", backup_, reason);
-    }
-    return sync_real_directory(backup_.parent_path(), files_.config());
+    return unfinished_->commit();
   }
 
   const std::filesystem::path backup_;
-  const std::filesystem::path unfinished_;
   const GroupFiles& files_;
-  std::optional<BlockWriter> out_;
+  std::optional<posix::FileReplacement> unfinished_;
+  std::optional<BlockWriter> out_;  ///< writes to `unfinished_`
   bool uses_data_disk_ = false;
 };
 

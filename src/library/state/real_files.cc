@@ -102,6 +102,15 @@ Result<std::unique_ptr<env::File>> open_real_file(const std::filesystem::path& p
   return std::make_unique<RealFile>(descriptor, path, config.syncs_real_files);
 }
 
+Result<std::unique_ptr<env::File>> duplicate_real_file(int descriptor, const std::filesystem::path& path,
+                                                       const FileConfig& config) {
+  const int duplicate = ::fcntl(descriptor, F_DUPFD_CLOEXEC, 0);
+  if (duplicate < 0) {
+    return file_error("open", path, last_system_error());
+  }
+  return std::make_unique<RealFile>(duplicate, path, config.syncs_real_files);
+}
+
 Status sync_real_directory(const std::filesystem::path& path, const FileConfig& config) {
   const auto directory = open_real_file(path.empty() ? "." : path, env::OpenMode::existing, config);
   QUORATE_TRY(directory);

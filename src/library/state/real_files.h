@@ -22,6 +22,9 @@ namespace quorate::library {
 /// An existing file is opened only for reading. The returned file does not support asynchronous calls.
 [[nodiscard]] Result<std::unique_ptr<env::File>> open_real_file(const std::filesystem::path& path, env::OpenMode mode,
                                                                 const FileConfig& config);
+/// Like open_real_file(), for a file that is already open. The caller keeps `descriptor`.
+[[nodiscard]] Result<std::unique_ptr<env::File>> duplicate_real_file(int descriptor, const std::filesystem::path& path,
+                                                                     const FileConfig& config);
 [[nodiscard]] Status sync_real_directory(const std::filesystem::path& path, const FileConfig& config);
 /// Durably creates the directory and its missing parents. Succeeds if the directory already exists.
 [[nodiscard]] Status make_real_directory(const std::filesystem::path& path, const FileConfig& config);

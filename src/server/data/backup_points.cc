@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "codec/field_list.h"
+#include "env/posix/file_replacement.h"
 #include "env/posix/input/text_file.h"
-#include "server/data/wal_directory.h"
 
 namespace quorate::server {
 namespace {
@@ -30,8 +30,8 @@ Status save_backup_points(const std::string& data_dir, ClusterId cluster, std::v
   if (points.empty()) {
     return {};
   }
-  return write_file_durably(data_dir + kBackupPointsName,
-                            codec::encode_message(BackupPointsFile{cluster, std::move(points)}, kBackupPointsFields));
+  return posix::replace_file(data_dir + kBackupPointsName,
+                             codec::encode_message(BackupPointsFile{cluster, std::move(points)}, kBackupPointsFields));
 }
 
 std::vector<BackupPoint> take_backup_points(const std::string& data_dir, ClusterId cluster) {

@@ -3,7 +3,7 @@
 #include <filesystem>
 #include <system_error>
 
-#include "server/data/wal_directory.h"
+#include "env/posix/file_replacement.h"
 
 namespace quorate::server {
 namespace {
@@ -33,9 +33,9 @@ Several members need a --data-dir for a copy of each: see "Migrating back to etc
 
 Status write_if_missing(const std::filesystem::path& file, std::string_view text) {
   if (std::error_code error; std::filesystem::exists(file, error)) {
-    return sync_directory(file.parent_path());  // a killed process may not have synced it
+    return posix::sync_directory(file.parent_path());  // a killed process may not have synced it
   }
-  return write_file_durably(file, text);
+  return posix::replace_file(file, text);
 }
 
 }  // namespace

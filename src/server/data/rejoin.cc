@@ -8,12 +8,12 @@
 #include <unistd.h>
 
 #include "env/posix/data_directory.h"
+#include "env/posix/file_replacement.h"
 #include "env/posix/files.h"
 #include "env/posix/loop.h"
 #include "group/host/host.h"
 #include "server/data/dry_run_file_system.h"
 #include "server/data/etcd_fence.h"
-#include "server/data/wal_directory.h"
 
 namespace quorate::server {
 namespace {
@@ -101,7 +101,7 @@ Result<std::string> request_rejoin(const std::string& data_dir) try {
       name = std::string(kQuarantinedDataPrefix) + std::to_string(number);
     }
     fs::create_symlink(name, data / kRejoinRequest);
-    QUORATE_TRY(sync_directory(data_dir));
+    QUORATE_TRY(posix::sync_directory(data_dir));
   }
   return (data / fs::read_symlink(data / kRejoinRequest)).string();
 } catch (const fs::filesystem_error& error) {
@@ -114,11 +114,11 @@ Status rejoin(const std::string& data_dir, env::FileSystem& files) try {
   QUORATE_TRY(must_move);
   if (*must_move) {
     move_data(data, data / fs::read_symlink(data / kRejoinRequest).filename());
-    QUORATE_TRY(sync_directory(data / "log"));
+    QUORATE_TRY(posix::sync_directory(data / "log"));
     QUORATE_TRY(group::Host::end_quarantine(files));
   }
   fs::remove(data / kRejoinRequest);
-  return sync_directory(data_dir);
+  return posix::sync_directory(data_dir);
 } catch (const fs::filesystem_error& error) {
   return fail(ErrorCode::io, std::string("cannot move the quarantined data aside: ") + error.what());
 }

@@ -13,6 +13,7 @@
 #include "base/quoting.h"
 #include "base/text.h"
 #include "env/posix/data_directory.h"
+#include "env/posix/file_replacement.h"
 #include "env/posix/system_error.h"
 #include "server/data/unused_directory.h"
 
@@ -34,7 +35,7 @@ std::unexpected<Error> refused(const std::string& what) { return std::unexpected
 
 /// Atomically writes the `owner` file, which names the data directory that this WAL belongs to.
 Status write_owner(const fs::path& directory, std::uint64_t data_dir_id) {
-  return write_file_durably(directory / "owner", owner_text(data_dir_id));
+  return posix::replace_file(directory / "owner", owner_text(data_dir_id));
 }
 
 /// An absolute path without a trailing slash.
@@ -150,7 +151,7 @@ class WalDirectory {
 
   static Status make_directory(const fs::path& directory) {
     if (::mkdir(directory.c_str(), 0700) == 0) {
-      return sync_directory(directory.parent_path());
+      return posix::sync_directory(directory.parent_path());
     }
     return errno == EEXIST ? Status() : refused("create the log's directory '" + directory.string() + "'");
   }
@@ -179,7 +180,7 @@ class WalDirectory {
     if (::symlink(target.c_str(), unfinished.c_str()) != 0 || ::rename(unfinished.c_str(), link_.c_str()) != 0) {
       return refused("link '" + link_.string() + "' to '" + target.string() + "'");
     }
-    return sync_directory(data_);
+    return posix::sync_directory(data_);
   }
 
   /// After a change of --wal-dir, the WAL must be in the new directory and no longer in the old one.
@@ -234,26 +235,6 @@ Result<posix::Descriptor> prepare_wal_directory(const std::string& data_dir, con
 
 Status check_wal_directory(const std::string& data_dir, const std::string& wal_dir, std::uint64_t data_dir_id) {
   return WalDirectory(data_dir, data_dir_id).check(wal_dir);
-}
-
-Status sync_directory(const std::string& directory) {
-  const posix::Descriptor opened(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  return opened.is_open() && ::fsync(opened.get()) == 0 ? Status() : refused("sync '" + directory + "'");
-}
-
-Status write_file_durably(const std::string& path, std::string_view text) {
-  const std::string unfinished = path + ".new";
-  ::unlink(unfinished.c_str());  // in a directory that is imported, it may be a FIFO or a link
-  const posix::Descriptor file(::open(unfinished.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-  if (!file.is_open()) {
-    return refused("create '" + path + "'");
-  }
-  errno = ENOSPC;  // a short write sets no errno
-  if (::write(file.get(), text.data(), text.size()) != static_cast<ssize_t>(text.size()) || ::fsync(file.get()) != 0 ||
-      ::rename(unfinished.c_str(), path.c_str()) != 0) {
-    return refused("write '" + path + "'");
-  }
-  return sync_directory(fs::absolute(path).parent_path());
 }
 
 bool has_own_wal(const std::string& data_dir, std::uint64_t data_dir_id) {

@@ -35,10 +35,4 @@ inline constexpr std::string_view kRemovedPrefix = "removed-member-";
 /// True unless `data_dir`/log is a symlink whose target is not this data directory's WAL. Read-only.
 [[nodiscard]] bool has_own_wal(const std::string& data_dir, std::uint64_t data_dir_id);
 
-/// Makes the entries of a directory durable.
-[[nodiscard]] Status sync_directory(const std::string& directory);
-
-/// Writes a small file atomically, by renaming `path`.new.
-[[nodiscard]] Status write_file_durably(const std::string& path, std::string_view text);
-
 }  // namespace quorate::server

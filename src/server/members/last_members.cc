@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "codec/field_list.h"
+#include "env/posix/file_replacement.h"
 #include "env/posix/input/text_file.h"
-#include "server/data/wal_directory.h"
 
 namespace quorate::server {
 namespace {
@@ -43,7 +43,7 @@ void LastMembers::update(const cluster::CurrentMembers& current) {
   std::string bytes = codec::encode_message(LastMembersFile{data_dir_id_, current}, kLastMembersFields);
   if (bytes != written_) {
     written_ = std::move(bytes);
-    writing_ = std::async(std::launch::async, write_file_durably, path_, written_);
+    writing_ = std::async(std::launch::async, posix::replace_file, path_, written_, posix::ReplaceOptions());
   }
 }
 

@@ -8,6 +8,7 @@
 
 #include "env/posix/data_directory.h"
 #include "env/posix/entropy.h"
+#include "env/posix/file_replacement.h"
 #include "env/posix/loop.h"
 #include "env/posix/system_error.h"
 #include "env/rocksdb/store.h"
@@ -75,7 +76,7 @@ class NewDirectory final : wal::LogEvents {
     }
     QUORATE_TRY(write_records(groups));
     QUORATE_TRY(write_log(plan.identity, groups));
-    QUORATE_TRY(sync_directory(path_));
+    QUORATE_TRY(posix::sync_directory(path_));
     return directory->cluster();
   }
 
@@ -223,7 +224,7 @@ Result<ClusterId> create_member(const MemberPlan& plan, std::span<const NewGroup
     remove_unfinished(unfinished, plan.options->wal_dir);
     return cluster;
   }
-  QUORATE_TRY(sync_directory(target / ".."));
+  QUORATE_TRY(posix::sync_directory(target / ".."));
   return cluster;
 }
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "base/text.h"
+#include "env/posix/file_replacement.h"
 #include "env/posix/input/text_file.h"
-#include "server/data/wal_directory.h"
 
 namespace quorate::server {
 
@@ -37,11 +37,11 @@ Status OneTimeFlag::on_start(bool has_data, EventLog& log) const {
   }
   if (is_given_ && !has_data) {
     log.warn(flag_ + " is ignored because this member has no data", {{"next", "remove the flag"}});
-    return write_file_durably(path_, record_);
+    return posix::replace_file(path_, record_);
   }
   std::error_code error;
   if (std::filesystem::remove(path_, error)) {
-    return sync_directory(std::filesystem::path(path_).parent_path());
+    return posix::sync_directory(std::filesystem::path(path_).parent_path());
   }
   return error ? fail(ErrorCode::io, "cannot delete '" + path_ + "': " + error.message()) : Status();
 }
@@ -50,7 +50,7 @@ void OneTimeFlag::record_use(EventLog& log) const {
   if (!is_due()) {
     return;
   }
-  if (const Status recorded = write_file_durably(path_, record_); !recorded) {
+  if (const Status recorded = posix::replace_file(path_, record_); !recorded) {
     log.warn("failed to record the use of " + flag_,
              {{"error", recorded.error().text}, {"next", "remove the flag before the next start"}});
   }

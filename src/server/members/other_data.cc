@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "base/quoting.h"
+#include "env/posix/file_replacement.h"
 #include "env/posix/input/text_file.h"
 #include "server/data/unused_directory.h"
-#include "server/data/wal_directory.h"
 
 namespace quorate::server {
 namespace {
@@ -91,7 +91,7 @@ std::vector<cluster::OtherData> find_other_data(const MemberOptions& options) {
 }
 
 Status mark_superseded(const std::string& data_dir, const Error& reason) {
-  return write_file_durably(superseded_file(data_dir), reason.text);
+  return posix::replace_file(superseded_file(data_dir), reason.text);
 }
 
 }  // namespace quorate::server

@@ -11,9 +11,9 @@
 #include "base/text.h"
 #include "cluster/discovery/bootstrap.h"
 #include "cluster/discovery/forcing_order.h"
+#include "env/posix/file_replacement.h"
 #include "env/posix/loop.h"
 #include "env/posix/tcp_transport.h"
-#include "server/data/wal_directory.h"
 #include "server/listen/tls_setup.h"
 #include "server/members/peer_queries.h"
 
@@ -174,7 +174,7 @@ Result<bool> is_forced_by_file(const ServerOptions& server, const node::Node& no
   // Otherwise a later start, before the other servers, would obey the order after all.
   if (!objection.empty() && order->is_unconditional) {
     const std::string count = std::to_string(refused_orders(options.data_dir) + 1) + "\n";
-    QUORATE_TRY(write_file_durably(options.data_dir + kRefusedOrdersFile, count));
+    QUORATE_TRY(posix::replace_file(options.data_dir + kRefusedOrdersFile, count));
   }
   return objection.empty();
 }

@@ -4,7 +4,7 @@
 #include <system_error>
 
 #include "base/quoting.h"
-#include "server/data/wal_directory.h"
+#include "env/posix/file_replacement.h"
 
 namespace quorate::zookeeper {
 
@@ -24,8 +24,8 @@ Result<std::string> fence_zookeeper(const ZookeeperSettings& zookeeper, const st
                              " --to=NEW_DATADIR`, also listing copies of the other members' directories "
                              "(docs/zookeeper/migration.md)";
   fs::create_directory(fence.parent_path(), error);  // if this fails, so does the write
-  QUORATE_TRY(server::write_file_durably(fence, notice + "\n"));
-  QUORATE_TRY(server::sync_directory(zookeeper.data_dir));
+  QUORATE_TRY(posix::replace_file(fence, notice + "\n"));
+  QUORATE_TRY(posix::sync_directory(zookeeper.data_dir));
   return notice;
 }
 

@@ -1,22 +1,16 @@
 #include "zookeeper/files/export.h"
 
 #include <algorithm>
-#include <cerrno>
-#include <cstdio>
 #include <filesystem>
 #include <memory>
 #include <utility>
 #include <vector>
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include "consensus/contract/entry.h"
-#include "env/posix/files.h"
+#include "env/posix/file_replacement.h"
 #include "env/posix/loop.h"
 #include "env/posix/system_error.h"
 #include "env/rocksdb/store.h"
-#include "server/data/wal_directory.h"
 #include "wal/log.h"
 #include "zookeeper/config/consensus_protocol.h"
 #include "zookeeper/config/zookeeper_fence.h"
@@ -106,28 +100,11 @@ bool has_zookeeper_files(const std::string& folder) {
   return false;
 }
 
-/// Writes the file atomically.
 Status write_file(const std::string& path, const files::SnapshotContent& content) {
-  const std::string unfinished = path + ".unfinished";
-  const auto failed = [&] { return std::unexpected(posix::system_error("write '" + path + "'", errno)); };
-  const posix::Descriptor file(::open(unfinished.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
-  if (!file.is_open()) {
-    return failed();
-  }
-  QUORATE_TRY(files::write_snapshot_file(content, [&](ByteView bytes) -> Status {
-    while (!bytes.empty()) {
-      const ssize_t written = ::write(file.get(), bytes.data(), bytes.size());
-      if (written < 0) {
-        return failed();
-      }
-      bytes.remove_prefix(static_cast<std::size_t>(written));
-    }
-    return {};
-  }));
-  if (::fsync(file.get()) != 0 || std::rename(unfinished.c_str(), path.c_str()) != 0) {
-    return failed();
-  }
-  return {};
+  Result<posix::FileReplacement> file = posix::FileReplacement::begin(path, {.suffix = ".unfinished"});
+  QUORATE_TRY(file);
+  QUORATE_TRY(files::write_snapshot_file(content, [&file](ByteView bytes) { return file->append(bytes); }));
+  return file->commit();
 }
 
 }  // namespace
@@ -160,8 +137,7 @@ Result<ExportedTree> export_zookeeper(server::StoppedCluster& cluster, const Exp
   }
   fs::create_directories(folder, error);
   result.file = folder + "/" + files::snapshot_name(store.zxid());
-  QUORATE_TRY(write_file(result.file, content));
-  QUORATE_TRY(server::sync_directory(folder));  // the snapshot must be durable before ZooKeeper may start
+  QUORATE_TRY(write_file(result.file, content));  // the snapshot must be durable before ZooKeeper may start
   if (const fs::path fence = fs::path(folder) / kFenceLog; !fs::remove(fence, error) && error) {
     return std::unexpected(posix::system_error("remove '" + fence.string() + "'", error.value()));
   }

@@ -1,17 +1,12 @@
 #include "zookeeper/hosting/dynamic_file.h"
 
 #include <algorithm>
-#include <cerrno>
 #include <chrono>
-#include <cstdio>
-#include <cstring>
-#include <memory>
 #include <optional>
 #include <utility>
 
-#include <unistd.h>
-
 #include "env/address.h"
+#include "env/posix/file_replacement.h"
 #include "env/posix/input/text_file.h"
 #include "zookeeper/config/java_properties.h"
 #include "zookeeper/config/server_lines.h"
@@ -124,13 +119,7 @@ Status DynamicFile::write(const Ensemble& before, const Ensemble& now) const {
   if (text == *present) {
     return {};
   }
-  const std::string next = path + ".tmp";
-  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(next.c_str(), "we"), &std::fclose);
-  const bool is_written = file != nullptr && std::fputs(text.c_str(), file.get()) >= 0 && std::fflush(file.get()) == 0;
-  if (!is_written || ::fsync(::fileno(file.get())) != 0 || std::rename(next.c_str(), path.c_str()) != 0) {
-    return fail(ErrorCode::io, "'" + next + "': " + std::strerror(errno));
-  }
-  return {};
+  return posix::replace_file(path, text, {.suffix = ".tmp", .mode = 0666});
 }
 
 }  // namespace quorate::zookeeper
