@@ -94,9 +94,9 @@ Status save_from_directories(const SnapshotOptions& options) {
   return {};
 }
 
-Status save_from_cluster(const SnapshotOptions& options, const std::vector<client::Endpoint>& endpoints) {
+Status save_from_cluster(const SnapshotOptions& options) {
   const Result<backup_cli::SnapshotSource> source =
-      backup_cli::choose_snapshot_source(endpoints, options.accepts_lost_writes);
+      backup_cli::choose_snapshot_source(options.endpoints, options.security, options.accepts_lost_writes);
   QUORATE_TRY(source);
   const Result<etcd::SnapshotStatus> status = save_snapshot(options.file, *source->connection);
   QUORATE_TRY(status);
@@ -113,15 +113,13 @@ int save(const SnapshotOptions& options) {
     const Status saved = save_from_directories(options);
     return saved ? 0 : failed(saved.error(), 1);
   }
-  std::vector<client::Endpoint> endpoints;
   for (const std::string& text : options.endpoints) {
     const Result<client::Endpoint> endpoint = client::Endpoint::parse(text, options.security);
     if (!endpoint) {
       return failed(endpoint.error(), 2);
     }
-    endpoints.push_back(*endpoint);
   }
-  const Status saved = save_from_cluster(options, endpoints);
+  const Status saved = save_from_cluster(options);
   return saved ? 0 : failed(saved.error(), 1);
 }
 

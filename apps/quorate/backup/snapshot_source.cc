@@ -7,6 +7,7 @@
 #include "cluster/client.h"
 #include "cluster/snapshot_save.h"
 #include "etcd/rpc.pb.h"
+#include "net/client/failover_client.h"
 #include "service/operator_call.h"
 
 namespace quorate::backup_cli {
@@ -67,37 +68,44 @@ LogIndex examine(SnapshotSource& source) {
 
 }  // namespace
 
-Result<SnapshotSource> choose_snapshot_source(const std::vector<client::Endpoint>& endpoints,
-                                              bool accepts_lost_writes) {
+Result<SnapshotSource> choose_snapshot_source(const std::vector<std::string>& endpoints,
+                                              const client::Security& security, bool accepts_lost_writes) {
   std::vector<std::string> reasons;
   std::optional<SnapshotSource> best;
   LogIndex most_applied;
-  for (const client::Endpoint& endpoint : endpoints) {
-    Result<std::unique_ptr<client::RpcClient>> connection = connect_for_snapshot(endpoint);
+  Status denial;
+  client::FailoverClient(endpoints, security, {}).try_each([&](const std::string& address) {
+    const Result<client::Endpoint> endpoint = client::Endpoint::parse(address, security);
+    // The download is a streaming call, so it cannot use a connection of the FailoverClient.
+    Result<std::unique_ptr<client::RpcClient>> connection = endpoint.and_then(connect_for_snapshot);
     if (!connection) {
       reasons.push_back(connection.error().text);
-      continue;
+      return false;
     }
     SnapshotSource source{std::move(*connection), {}};
     const LogIndex applied = examine(source);
     if (source.has_all_writes) {
-      return source;
+      best = std::move(source);
+      return true;
     }
     const Error error = source.has_all_writes.error();
     if (error.lacks_rights()) {
-      return std::unexpected(error);
+      denial = std::unexpected(error);
+      return true;
     }
-    reasons.push_back(error.is_io() ? error.text : endpoint.authority() + ": " + error.text);
+    reasons.push_back(error.is_io() ? error.text : endpoint->authority() + ": " + error.text);
     const bool has_responded = error.is_refusal() || error.code == ErrorCode::busy;
     if (has_responded && (!best || applied > most_applied)) {
       best = std::move(source);
       most_applied = applied;
     }
-  }
+    return false;
+  });
+  QUORATE_TRY(denial);
   if (!best) {
     return fail(ErrorCode::io, join(reasons, "; "));
   }
-  if (!accepts_lost_writes) {
+  if (!best->has_all_writes && !accepts_lost_writes) {
     return fail(ErrorCode::busy, "the copy may lack acknowledged writes: " + join(reasons, "; "),
                 "list all members in --endpoints. If the quorum is lost, add --accept lost-writes");
   }

@@ -18,7 +18,7 @@ struct SnapshotSource {
 
 /// Returns the first member that proves, with a quorum, that it has applied every acknowledged write. If there is none,
 /// fails, or with `accepts_lost_writes` returns the one that has applied the most.
-[[nodiscard]] Result<SnapshotSource> choose_snapshot_source(const std::vector<client::Endpoint>& endpoints,
-                                                            bool accepts_lost_writes);
+[[nodiscard]] Result<SnapshotSource> choose_snapshot_source(const std::vector<std::string>& endpoints,
+                                                            const client::Security& security, bool accepts_lost_writes);
 
 }  // namespace quorate::backup_cli

@@ -11,7 +11,7 @@
 #include "etcd/hosting/srv_discovery.h"
 #include "etcd/wire/field_numbers.h"
 #include "etcd/wire/request.h"
-#include "net/client/rpc_client.h"
+#include "net/client/failover_client.h"
 #include "server/config/server_flags.h"
 #include "server/data/unused_directory.h"
 #include "server/members/identity.h"
@@ -26,15 +26,17 @@ constexpr std::size_t kMaxMembers = 1000;
 /// Tries the endpoints in order until one responds.
 Result<std::string> query_registry(const DiscoveryOptions& discovery, std::string_view path, const Buffer& request) {
   const auto timeout = std::chrono::duration_cast<std::chrono::milliseconds>(discovery.timeout).count();
-  Error last{ErrorCode::invalid, "no endpoint"};
-  for (const std::string& endpoint : discovery.endpoints) {
-    Result<std::string> response = client::call_node(endpoint, path, request.view(), static_cast<int>(timeout));
-    if (response) {
-      return response;
+  client::FailoverClient registry(discovery.endpoints, client::Security(),
+                                  {.connect_timeout_ms = static_cast<int>(timeout)});
+  Result<std::string> response = fail(ErrorCode::invalid, "no endpoint");
+  registry.try_each([&](const std::string& endpoint) {
+    response = registry.call(endpoint, path, request.view());
+    if (!response) {
+      response = fail(ErrorCode::not_found, endpoint + ": " + response.error().text);
     }
-    last = Error{ErrorCode::not_found, endpoint + ": " + response.error().text};
-  }
-  return std::unexpected(std::move(last));
+    return response.has_value();
+  });
+  return response;
 }
 
 Result<std::vector<RegisteredMember>> read_keys(const DiscoveryOptions& discovery, const std::string& key,

@@ -76,6 +76,7 @@ class FailoverClient {
   void disconnect_all() { connections_.clear(); }
 
   [[nodiscard]] const CallLimits& limits() const { return limits_; }
+  void set_limits(const CallLimits& limits) { limits_ = limits; }
   void set_call_timeout(int timeout_ms) { limits_.call_timeout_ms = timeout_ms; }
 
  private:

@@ -12,7 +12,7 @@
 #include "base/text.h"
 #include "codec/field_list.h"
 #include "codec/field_writer.h"
-#include "net/client/rpc_client.h"
+#include "net/client/failover_client.h"
 #include "server/members/peer_queries.h"
 
 namespace quorate::server {
@@ -84,7 +84,7 @@ class SelfJoin {
         own_(server.member),
         earlier_(earlier),
         security_(security_to_join(server)),
-        endpoints_(own_.join) {}
+        members_(own_.join, security_, {}) {}
 
   /// Makes one attempt to join. The caller should retry after ErrorCode::io and ErrorCode::busy.
   [[nodiscard]] Result<ClusterIdentity> attempt(int describe_timeout_ms) {
@@ -117,21 +117,27 @@ class SelfJoin {
   /// Tries the endpoints in order until `accepts` returns true for a response. Later calls try that endpoint first.
   template <class Accepts>
   [[nodiscard]] Status call(std::string_view path, const std::string& request, int timeout_ms, Accepts accepts) {
-    std::string failures;
-    for (auto endpoint = endpoints_.begin(); endpoint != endpoints_.end(); ++endpoint) {
-      const Result<std::string> response = client::call_node(*endpoint, path, request, timeout_ms, security_);
+    members_.set_limits({.connect_timeout_ms = timeout_ms});
+    std::vector<std::string> failures;
+    Status denial;
+    const bool has_ended = members_.try_each([&](const std::string& endpoint) {
+      const Result<std::string> response = members_.call(endpoint, path, request);
       if (response && accepts(*response)) {
-        std::rotate(endpoints_.begin(), endpoint, endpoint + 1);
-        return {};
+        return true;
       }
       if (!response && response.error().lacks_rights()) {
-        return fail(ErrorCode::invalid, "--join requires the root role, as in ETCDCTL_USER=root:PASSWORD; " +
-                                            response.error().without_advice());
+        denial = fail(ErrorCode::invalid, "--join requires the root role, as in ETCDCTL_USER=root:PASSWORD; " +
+                                              response.error().without_advice());
+        return true;
       }
-      failures +=
-          (failures.empty() ? "" : "; ") + (response ? *endpoint + " is not ready" : response.error().without_advice());
+      failures.push_back(response ? endpoint + " is not ready" : response.error().without_advice());
+      return false;
+    });
+    members_.disconnect_all();  // the next call may come after a long pause
+    if (!has_ended) {
+      return fail(ErrorCode::io, join(failures, "; "));
     }
-    return fail(ErrorCode::io, failures);
+    return denial;
   }
 
   /// Sends an AddLearner or MemberUpdate request. Both are safe to retry: the cluster rejects a second member with the
@@ -165,8 +171,8 @@ class SelfJoin {
       addresses.push_back(group::address_of({member.id, member.peer_urls.front()}));
       // Add this member's URLs as fallbacks: the given endpoint may be a learner, which refuses some calls.
       for (const std::string& url : member.client_urls) {
-        if (url.starts_with(scheme) && std::ranges::find(endpoints_, url) == endpoints_.end()) {
-          endpoints_.push_back(url);
+        if (url.starts_with(scheme)) {
+          members_.add_endpoint(url);
         }
       }
     }
@@ -217,7 +223,7 @@ class SelfJoin {
   const MemberOptions& own_;
   const NodeId earlier_;
   const client::Security security_;
-  std::vector<std::string> endpoints_;
+  client::FailoverClient members_;
   int describe_timeout_ms_ = 0;
   std::size_t first_peer_ = 0;  ///< the first of the peers that were queried last
 };
