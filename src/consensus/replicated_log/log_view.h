@@ -38,7 +38,6 @@ class LogView {
   /// Removes everything up to `id`, which must be in the log.
   void discard_below(EntryId id);
 
-  [[nodiscard]] std::size_t run_count() const { return runs_.size(); }
   void hash_into(Hasher& hasher) const;
 
  private:

@@ -28,7 +28,6 @@ using Terms = std::vector<std::uint64_t>;
 TEST(log_view, knows_terms_by_index) {
   const LogView log = make({1, 1, 3, 3, 3, 4});
   EXPECT_EQ(terms(log), (Terms{1, 1, 3, 3, 3, 4}));
-  EXPECT_EQ(log.run_count(), 3U);
   EXPECT_EQ(log.term_at(LogIndex(0)), Term(0));
   EXPECT_FALSE(log.term_at(LogIndex(7)));
   EXPECT_EQ(log.last(), (EntryId{LogIndex(6), Term(4)}));

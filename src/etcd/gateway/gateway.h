@@ -28,8 +28,6 @@ class Gateway : public rpc::HttpHandler {
 
   void on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) override;
 
-  [[nodiscard]] std::size_t call_count() const { return open_.size(); }
-
  private:
   friend class GatewayCall;
 

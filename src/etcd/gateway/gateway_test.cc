@@ -144,7 +144,7 @@ TEST_F(GatewayTest, TranslatesAUnaryCall) {
   EXPECT_EQ(page->response.body, R"({"count":"3"})");
   EXPECT_EQ(page->response.headers.at(0),
             (std::pair<std::string, std::string>("Grpc-Metadata-Content-Type", "application/grpc")));
-  EXPECT_EQ(gateway.call_count(), 0U);
+  EXPECT_EQ(page.use_count(), 1) << "the gateway has released the call";
 }
 
 TEST_F(GatewayTest, TranslatesErrors) {
@@ -206,7 +206,7 @@ TEST_F(GatewayTest, AnErrorInTheMiddleOfARequestEndsTheCall) {
   const auto page = send_request("/v3/lease/keepalive", "{\"ID\":5} {bad");
   EXPECT_EQ(calls.gone, 1);
   EXPECT_EQ(page->response.status, 400);
-  EXPECT_EQ(gateway.call_count(), 0U);
+  EXPECT_EQ(page.use_count(), 1) << "the gateway has released the call";
 }
 
 TEST_F(GatewayTest, FeedsAFewMessagesInEachLoopIteration) {
@@ -291,7 +291,7 @@ TEST_F(GatewayTest, TellsTheHandlerOfTheClient) {
   EXPECT_EQ(calls.writable, 1);
   page->producer->on_client_gone();
   EXPECT_EQ(calls.gone, 1);
-  EXPECT_EQ(gateway.call_count(), 0U);
+  EXPECT_EQ(page.use_count(), 1) << "the gateway has released the call";
 }
 
 TEST_F(GatewayTest, KeepsTheClientsDeadline) {

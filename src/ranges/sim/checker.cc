@@ -7,13 +7,14 @@
 #include "base/hash.h"
 #include "ranges/mvcc/key_encoding.h"
 #include "ranges/sim/event_text.h"
+#include "ranges/store/descriptor_fields.h"
 
 namespace quorate::ranges::simulated {
 namespace {
 
 std::uint64_t hash_of(const RangeState& state) {
   Hasher hasher;
-  hasher.add(encode_descriptor(state.descriptor));
+  hasher.add(codec::encode_message(state.descriptor, kDescriptorFields));
   hasher.add(state.size_bytes);
   hasher.add(state.changed_bytes);
   hasher.add(state.pair_bytes);

@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "ranges/sim/event_text.h"
+#include "ranges/store/descriptor_fields.h"
 
 namespace quorate::ranges::simulated {
 namespace {
@@ -30,7 +31,7 @@ void ErasureCheck::note_markers(const Server& server, const RangeStateMachine& r
       stored.emplace(key);
     }
   }
-  reached_[encode_descriptor(range)].insert(stored.begin(), stored.end());
+  reached_[codec::encode_message(range, kDescriptorFields)].insert(stored.begin(), stored.end());
 }
 
 void ErasureCheck::on_command_applied(const Server& server, const RangeStateMachine& replica, const Request& request,
@@ -41,7 +42,7 @@ void ErasureCheck::on_command_applied(const Server& server, const RangeStateMach
   if (has_markers_ && std::holds_alternative<Split>(request.operation) && reply.code == ReplyCode::done) {
     const Markers& of_parent = stored_[{server.id(), replica.range()}];
     for (const Descriptor& part : reply.ranges) {  // the table may list a child before any replica of it starts
-      reached_[encode_descriptor(part)].insert(of_parent.begin(), of_parent.end());
+      reached_[codec::encode_message(part, kDescriptorFields)].insert(of_parent.begin(), of_parent.end());
     }
   }
   note_markers(server, replica);
@@ -69,7 +70,7 @@ void ErasureCheck::on_erased(const Server& server, RangeId range) {
   }
   for (const std::string& marker : erased.mapped()) {
     const Descriptor& owner = key_space_of(server).range_table().find(marker)->descriptor;
-    if (!reached_[encode_descriptor(owner)].contains(marker)) {
+    if (!reached_[codec::encode_message(owner, kDescriptorFields)].contains(marker)) {
       cluster_.fail_always("RG-11: " + server.name() + " erases its replica of " + text_of(range) + ", but the key " +
                            marker + " has never reached " + text_of(owner));
     }

@@ -68,9 +68,4 @@ struct Descriptor {
   friend bool operator==(const Descriptor&, const Descriptor&) = default;
 };
 
-/// Encodes a descriptor in the format of docs/internals/formats/ranges.md.
-[[nodiscard]] std::string encode_descriptor(const Descriptor& descriptor);
-/// Returns nullopt if the bytes are malformed.
-[[nodiscard]] std::optional<Descriptor> decode_descriptor(ByteView bytes);
-
 }  // namespace quorate::ranges

@@ -8,6 +8,7 @@
 
 #include <gtest/gtest.h>
 
+#include "ranges/store/descriptor_fields.h"
 #include "ranges/store/world_for_test.h"
 
 namespace quorate::ranges {
@@ -45,8 +46,12 @@ TEST(RangeRequest, HasTheDocumentedBytesAndSkipsUnknownFields) {
 }
 
 TEST(RangeDescriptor, HasAtLeastOneKey) {
-  EXPECT_TRUE(decode_descriptor(encode_descriptor({.id = kLeft, .start = "m", .end = "n"})));
-  EXPECT_FALSE(decode_descriptor(encode_descriptor({.id = kLeft, .start = "m", .end = "m"})));
+  const auto decodes = [](const Descriptor& range) {
+    const std::string bytes = codec::encode_message(range, kDescriptorFields);
+    return codec::decode_message<Descriptor>(bytes, kDescriptorFields).has_value();
+  };
+  EXPECT_TRUE(decodes({.id = kLeft, .start = "m", .end = "n"}));
+  EXPECT_FALSE(decodes({.id = kLeft, .start = "m", .end = "m"}));
 }
 
 TEST(RangeStateMachine, ARefusedCommandChangesNothing) {

@@ -18,7 +18,6 @@ enum : std::int32_t {
   kCommitAndActivate = 9,
   kNewLeader = 10,
   kUpToDate = 12,
-  kDiff = 13,
   kTruncate = 14,
   kSnapshot = 15,
   kObserverInfo = 16,
