@@ -1,8 +1,8 @@
 #include "server/command_line/argument_rules.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <optional>
-#include <regex>
 
 #include "base/quoting.h"
 #include "base/text.h"
@@ -49,13 +49,33 @@ std::optional<std::uint64_t> parse_whole_seconds(std::string_view text) {
   return server::parse_whole_number(text);
 }
 
+/// The length of the time of day with which `text` begins, including its seconds and UTC offset. 0 if there is none.
+std::size_t time_of_day_length(std::string_view text) {
+  // In a form, a digit is the highest one for its place, and "+" is either sign.
+  const auto fits = [](char one, char form) {
+    const bool is_digit = form != ':' && form != '+';
+    return is_digit ? one >= '0' && one <= form : one == form || (form == '+' && one == '-');
+  };
+  for (const std::string_view form : {"29:59:59+29:59", "29:59+29:59", "29:59:59", "29:59"}) {
+    if (std::ranges::equal(text.substr(0, form.size()), form, fits) &&
+        text.find_first_of("0123456789", form.size()) != form.size()) {
+      return form.size();
+    }
+  }
+  return 0;
+}
+
 /// As for scp and rsync, a colon before the first slash follows a host or a scheme. That in a time of day does not.
-bool looks_remote(const std::string& path) {
-  constexpr std::size_t kMaxNameBytes = 255;
-  static const std::regex kTimeOfDay(
-      "(^|[^0-9.])[0-2][0-9]:[0-5][0-9](:[0-5][0-9])?([+-][0-2][0-9]:[0-5][0-9])?(?![0-9])");
-  const std::string first = path.substr(0, std::min(path.find('/'), kMaxNameBytes));
-  return std::regex_replace(first, kTimeOfDay, "$1").contains(':') || first.starts_with("\\\\");
+bool looks_remote(std::string_view path) {
+  const std::string_view first = path.substr(0, path.find('/'));
+  for (std::size_t at = 0; at < first.size();) {
+    if (first[at] == ':') {
+      return true;
+    }
+    const bool is_inside_number = at > 0 && std::string_view("0123456789.").contains(first[at - 1]);
+    at += is_inside_number ? 1 : std::max<std::size_t>(time_of_day_length(first.substr(at)), 1);
+  }
+  return first.starts_with("\\\\");
 }
 
 std::string local_path_error(const std::string& path, bool takes_url) {

@@ -7,7 +7,6 @@
 #include <filesystem>
 #include <map>
 #include <optional>
-#include <regex>
 #include <vector>
 
 #include <unistd.h>
@@ -81,12 +80,40 @@ std::vector<std::string> property_names_in(std::string_view text) {
   return names;
 }
 
+bool starts_with_command(std::string_view text) {
+  return text.starts_with('`') || (text.starts_with("$(") && text.size() > 2 && text[2] != '(');
+}
+
+/// True if `rest`, which follows a variable's name, assigns a value in which a word begins with a command's output.
+bool assigns_command_output(std::string_view rest) {
+  if (!rest.starts_with('=') && !rest.starts_with("+=")) {
+    return false;
+  }
+  const std::string_view value = rest.substr(rest.find('=') + 1);
+  if (!value.starts_with('"')) {
+    return starts_with_command(value);
+  }
+  for (std::size_t at = 1; at < value.size() && value[at] != '"'; ++at) {
+    if ((at == 1 || value[at - 1] == ' ') && starts_with_command(value.substr(at))) {
+      return true;
+    }
+  }
+  return false;
+}
+
 /// True if `line` lets a command or a file supply whole options, as in JVMFLAGS="$(cat FILE)" or `read JVMFLAGS`.
 bool computes_options(std::string_view line) {
-  static const std::string kVariable = "\\b(" + join(kOptionVariables, "|") + ")";
-  static const std::regex kComputed(kVariable + R"(\+?=("?|"[^"]* )(\$\([^(]|`)|\bread\b.*)" + kVariable + "\\b");
-  constexpr std::size_t kMaxLineBytes = 4096;  // std::regex recurses for each byte
-  return std::regex_search(std::string(line.substr(0, kMaxLineBytes)), kComputed);
+  constexpr std::string_view kOfNames = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_";
+  bool is_after_read = false;
+  while (!line.empty()) {
+    const std::string_view word = line.substr(0, line.find_first_not_of(kOfNames));
+    line.remove_prefix(std::max<std::size_t>(word.size(), 1));
+    if (std::ranges::count(kOptionVariables, word) > 0 && (is_after_read || assigns_command_output(line))) {
+      return true;
+    }
+    is_after_read = is_after_read || word == "read";
+  }
+  return false;
 }
 
 /// Runs or searches the scripts of one folder.

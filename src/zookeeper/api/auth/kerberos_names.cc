@@ -1,8 +1,16 @@
 #include "zookeeper/api/auth/kerberos_names.h"
 
+#include <optional>
+#include <regex>
 #include <utility>
 
 namespace quorate::zookeeper {
+
+struct KerberosPattern {
+  explicit KerberosPattern(const std::string& text) : regex(text) {}
+  std::regex regex;
+};
+
 namespace {
 
 struct Principal {
@@ -48,12 +56,12 @@ std::optional<std::string> apply(const KerberosRule& rule, const Principal& prin
     return std::nullopt;
   }
   std::string name = expand(rule.form, principal);
-  if (rule.condition && !std::regex_match(name, *rule.condition)) {
+  if (rule.condition && !std::regex_match(name, rule.condition->regex)) {
     return std::nullopt;
   }
   if (rule.replaced) {
     const auto how = rule.replaces_all ? std::regex_constants::format_default : std::regex_constants::format_first_only;
-    name = std::regex_replace(name, *rule.replaced, rule.replacement, how);
+    name = std::regex_replace(name, rule.replaced->regex, rule.replacement, how);
   }
   return name;
 }
@@ -81,10 +89,10 @@ Result<std::vector<KerberosRule>> parse_kerberos_rules(const std::string& text) 
     rule.replaces_all = parts[6].matched;
     try {
       if (parts[3].matched) {
-        rule.condition.emplace(parts[3].str());
+        rule.condition = std::make_shared<KerberosPattern>(parts[3].str());
       }
       if (parts[4].matched) {
-        rule.replaced.emplace(parts[4].str());
+        rule.replaced = std::make_shared<KerberosPattern>(parts[4].str());
       }
     } catch (const std::regex_error& error) {
       return fail(ErrorCode::invalid, "'" + parts[0].str() + "' has a bad pattern: " + error.what());

@@ -3,8 +3,7 @@
 // "alice@REALM" or "alice", depending on ZooKeeper's settings.
 
 #include <cstddef>
-#include <optional>
-#include <regex>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,6 +12,9 @@
 
 namespace quorate::zookeeper {
 
+/// A compiled regular expression. It is opaque, because <regex> is slow to compile.
+struct KerberosPattern;
+
 /// One rule of `security.auth_to_local`, as in Hadoop. It turns a principal into a short name such as "alice".
 struct KerberosRule {
   /// True for the rule DEFAULT. Otherwise the other fields hold the parts of
@@ -20,8 +22,8 @@ struct KerberosRule {
   bool is_default = true;  ///< DEFAULT: maps a principal of the server's realm to its first component
   std::size_t components = 0;
   std::string form;  ///< template for the name: $0 is the principal's realm, $1 its first component
-  std::optional<std::regex> condition;
-  std::optional<std::regex> replaced;
+  std::shared_ptr<const KerberosPattern> condition;  ///< may be null
+  std::shared_ptr<const KerberosPattern> replaced;   ///< may be null
   std::string replacement;
   bool replaces_all = false;
 };
