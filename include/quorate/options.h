@@ -123,7 +123,7 @@ struct Options {
   /// the old version, you can roll all members back to the old program. A limit never lowers the version. Node::group
   /// calls it once, on the calling thread, and fails with `refused` if it throws.
   std::function<std::uint32_t(GroupNumber group)> max_version{};
-  /// A release of this library, such as "0.7", or empty for no limit. While any member sets it, the cluster keeps the
+  /// A release of this library, such as "0.8", or empty for no limit. While any member sets it, the cluster keeps the
   /// data formats of that release, so you can roll back to a program that was built with it. Set it when you upgrade
   /// the library: it cannot undo an upgrade that has finished.
   std::string max_cluster_version{};

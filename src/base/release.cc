@@ -14,7 +14,7 @@ struct NamedRelease {
   Version version = 0;
 };
 
-constexpr std::array kReleases{NamedRelease{kOldestRelease, kOldestVersion}, NamedRelease{"0.8", 7}};
+constexpr std::array kReleases{NamedRelease{kOldestRelease, kOldestVersion}};
 static_assert(kReleases.back().version == kNewestVersion, "name the release that will have the new version");
 
 /// Patch releases never change a format.

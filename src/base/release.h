@@ -10,12 +10,12 @@
 namespace quorate {
 
 /// The release before kOldestRelease, at which that one can hold a cluster.
-inline constexpr const char* kLastUnsupportedRelease = "0.6";
+inline constexpr const char* kLastUnsupportedRelease = "0.7";
 
-/// Such as "0.7". Empty if no supported release has this version.
+/// Such as "0.8". Empty if no supported release has this version.
 [[nodiscard]] std::string release_of(Version version);
 
-/// Parses a release such as "0.7" or "0.7.1". The error's text lists the valid ones, as in "one of the releases ...".
+/// Parses a release such as "0.8" or "0.8.1". The error's text lists the valid ones, as in "one of the releases ...".
 [[nodiscard]] Result<Version> version_of_release(std::string_view release);
 
 }  // namespace quorate

@@ -18,7 +18,7 @@ TEST(Release, AHoldAtTheLastUnsupportedOneMustBeReleasedFirst) {
 }
 
 TEST(Release, OtherTextsAreRefused) {
-  for (const char* text : {"", "4", "0.4", "0.6", "0.70", "3.5", "0.7.", "0.7.x", "0.7.0.0"}) {
+  for (const char* text : {"", "4", "0.4", "0.7", "0.7.1", "0.80", "3.5", "0.8.", "0.8.x", "0.8.0.0"}) {
     const Result<Version> version = version_of_release(text);
     ASSERT_FALSE(version) << text;
     EXPECT_TRUE(version.error().text.contains(kOldestRelease));

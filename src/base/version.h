@@ -13,8 +13,8 @@ using Version = std::uint32_t;
 
 /// The oldest version that a peer may run as, and the release that has it. Every cluster uses at least this version,
 /// from its first entry on. Stored data may be of any earlier version (src/migration).
-inline constexpr Version kOldestVersion = 6;
-inline constexpr const char* kOldestRelease = "0.7";
+inline constexpr Version kOldestVersion = 7;
+inline constexpr const char* kOldestRelease = "0.8";
 
 /// The newest version that this program supports.
 inline constexpr Version kNewestVersion = 7;

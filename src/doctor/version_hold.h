@@ -15,7 +15,7 @@ struct VersionHold {
 };
 
 [[nodiscard]] VersionHold find_version_hold(const ClusterSummary& summary, Version cluster_version);
-/// Such as "cluster version 6 (release 0.7), held at release 0.7 by n1 and n2".
+/// Such as "cluster version 7 (release 0.8), held at release 0.8 by n1 and n2".
 [[nodiscard]] std::string describe_cluster_version(const ClusterSummary& summary, Version cluster_version);
 void evaluate_version_hold(const ClusterSummary& summary, Version cluster_version, std::vector<Finding>& findings);
 

@@ -70,7 +70,7 @@ Result<std::optional<OldDirectory>> look(const std::string& path) {
   if (!*stored || (*stored)->required_version >= kOldestVersion) {
     return std::nullopt;
   }
-  OldDirectory old{.release = "0.5 to 0.7"};
+  OldDirectory old{.release = "0.5 to 0.8"};
   QUORATE_TRY(visit_old_incarnations(path, [&old](env::File&, std::uint64_t, ByteView) {
     old.release = "0.4 or earlier";
     return Status();

@@ -16,7 +16,7 @@
 namespace quorate::migration {
 
 struct OldDirectory {
-  std::string release;  ///< the release that used it last, as far as its files tell: "0.4 or earlier", "0.5 to 0.7"
+  std::string release;  ///< the release that used it last, as far as its files tell: "0.4 or earlier", "0.5 to 0.8"
 };
 
 /// Returns nullopt unless the directory needs a migration. Changes nothing. Errors as for posix::DataDirectory::look().

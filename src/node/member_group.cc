@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "node/node.h"
-#include "service/calls/member_calls.h"
 
 namespace quorate::node {
 namespace {
@@ -24,7 +23,6 @@ MemberGroup::MemberGroup(Node& node)
 Status MemberGroup::open() {
   QUORATE_TRY(node_.start_group(*this, {.id = kGroup, .is_quiet = false, .members = this}, state_machine_, engine_));
   engine_.attach(node_.host().replica(kGroup));
-  node_.calls().connect_old_queries(engine_.transport());
   report_version();
   return {};
 }

@@ -42,7 +42,6 @@ Result<cluster::Survey> survey_of(const Node& node) {
   cluster::Survey survey{.cluster = identity.cluster,
                          .node = identity.self,
                          .name = node.name_of(identity.self),
-                         .cluster_version = node.host().known_cluster_version(),
                          .used_range_ids = used_range_ids_of(node)};
   Result<std::optional<group::QuorumRecovery>> stored =
       group::read_quorum_recovery(node.environment().files, identity.cluster);

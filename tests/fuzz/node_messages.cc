@@ -111,9 +111,8 @@ Seeds seeds_of_ranges() {
       text(encode_key_space_message(NodeHeartbeat{.ranges = {{.range = RangeId(2)}}, .steps = std::vector{step}})),
       text(encode_key_space_message(ExecuteStep{step})),
       text(service::encode_call_response({.call = CopiesCall::kId}, service::encode_response_body<CopiesCall>({copy}))),
-      text(service::encode_call_request({.call = OracleCall::kId,
-                                         .body = service::encode_request_body<OracleCall>({.count = 3}),
-                                         .has_old_encoding = true})),
+      text(service::encode_call_request(
+          {.call = OracleCall::kId, .body = service::encode_request_body<OracleCall>({.count = 3})})),
       text(encode_transaction_message(DeadlockDetected{.cycle = {mvcc::Wait{}}})),
       text(encode_range_table_command(ReportDescriptors{{range}})),
       text(encode_range_table_command(ReplaceRange{range, NodeId(1), {{"g", NodeId(2)}}})),

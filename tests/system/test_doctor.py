@@ -225,31 +225,16 @@ def test_a_clock_that_steps(clocks):
     finds(cluster, ["clock_differs"])
 
 
-def test_a_version_that_is_held_by_some_then_released_and_then_limited_too_late(tmp_path):
-    def restart(node, flags):
-        assert node.stop() == 0
-        node.extra_flags = flags
-        cluster.start()
-
+def test_the_status_names_the_members_that_hold_the_version(tmp_path):
     def status(*flags):
         return output_when_well("status", "--endpoints", cluster.endpoints, *flags)
 
     with Cluster(tmp_path / "c") as cluster:
-        first, second, _ = cluster.nodes
-        first.extra_flags = ["--max-cluster-version=0.7"]
+        cluster.nodes[0].extra_flags = ["--max-cluster-version=0.8"]
         cluster.start()
-        wait_until(lambda: all(node.cluster_version() == 6 for node in cluster.nodes), "the new cluster rises to the limit")
-        assert "by n1, but not by n2 and n3" in finds(cluster, ["version_held_by_some"])["version_held_by_some"]["headline"]
-        assert "cluster version 6 (release 0.7), held at release 0.7 by n1\n" in status()
-        assert json.loads(status("-w", "json")).items() >= {"max_cluster_version": "0.7", "cluster_version_held_by": ["n1"]}.items()
-        assert [node.metric("quorate_max_cluster_version") for node in cluster.nodes] == [6, 0, 0]
-
-        restart(first, [])
-        wait_until(lambda: second.cluster_version() == second.metric("quorate_version"), "the version rises")
-        restart(second, ["--max-cluster-version=0.7"])
-        assert "already risen above this member's limit" in second.log()
-        finds(cluster, ["version_above_limit"])
-        assert "already above the --max-cluster-version of n2\n" in status()
+        wait_until(lambda: "cluster version 7 (release 0.8), held at release 0.8 by n1\n" in status(), "the status has the hold")
+        assert json.loads(status("-w", "json")).items() >= {"max_cluster_version": "0.8", "cluster_version_held_by": ["n1"]}.items()
+        assert [node.metric("quorate_max_cluster_version") for node in cluster.nodes] == [7, 0, 0]
 
 
 def test_a_majority_on_one_host_is_found_but_is_healthy(tmp_path):

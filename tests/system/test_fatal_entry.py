@@ -89,7 +89,6 @@ def test_only_an_entry_whose_result_is_not_stored_is_skipped(tmp_path, engine):
     with Cluster(tmp_path / "c", 1, [f"--engine={engine}"]) as cluster:
         (node,) = cluster.start().nodes
         with contextlib.closing(Client(node.endpoint)) as client:
-            wait_until(lambda: node.cluster_version() == node.metric("quorate_version"), "the last entry of the start")
             put(node, "before")
             client.put(b"skipped", b"")
             status = client.status()

@@ -20,7 +20,7 @@ from stored_clusters import COMMITS, PASSWORD, SCENARIOS, StoredCluster, call, r
 FOR_EVERY_PROTOCOL = False
 
 BY_NAME = {scenario.name: scenario for scenario in SCENARIOS}
-OLDEST_PEER = 6
+OLDEST_PEER = 7
 WAITS = "the migration waits for other members"
 CLUSTER_VERSION = 7  # of this build
 
@@ -216,7 +216,7 @@ def test_a_member_that_starts_beside_an_old_peer_exits_and_changes_nothing(tmp_p
         with socket.create_connection((node.peer_host, node.peer_port)) as link:
             link.sendall((stored.folder / "hello.bin").read_bytes())
             assert node.process.wait(60) == 1
-        assert f"({peer.peer_url}) runs a release before Quorate 0.7" in node.log()
+        assert f"({peer.peer_url}) runs a release before Quorate 0.8" in node.log()
         assert files_of(node) == before
 
 

@@ -26,14 +26,19 @@ def check(folder, *flags, **variables):
 def test_a_check_names_sources_and_creates_nothing(tmp_path):
     (tmp_path / "etcd.yaml").write_text("name: n1\ndata-dir: a/data\nwal-dir: b/wal\nlog-outputs: [c/log]\nauto-tls: yes\n"
                                         "initial-cluster-token: private\n")
-    done = check(tmp_path, "--config-file=etcd.yaml", "--audit-log-output=d/audit", ETCD_MAX_CLUSTER_VERSION="0.7")
+    done = check(tmp_path, "--config-file=etcd.yaml", "--audit-log-output=d/audit", ETCD_MAX_CLUSTER_VERSION="0.8")
     assert done.returncode == 0, done.stderr
-    for line in ("--data-dir=a/data  # etcd.yaml, line 2", "--max-cluster-version=0.7  # ETCD_MAX_CLUSTER_VERSION",
+    for line in ("--data-dir=a/data  # etcd.yaml, line 2", "--max-cluster-version=0.8  # ETCD_MAX_CLUSTER_VERSION",
                  "--audit-log-output=d/audit  # command line", "--heartbeat-interval=100  # default"):
         assert line in done.stdout.splitlines()
     assert done.stdout.splitlines()[-1].startswith("a start would ")
     assert "private" not in done.stdout + done.stderr
     assert os.listdir(tmp_path) == ["etcd.yaml"]
+
+
+def test_a_hold_at_an_unsupported_release_is_refused(tmp_path):
+    done = check(tmp_path, "--max-cluster-version=0.7")
+    assert done.returncode != 0 and "--max-cluster-version" in done.stderr and "release that hold first" in done.stderr
 
 
 def test_a_check_warns_of_a_url_without_tls(tmp_path):

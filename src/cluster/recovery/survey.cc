@@ -33,7 +33,6 @@ constexpr auto kSurveyFields = [](auto& field, auto& survey) {
   });
   field(6, survey.logs, kSurveyedLogFields);
   field.nested_if_set(7, survey.recovery, group::encode_quorum_recovery, group::decode_quorum_recovery);
-  field(8, survey.cluster_version);
   field(9, survey.used_range_ids);
 };
 

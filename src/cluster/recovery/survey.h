@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "base/version.h"
 #include "cluster/recovery/log_copy.h"
 #include "group/quorum_recovery.h"
 
@@ -38,7 +37,6 @@ struct Survey {
   std::vector<Member> members{};
   std::vector<Log> logs{};                          ///< not empty; the first is that of the membership group
   std::optional<group::QuorumRecovery> recovery{};  ///< the one that has set `cluster`
-  Version cluster_version = 0;                      ///< only the command of release 0.7 reads it
   std::uint64_t used_range_ids = 0;                 ///< see used_range_ids_of()
 
   [[nodiscard]] bool is_frozen() const { return recovery && recovery->is_frozen(); }

@@ -12,7 +12,7 @@ namespace {
 
 using group::JoinStatus;
 
-/// It is followed by an address without a scheme. So release 0.7 takes the question for a name that is not listed.
+/// It is followed by an address without a scheme.
 constexpr std::string_view kFounderQuestion = "?has run ";
 constexpr std::string_view kHasRun = "has run";
 

@@ -239,18 +239,13 @@ TEST_F(DiagnosisTest, a_member_lags_because_of_its_disk_or_its_absence) {
   EXPECT_EQ(kinds(), "member_frozen");
 }
 
-TEST_F(DiagnosisTest, the_last_resort_of_an_alarm_arrives_from_members_of_both_releases) {
-  for (const Version version : {kOldestVersion, kNewestVersion}) {
-    reports_ = healthy_reports(5);
-    evidence_.placed = {{.replicas = 3, .holders = {NodeId(1), NodeId(2), NodeId(3)}, .symptoms = {"stuck"}}};
-    const bool has_field = version == kNewestVersion;
-    add_alarm(Urgency::now, "stuck", has_field ? "start them, or recover" : "start them. If permanently lost: recover",
-              has_field ? "recover" : "");
-    node(1).version = version;
-    node(1) = *decode_report(encode_report(node(1)));
-    lose(3, Reply::no_listener);
-    EXPECT_TRUE(first().advice.ends_with("Only if it is permanently lost: recover")) << first().advice;
-  }
+TEST_F(DiagnosisTest, the_last_resort_of_an_alarm_arrives_in_a_report) {
+  reports_ = healthy_reports(5);
+  evidence_.placed = {{.replicas = 3, .holders = {NodeId(1), NodeId(2), NodeId(3)}, .symptoms = {"stuck"}}};
+  add_alarm(Urgency::now, "stuck", "start them, or recover", "recover");
+  node(1) = *decode_report(encode_report(node(1)));
+  lose(3, Reply::no_listener);
+  EXPECT_TRUE(first().advice.ends_with("Only if it is permanently lost: recover")) << first().advice;
 }
 
 TEST_F(DiagnosisTest, placed_groups_suffer_only_from_the_absence_of_their_holders) {

@@ -231,7 +231,7 @@ TEST_F(DataDirectoryTest, LinesOfALaterVersionAreKeptOrNamed) {
   }
   std::string text;
   std::getline(std::ifstream(file), text, '\0');
-  EXPECT_NE(text.find("incarnation 3\n!needs-version 6\n+zone north\n+shelf 7\nchecksum "), std::string::npos) << text;
+  EXPECT_NE(text.find("incarnation 3\n!needs-version 7\n+zone north\n+shelf 7\nchecksum "), std::string::npos) << text;
   add_lines("!encrypted since version 9\n");
   expect_refusal(ErrorCode::newer_format, "does not: 'encrypted since version 9'; use a newer binary", me_);
 }

@@ -266,7 +266,7 @@ TEST_F(FlagsTest, ACriticalKeyIsNeverDropped) {
   expect_text(refusal_of_file("name: a\n---\ndata-dir: /d\n"), {"line 3", "second YAML document"});
   expect_text(refusal_of_file("client-transport-security: [a]\n"), {"must be a map"});
   expect_text(refusal_of_file("&a {<<: *a}"), {"nested or merged"});
-  expect_text(refusal({}, {{"ETCD_MAX_CLUSTER_VERSON", "0.7"}}),
+  expect_text(refusal({}, {{"ETCD_MAX_CLUSTER_VERSON", "0.8"}}),
               {"ETCD_MAX_CLUSTER_VERSON", "to ETCD_MAX_CLUSTER_VERSION"});
   expect_text(refusal({}, {{"ETCD_CLIENT_CERT_AUHT", "true"}}), {"to ETCD_CLIENT_CERT_AUTH"});
   expect_text(refusal({}, {{"ETCD_DATADIR", "/d"}}), {"to ETCD_DATA_DIR"});
@@ -285,13 +285,13 @@ TEST_F(FlagsTest, ACriticalKeyIsNeverDropped) {
 TEST_F(FlagsTest, OwnFlagsAndVariablesApplyBesideAFile) {
   std::ofstream(file_) << "leader-priority: 3\nwal-dir: /w\n";
   const Parsed parsed = parse({"--config-file", file_, "--ui=false", "--leader-priority=4", "--wal-dir=/x"},
-                              {{"ETCD_MAX_CLUSTER_VERSION", "0.7"}});
-  EXPECT_EQ(parsed.options.replication.max_cluster_version, 6U);
+                              {{"ETCD_MAX_CLUSTER_VERSION", "0.8"}});
+  EXPECT_EQ(parsed.options.replication.max_cluster_version, 7U);
   EXPECT_FALSE(parsed.options.has_page);
   EXPECT_EQ(parsed.options.replication.leader_priority, 3U);
   EXPECT_EQ(parsed.overridden, (std::vector<std::string>{"--leader-priority", "--wal-dir"}));
   std::ofstream(file_) << "max-cluster-version: 0.8\n";
-  expect_text(refusal({"--config-file", file_, "--max-cluster-version=0.7"}), {"another value", "line 1"});
+  expect_text(refusal({"--config-file", file_, "--max-cluster-version=0.8"}), {"another value", "line 1"});
 }
 
 TEST_F(FlagsTest, AnEmptyValueIsTheDefaultOnlyWhereEtcdAllowsIt) {

@@ -156,7 +156,8 @@ inline Node::Node(Cluster& the_cluster, NodeId the_id, KvConfig the_config)
   all_linked_since = Instant() - std::chrono::hours(1);
   records = std::make_unique<env::MemoryRecordStore>(memory, cluster.loop, cluster.loop, entropy);
   relay_ = std::make_unique<Relay>(*this);
-  store = store::make_store(GroupId(1), *records, {}, *relay_);
+  // A test may set `runs_as` to the next version, and keep the store.
+  store = store::make_store(GroupId(1), *records, {.version = kNewestVersion + 1}, *relay_);
   EXPECT_TRUE(store->recover(group::kFirstGeneration).has_value());
   incarnation = 0;
   restart();

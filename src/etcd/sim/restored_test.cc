@@ -30,18 +30,5 @@ TEST_P(RestoredRuns, NoticeADamagedBackup) {
             "a backup");
 }
 
-class MixedRuns : public ::testing::TestWithParam<const consensus::Protocol*> {};
-INSTANTIATE_TEST_SUITE_P(All, MixedRuns, protocols::each_ordered(), protocols::name_of_case);
-
-TEST_P(MixedRuns, RaiseTheVersionOfTheCluster) {
-  std::uint64_t raised = 0;
-  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
-    const RunResult result = run(etcd_settings(seed, GetParam()->cores, OperatorKind::none));
-    EXPECT_EQ(result.violation, "") << seed;
-    raised += result.trace_points.contains("service.cluster_version_changed") ? 1 : 0;
-  }
-  EXPECT_GE(raised, 5U);
-}
-
 }  // namespace
 }  // namespace quorate::sim

@@ -700,7 +700,8 @@ TEST_F(NodeThreads, AWrongOptionIsNamed) {
   EXPECT_TRUE(refusal([](Options& o) { o.members.pop_back(); }).contains("was made for a new cluster"));
   EXPECT_TRUE(refusal([](Options& o) { o.name = "b"; }).contains("belongs to 'a'"));
   EXPECT_TRUE(refusal([](Options& o) { o.protocol = Protocol::zab; }).contains("Options::protocol"));
-  EXPECT_TRUE(refusal([](Options& o) { o.max_cluster_version = "4"; }).contains("one of the releases 0.7"));
+  EXPECT_TRUE(refusal([](Options& o) { o.max_cluster_version = "4"; }).contains("one of the releases 0.8"));
+  EXPECT_TRUE(refusal([](Options& o) { o.max_cluster_version = "0.7"; }).contains("release that hold first"));
   EXPECT_EQ(code_of(Node::restore(options_of("a"), {{1, "backup"}})), ErrorCode::refused);
   EXPECT_EQ(code_of(Node::restore(options_of("b"), {{1, root_ + "/missing"}})), ErrorCode::io);
   EXPECT_TRUE(std::filesystem::is_empty(root_ + "/b"));

@@ -315,9 +315,8 @@ void ApplyQueue::advance(std::uint64_t) {
   if (policy_.is_due() && owner_->writable() >= enqueued_) {
     policy_.on_save_started();
     current_save_callbacks_ = std::exchange(next_save_callbacks_, {});
-    const CommitOptions options{.needs_view = std::exchange(needs_view_, false),
-                                .uses_journal = engine_context_.replica->cluster_version() >= kCommitJournalVersion};
-    queue_.add([this, index = enqueued_, options] { runner_.save(index, options); });
+    const bool needs_view = std::exchange(needs_view_, false);
+    queue_.add([this, index = enqueued_, needs_view] { runner_.save(index, needs_view); });
     for (std::shared_ptr<Queries>& queries : std::exchange(reads_after_commit_, {})) {
       run_queries(std::move(queries));
     }

@@ -340,21 +340,6 @@ TEST_F(UsersGroup, TheVersionWaitsForAMemberThatDoesNotHostTheGroup) {
   run_until([this] { return status(1).version == 2; });
 }
 
-TEST_F(UsersGroup, TransfersMovesAndVersionsWorkAtClusterVersion6) {
-  configure = [](std::uint64_t, MemberConfig& config) { config.node.service.max_cluster_version = 6; };
-  start_all(state_machine_type<Text>());
-  const std::uint64_t successor = after(leader());
-  Awaited<void> transfer;
-  group(successor).transfer_leadership(process(successor).member->node().identity().self, transfer.done());
-  EXPECT_TRUE(await(transfer));
-  Awaited<void> placed;
-  process(1).member->groups().admin().place(1, {{"1", "2"}}, placed.done());
-  ASSERT_TRUE(await(placed));
-  start_all(state_machine_type<NewerText>());
-  run_until([this] { return status(1).version == 2; });
-  EXPECT_EQ(process(1).member->node().host().known_cluster_version(), 6U);
-}
-
 TEST_F(UsersGroup, OneMemberCanHoldTheVersionButNotLowerIt) {
   v1::detail::StateMachineType held = state_machine_type<NewerText>();
   held.max_version = 1;

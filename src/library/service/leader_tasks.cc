@@ -43,7 +43,6 @@ LeaderTasks::LeaderTasks(service::EngineContext& context, service::RequestEngine
                   .loop = context.loop,
                   .sweep_interval = context.config.election_timeout / kSweepsPerElectionTimeout},
                  Transfers::OnSweep::to<&LeaderTasks::advance>(this)) {
-  calls_.connect_old_queries(engine.transport());
   calls_.serve<HostCall>(std::bind_front(&LeaderTasks::respond, this));
 }
 

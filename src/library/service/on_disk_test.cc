@@ -198,15 +198,6 @@ TEST_F(StateOnDisk, AViewWithAPathOutsideTheDirectoryIsRefusedAndReleased) {
   }
 }
 
-TEST_F(StateOnDisk, AClusterThatIsHeldWritesNoJournal) {
-  configure = [](std::uint64_t, MemberConfig& config) { config.node.service.max_cluster_version = 6; };
-  start_all(freezing);
-  for (int commit = 0; commit < 3; ++commit) {
-    write(1, 1);
-  }
-  EXPECT_EQ(count_journals(1), 0U);
-}
-
 TEST_F(StateOnDisk, AStateFileThatWasNeverCommittedDoesNotHideTheJournal) {
   start_all(freezing);
   write(1, 1);
@@ -216,7 +207,7 @@ TEST_F(StateOnDisk, AStateFileThatWasNeverCommittedDoesNotHideTheJournal) {
   const std::string last = std::ranges::find_if(disk.files, is_state)->first;
   GroupFiles files(group_of(1), {}, begin_process(1).files);
   const LogIndex later(std::stoull(last.substr(last.rfind('-') + 1)) + 3);
-  ASSERT_TRUE(CommitJournal(files).write({Generation(1), later}, {.is_on_disk = true, .index = 99}, false));
+  ASSERT_TRUE(CommitJournal(files).write({Generation(1), later}, {.is_on_disk = true, .index = 99}));
   start(1, freezing);
   for (int commit = 0; commit < 6; ++commit) {
     write(1, 1);

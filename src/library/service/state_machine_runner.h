@@ -46,12 +46,6 @@ class RunnerEvents {
   virtual void on_state_machine_stopped(const v1::Error& reason, ErrorCode cause, Generation damaged) = 0;
 };
 
-/// The details of a save that concern only on-disk state machines.
-struct CommitOptions {
-  bool needs_view = false;
-  bool uses_journal = false;  ///< the cluster has kCommitJournalVersion
-};
-
 class StateMachineRunner {
  public:
   StateMachineRunner(GroupId group, GroupFiles& files, Workers& workers, Worker worker, RunnerEvents& events,
@@ -76,8 +70,9 @@ class StateMachineRunner {
   /// The state machine's replica_digest(). All entries up to `index` must have been applied. Returns nullopt if the
   /// state is ahead of `index`, or if other members may run another version of the state machine.
   [[nodiscard]] std::optional<std::uint64_t> digest_at(LogIndex index);
-  /// Saves the state. All entries up to `index` must have been applied, and be durable in the log.
-  void save(LogIndex index, CommitOptions options);
+  /// Saves the state. All entries up to `index` must have been applied, and be durable in the log. `needs_view`
+  /// concerns only on-disk state machines.
+  void save(LogIndex index, bool needs_view);
   /// Destroys the state machine, without an event.
   void end() {
     is_stopped_ = true;
@@ -103,7 +98,7 @@ class StateMachineRunner {
   [[nodiscard]] std::optional<v1::Result<std::string>> apply_once(const Operation& operation, std::uint64_t random);
   [[nodiscard]] std::optional<std::string> run_command(ByteView command, std::uint64_t random);
   [[nodiscard]] Status save_in_memory(std::shared_ptr<SavedState> state);
-  [[nodiscard]] Status commit_on_disk(std::shared_ptr<SavedState> state, CommitOptions options);
+  [[nodiscard]] Status commit_on_disk(std::shared_ptr<SavedState> state, bool needs_view);
   [[nodiscard]] Status commit(StateName name);
   void commit_if_grown();
   /// Returns the size of the files, from which their growth counts from now on.
@@ -126,7 +121,6 @@ class StateMachineRunner {
   StateMachinePtr state_machine_;
   Metadata metadata_;
   CommitJournal journal_{files_};
-  bool uses_journal_ = false;  ///< from the last CommitOptions
   GrowthMeter growth_;
   std::uint64_t reported_growth_bytes_ = 0;  ///< since the last commit
   const std::shared_ptr<ConcurrentReads> reads_ = std::make_shared<ConcurrentReads>();

@@ -136,7 +136,7 @@ Status StateMachineRunner::open_on_disk(StateName from, std::uint64_t& size_byte
 
 // ---- saving -------------------------------------------------------------------------------------------------
 
-void StateMachineRunner::save(LogIndex index, CommitOptions options) {
+void StateMachineRunner::save(LogIndex index, bool needs_view) {
   if (is_stopped_) {
     return;
   }
@@ -145,7 +145,8 @@ void StateMachineRunner::save(LogIndex index, CommitOptions options) {
   // The state may be ahead of the replica: during a recovery, or if an on-disk state machine has restarted. It then has
   // that later index. A leader cannot wait for its replica: it may need a follower's snapshot to commit anything.
   state->name.index = std::max(index, reached_.index);
-  const Status saved = type_.is_on_disk ? commit_on_disk(std::move(state), options) : save_in_memory(std::move(state));
+  const Status saved =
+      type_.is_on_disk ? commit_on_disk(std::move(state), needs_view) : save_in_memory(std::move(state));
   metadata_.sessions.forget_changes();
   if (!saved) {
     stop_after_failed_save(saved.error());
@@ -194,7 +195,7 @@ Status StateMachineRunner::save_in_memory(std::shared_ptr<SavedState> state) {
 }
 
 Status StateMachineRunner::commit(StateName name) {
-  QUORATE_TRY(journal_.write(name, metadata_, uses_journal_));
+  QUORATE_TRY(journal_.write(name, metadata_));
   metadata_.sessions.forget_changes();
   if (std::exchange(committed_index_, metadata_.index) != metadata_.index) {
     QUORATE_TRY(call_state_machine("commit", [this] { state_machine_->commit(committed_index_); }));
@@ -207,10 +208,9 @@ std::uint64_t StateMachineRunner::measure_files() {
   return growth_.restart(files_.state_machine_directory(reached_.generation), committed_index_);
 }
 
-Status StateMachineRunner::commit_on_disk(std::shared_ptr<SavedState> state, CommitOptions options) {
-  uses_journal_ = options.uses_journal;
+Status StateMachineRunner::commit_on_disk(std::shared_ptr<SavedState> state, bool needs_view) {
   QUORATE_TRY(commit(state->name));
-  if (options.needs_view) {
+  if (needs_view) {
     state->view = make_view();
     state->metadata = encode_metadata(metadata_);
   }

@@ -105,14 +105,13 @@ Status check_commits(GroupFiles& files, StateName from) {
   return {};
 }
 
-Status CommitJournal::write(StateName name, const Metadata& metadata, bool may_append) {
+Status CommitJournal::write(StateName name, const Metadata& metadata) {
   if (base_ && name.index == last_) {
     return {};  // the metadata depends only on the log
   }
   const std::uint64_t max_bytes = std::max<std::uint64_t>(base_bytes_, kMinJournalBlocks * files_.config().block_bytes);
   last_ = name.index;
-  return base_ && may_append && journal_bytes_ < max_bytes ? append(name.index, metadata)
-                                                           : write_state_file(name, metadata);
+  return base_ && journal_bytes_ < max_bytes ? append(name.index, metadata) : write_state_file(name, metadata);
 }
 
 Status CommitJournal::write_state_file(StateName name, const Metadata& metadata) {

@@ -14,13 +14,10 @@
 #include <cstdint>
 #include <optional>
 
-#include "base/version.h"
 #include "library/state/group_files.h"
 #include "library/state/metadata.h"
 
 namespace quorate::library {
-
-inline constexpr Version kCommitJournalVersion = 7;
 
 struct Commit {
   LogIndex index;  ///< the last log entry that it includes
@@ -38,8 +35,8 @@ class CommitJournal {
  public:
   explicit CommitJournal(GroupFiles& files) : files_(files) {}
 
-  /// Stores `metadata` as the commit `name`. Unless `may_append`, the files stay readable for earlier versions.
-  [[nodiscard]] Status write(StateName name, const Metadata& metadata, bool may_append);
+  /// Stores `metadata` as the commit `name`.
+  [[nodiscard]] Status write(StateName name, const Metadata& metadata);
   /// Call it when the metadata was loaded or replaced. The next write() then writes all of it.
   void reset() { base_.reset(); }
 

@@ -63,7 +63,7 @@ std::string encode_hello(const Hello& hello) {
     if (const std::optional<QuorumClaim>& claim = hello.history->quorum_claim) {
       writer.u8(kHasQuorumClaim);
       writer.u8(claim->is_intact ? 1 : 0);
-      writer.u32(0);  // unused, but release 0.7 expects it
+      writer.u32(0);  // unused, but release 0.8 expects it
     }
   }
   return writer.take();

@@ -303,26 +303,26 @@ TEST_F(MeshTest, AnOldProgramIsRefusedWhenTheClustersVersionIsRaised) {
   for (const std::uint64_t old : {1U, 2U}) {
     const NodeId newer(3 - old);
     MeshConfig older = config(NodeId(old), 11, {newer});
-    older.version = 6;
+    older.version = 7;
     one = start(older);
     two = start(config(newer, 22, {NodeId(old)}));
     network.run(seconds(2));
     ASSERT_TRUE(one->mesh->is_up(newer));
-    two->mesh->set_cluster_version(7);
+    two->mesh->set_cluster_version(8);
     EXPECT_TRUE(two->mesh->is_up(NodeId(old))) << "only handshakes are checked";
     one.reset();
     older.instance.incarnation = Incarnation(12);
     one = start(older);
     network.run(seconds(10));
     const std::string text = "old program: node " + std::to_string(old) +
-                             " runs as version 6, and the cluster has version 7 since all its members had it; start "
+                             " runs as version 7, and the cluster has version 8 since all its members had it; start "
                              "node " +
                              std::to_string(old) + " with the newer program again";
     EXPECT_EQ(one->log, std::vector<std::string>{"rejected " + std::to_string(newer.value()) + ": " + text});
     EXPECT_EQ(two->log.back(), "rejected " + std::to_string(old) + ": " + text);
     one.reset();
     older.instance.incarnation = Incarnation(13);
-    older.version = 7;
+    older.version = 8;
     one = start(older);
     network.run(seconds(10));
     EXPECT_TRUE(one->mesh->is_up(newer));

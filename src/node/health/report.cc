@@ -163,21 +163,6 @@ struct ReportFields {
   void operator()(auto& field, auto& message) const { describe(field, message); }
 };
 
-constexpr Version kLastResortVersion = 7;
-static_assert(kOldestVersion < kLastResortVersion, "all members send Finding::last_resort: delete add_last_resorts()");
-
-/// Release 0.7 sends the last resort of an alarm only as the end of its advice.
-void add_last_resorts(NodeReport& report) {
-  constexpr std::string_view kCondition = "permanently lost: ";
-  for (ServiceReport& service : report.services) {
-    for (Finding& alarm : service.alarms) {
-      if (const std::size_t at = alarm.advice.find(kCondition); at != std::string::npos) {
-        alarm.last_resort = alarm.advice.substr(at + kCondition.size());
-      }
-    }
-  }
-}
-
 }  // namespace
 
 std::string_view resource_name(Resource resource) {
@@ -227,9 +212,6 @@ std::optional<NodeReport> decode_report(ByteView message) {
   NodeReport report;
   if (!codec::decode_into(message, report, ReportFields()) || report.self.is_none() || report.services.empty()) {
     return std::nullopt;
-  }
-  if (report.version < kLastResortVersion) {
-    add_last_resorts(report);
   }
   return report;
 }

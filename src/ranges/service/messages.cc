@@ -10,7 +10,7 @@ namespace quorate::ranges {
 namespace {
 
 /// A message's first byte is its kind. The kinds are in the order of the alternatives of Message.
-/// The others up to 0x8D are those of calls at cluster version 6.
+/// The others up to 0x8D are reserved.
 constexpr std::string_view kMessageKinds = "\x80\x81\x82\x83\x88";
 static_assert(kMessageKinds.size() == std::variant_size_v<Message>);
 constexpr unsigned char kFirstMessageKind = 0x80;

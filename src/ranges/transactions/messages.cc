@@ -6,7 +6,7 @@
 namespace quorate::ranges {
 namespace {
 
-/// The kind of the first alternative of TransactionMessage. Kinds 1, 2, 8 and 9 are calls at cluster version 6.
+/// The kind of the first alternative of TransactionMessage. Kinds 1, 2, 8 and 9 are reserved.
 constexpr std::size_t kFirstTransactionKind = 3;
 constexpr auto kTransactionKindField = [](auto& field, auto& kind) { field(1, kind); };
 

@@ -305,7 +305,7 @@ Flag max_cluster_version_flag(Version& limit) {
     return {};
   };
   return Flag{"max-cluster-version", "",
-              "keep the cluster's data formats at this release, such as 0.7, so that an upgrade can be rolled back; "
+              "keep the cluster's data formats at this release, such as 0.8, so that an upgrade can be rolled back; "
               "Quorate only",
               set}
       .critical()

@@ -57,7 +57,7 @@ Result<ReloadOutcome> request_reload(pid_t member, std::chrono::seconds timeout)
     }
   }
   return fail(ErrorCode::no_response, process + " has not responded within " + std::to_string(timeout.count()) + " s",
-              "its log says whether it has reloaded. A member of release 0.7 cannot, and needs a restart");
+              "its log says whether it has reloaded");
 }
 
 void respond_to_reload(const siginfo_t& signal, ReloadOutcome outcome) {

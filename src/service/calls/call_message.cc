@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "service/calls/old_encoding.h"
-
 namespace quorate::service {
 namespace {
 
@@ -22,16 +20,10 @@ CallMessage empty_response_to(const CallMessage& request) {
 }  // namespace
 
 Buffer encode_call_request(const CallMessage& request) {
-  if (request.has_old_encoding) {
-    return encode_old_request(request);
-  }
   return codec::encode_to_buffer(request, kCallMessageFields, kCallMarker);
 }
 
 Buffer encode_call_response(const CallMessage& request, Buffer body) {
-  if (request.has_old_encoding) {
-    return encode_old_response(request, body.view());
-  }
   CallMessage response = empty_response_to(request);
   response.body = std::move(body);
   return codec::encode_to_buffer(response, kCallMessageFields, kCallMarker);
@@ -45,7 +37,7 @@ Buffer encode_call_refusal(const CallMessage& request) {
 
 std::optional<CallMessage> decode_call_message(const Buffer& bytes) {
   if (!bytes.view().starts_with(kCallMarker)) {
-    return decode_old_message(bytes);
+    return std::nullopt;
   }
   return codec::decode_message<CallMessage>(bytes.view().substr(kCallMarker.size()), kCallMessageFields, &bytes);
 }

@@ -7,13 +7,9 @@
 
 #include "base/bytes.h"
 #include "base/ids.h"
-#include "base/version.h"
 #include "codec/field_list.h"
 
 namespace quorate::service {
-
-/// Below this cluster version, requests have the encoding of release 0.7 (old_encoding.h).
-inline constexpr Version kFirstVersionWithCalls = 7;
 
 struct CallMessage {
   std::uint32_t call = 0;  ///< the `kId` of the call's declaration
@@ -22,16 +18,12 @@ struct CallMessage {
   std::uint64_t number = 0;   ///< unique for that incarnation; 0 in a notification
   Buffer body{};
   bool is_refusal = false;  ///< a response without a body
-  bool has_old_encoding = false;
-  std::uint64_t old_ticket = 0;  ///< in a received old query: the number of its item, which the response repeats
 };
 
 [[nodiscard]] Buffer encode_call_request(const CallMessage& request);
-/// A response has the encoding of its request, which the caller is sure to understand.
 [[nodiscard]] Buffer encode_call_response(const CallMessage& request, Buffer body);
-/// `request` must not have the old encoding.
 [[nodiscard]] Buffer encode_call_refusal(const CallMessage& request);
-/// Understands both encodings. Returns nullopt for any other message, and for a malformed one.
+/// Returns nullopt for any other message, and for a malformed one.
 [[nodiscard]] std::optional<CallMessage> decode_call_message(const Buffer& bytes);
 
 template <class Call>

@@ -1,7 +1,6 @@
 #include "service/calls/member_calls.h"
 
 #include "base/assert.h"
-#include "service/calls/old_encoding.h"
 
 namespace quorate::service {
 
@@ -10,39 +9,16 @@ MemberCalls::MemberCalls(CallChannel channel)
       own_timer_(channel_.loop, Callback<>::to<&MemberCalls::deliver_own>(this)),
       deadline_timer_(channel_.loop, Callback<>::to<&MemberCalls::end_overdue>(this)) {}
 
-void MemberCalls::connect_old_queries(ServiceTransport& transport) {
-  old_transport_ = &transport;
-  receive_old_queries(transport, channel_.incarnation, std::bind_front(&MemberCalls::receive, this));
-}
-
 // ---- sending ------------------------------------------------------------------------------------------------
 
 bool MemberCalls::send_request(NodeId to, std::uint32_t call_id, Version first_version, std::uint64_t number,
                                Buffer body) {
-  const Version version = channel_.cluster_version();
-  if (to.is_none() || version < first_version) {
+  if (to.is_none() || channel_.cluster_version() < first_version) {
     return false;
   }
-  const CallMessage request{.call = call_id,
-                            .incarnation = channel_.incarnation,
-                            .number = number,
-                            .body = std::move(body),
-                            .has_old_encoding = version < kFirstVersionWithCalls && to != channel_.self};
-  if (is_old_query(request)) {
-    QUORATE_ASSERT(old_transport_ != nullptr, "this call needs connect_old_queries()", call_id);
-    return send_old_query(*old_transport_, to, request);
-  }
+  const CallMessage request{
+      .call = call_id, .incarnation = channel_.incarnation, .number = number, .body = std::move(body)};
   return send(to, encode_call_request(request));
-}
-
-void MemberCalls::send_response(NodeId to, const CallMessage& request, std::optional<Buffer> body) {
-  if (is_old_query(request)) {
-    respond_to_old_query(*old_transport_, channel_.self, to, request, body);
-  } else if (body) {
-    send(to, encode_call_response(request, std::move(*body)));
-  } else if (!request.has_old_encoding) {
-    send(to, encode_call_refusal(request));
-  }
 }
 
 bool MemberCalls::send(NodeId to, Buffer bytes) {
@@ -69,18 +45,15 @@ void MemberCalls::add_handler(std::uint32_t call_id, RequestHandler handler) {
 
 bool MemberCalls::on_message(NodeId from, const Buffer& bytes) {
   const std::optional<CallMessage> message = decode_call_message(bytes);
-  if (message) {
-    receive(from, *message);
+  if (!message) {
+    return false;
   }
-  return message.has_value();
-}
-
-void MemberCalls::receive(NodeId from, const CallMessage& message) {
-  if (message.is_response) {
-    on_response(from, message);
-  } else if (const auto handler = handlers_.find(message.call); handler != handlers_.end()) {
-    handler->second(from, message);
+  if (message->is_response) {
+    on_response(from, *message);
+  } else if (const auto handler = handlers_.find(message->call); handler != handlers_.end()) {
+    handler->second(from, *message);
   }
+  return true;
 }
 
 /// The numbers start again after a restart, so a response to an earlier incarnation may have that of a current call.

@@ -29,13 +29,12 @@
 #include <vector>
 
 #include "base/time.h"
+#include "base/version.h"
 #include "env/clock.h"
 #include "env/timer.h"
 #include "service/calls/call_message.h"
 
 namespace quorate::service {
-
-class ServiceTransport;
 
 struct CallChannel {
   NodeId self;
@@ -107,18 +106,16 @@ class MemberCalls {
   }
   template <class Call>
   void respond(const Caller<Call>& caller, const typename Call::Response& response) {
-    send_response(caller.node, caller.message, encode_response_body<Call>(response));
+    send(caller.node, encode_call_response(caller.message, encode_response_body<Call>(response)));
   }
-  /// Ends the call without a response. If the request's encoding has no refusals, the call ends at its deadline.
+  /// Ends the call without a response.
   template <class Call>
   void refuse(const Caller<Call>& caller) {
-    send_response(caller.node, caller.message, std::nullopt);
+    send(caller.node, encode_call_refusal(caller.message));
   }
 
   /// Returns false if `bytes` are not the message of a call, and so belong to another user of the channel.
   bool on_message(NodeId from, const Buffer& bytes);
-  /// Required for the calls that release 0.7 sends through the request engine of the channel's group (old_encoding.h).
-  void connect_old_queries(ServiceTransport& transport);
 
   [[nodiscard]] std::uint64_t last_number() const { return last_number_; }
 
@@ -133,12 +130,9 @@ class MemberCalls {
   };
 
   bool send_request(NodeId to, std::uint32_t call_id, Version first_version, std::uint64_t number, Buffer body);
-  /// Without a body, it sends a refusal.
-  void send_response(NodeId to, const CallMessage& request, std::optional<Buffer> body);
   bool send(NodeId to, Buffer bytes);
   void await(std::uint64_t number, Awaited awaited);
   void add_handler(std::uint32_t call_id, RequestHandler handler);
-  void receive(NodeId from, const CallMessage& message);
   void on_response(NodeId from, const CallMessage& response);
   void end(std::uint64_t number, const Buffer* body);
   void deliver_own(std::uint64_t);
@@ -146,7 +140,6 @@ class MemberCalls {
 
   const CallChannel channel_;
   std::map<std::uint32_t, RequestHandler> handlers_;
-  ServiceTransport* old_transport_ = nullptr;  ///< see connect_old_queries()
   std::uint64_t last_number_ = channel_.first_number;
   std::map<std::uint64_t, Awaited> awaited_;
   std::set<std::pair<Instant, std::uint64_t>> deadlines_;  ///< of `awaited_`, with the numbers

@@ -12,10 +12,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Has the id and the field of a call that release 0.7 knows.
 struct TextCall {
   static constexpr std::uint32_t kId = 3;
-  static constexpr Version kFirstVersion = 6;
+  static constexpr Version kFirstVersion = kOldestVersion;
   using Request = std::string;
   using Response = std::string;
   static constexpr auto kRequestFields = [](auto& field, auto& text) {
@@ -26,14 +25,13 @@ struct TextCall {
 };
 struct LaterCall : TextCall {
   static constexpr std::uint32_t kId = 99;
-  static constexpr Version kFirstVersion = 7;
+  static constexpr Version kFirstVersion = kNewestVersion + 1;
 };
 
 /// A member that holds the requests that it gets. The test delivers what it sends.
 struct Member {
-  Member(fakes::TestLoop& the_loop, std::uint64_t id, Version the_version, std::uint64_t incarnation = 1)
+  Member(fakes::TestLoop& the_loop, std::uint64_t id, std::uint64_t incarnation = 1)
       : self(id),
-        version(the_version),
         loop(the_loop),
         calls({.self = self,
                .incarnation = Incarnation(incarnation),
@@ -66,7 +64,7 @@ struct Member {
   }
 
   NodeId self;
-  Version version;
+  Version version = kNewestVersion;
   fakes::TestLoop& loop;
   bool is_linked = true;
   Buffer sent;  ///< the last message
@@ -78,14 +76,13 @@ struct Member {
 
 using Results = std::vector<std::string>;
 
-struct MemberCallsTest : ::testing::TestWithParam<Version> {
+struct MemberCallsTest : ::testing::Test {
   fakes::TestLoop loop;
-  Member one{loop, 1, GetParam()};
-  Member two{loop, 2, GetParam()};
+  Member one{loop, 1};
+  Member two{loop, 2};
 };
-INSTANTIATE_TEST_SUITE_P(ClusterVersions, MemberCallsTest, ::testing::Values(Version{6}, Version{7}));
 
-TEST_P(MemberCallsTest, ResponsesMayArriveInAnyOrderAndOnlyTheFirstCounts) {
+TEST_F(MemberCallsTest, ResponsesMayArriveInAnyOrderAndOnlyTheFirstCounts) {
   one.ask(two, "a");
   one.ask(two, "b");
   EXPECT_EQ(two.held.at("a").node, one.self);
@@ -96,7 +93,7 @@ TEST_P(MemberCallsTest, ResponsesMayArriveInAnyOrderAndOnlyTheFirstCounts) {
   EXPECT_EQ(one.results, (Results{"b: first", "a: second"}));
 }
 
-TEST_P(MemberCallsTest, EachCallEndsAtItsDeadlineAndALateResponseIsIgnored) {
+TEST_F(MemberCallsTest, EachCallEndsAtItsDeadlineAndALateResponseIsIgnored) {
   one.ask(two, "slow", 3s);
   one.ask(two, "answered", 1s);
   one.ask(two, "lost", 2s);
@@ -110,9 +107,9 @@ TEST_P(MemberCallsTest, EachCallEndsAtItsDeadlineAndALateResponseIsIgnored) {
   EXPECT_EQ(one.results, (Results{"answered: yes", "lost: none", "slow: none"}));
 }
 
-TEST_P(MemberCallsTest, AResponseToAnEarlierIncarnationIsIgnored) {
+TEST_F(MemberCallsTest, AResponseToAnEarlierIncarnationIsIgnored) {
   one.ask(two, "before");
-  Member restarted(loop, 1, GetParam(), /*incarnation=*/2);
+  Member restarted(loop, 1, /*incarnation=*/2);
   restarted.ask(two, "after");
   ASSERT_EQ(two.held.at("before").message.number, two.held.at("after").message.number);
   two.respond(restarted, "before", "stale");
@@ -120,8 +117,8 @@ TEST_P(MemberCallsTest, AResponseToAnEarlierIncarnationIsIgnored) {
   EXPECT_EQ(restarted.results, Results{"after: current"});
 }
 
-TEST_P(MemberCallsTest, OnlyTheCalledMemberCanRespondAndOnlyToTheSameCall) {
-  Member three(loop, 3, GetParam());
+TEST_F(MemberCallsTest, OnlyTheCalledMemberCanRespondAndOnlyToTheSameCall) {
+  Member three(loop, 3);
   one.ask(two, "a");
   three.held = two.held;
   three.respond(one, "a", "another member");
@@ -131,7 +128,7 @@ TEST_P(MemberCallsTest, OnlyTheCalledMemberCanRespondAndOnlyToTheSameCall) {
   EXPECT_TRUE(one.results.empty());
 }
 
-TEST_P(MemberCallsTest, NoCallbackRunsAfterItsScopeHasEnded) {
+TEST_F(MemberCallsTest, NoCallbackRunsAfterItsScopeHasEnded) {
   one.ask(two, "answered");
   one.ask(two, "lost");
   one.scope = {};
@@ -141,7 +138,7 @@ TEST_P(MemberCallsTest, NoCallbackRunsAfterItsScopeHasEnded) {
   EXPECT_EQ(one.results, Results{"current: none"});
 }
 
-TEST_P(MemberCallsTest, ACallThatIsNotSentHasNoResult) {
+TEST_F(MemberCallsTest, ACallThatIsNotSentHasNoResult) {
   EXPECT_FALSE(one.call(NodeId(), "nobody"));
   one.is_linked = false;
   EXPECT_FALSE(one.call(two.self, "no link"));
@@ -149,7 +146,7 @@ TEST_P(MemberCallsTest, ACallThatIsNotSentHasNoResult) {
   EXPECT_TRUE(one.results.empty());
 }
 
-TEST_P(MemberCallsTest, ACallToItselfIsServedAndCompletedLater) {
+TEST_F(MemberCallsTest, ACallToItselfIsServedAndCompletedLater) {
   EXPECT_TRUE(one.call(one.self, "a"));
   EXPECT_TRUE(one.held.empty());
   loop.pass({});
@@ -160,7 +157,7 @@ TEST_P(MemberCallsTest, ACallToItselfIsServedAndCompletedLater) {
   EXPECT_TRUE(one.sent.empty());
 }
 
-TEST_P(MemberCallsTest, AMalformedRequestIsDroppedAndAMalformedResponseEndsItsCall) {
+TEST_F(MemberCallsTest, AMalformedRequestIsDroppedAndAMalformedResponseEndsItsCall) {
   one.ask(two, "malformed");
   EXPECT_TRUE(two.held.empty());
   one.ask(two, "a");
@@ -168,16 +165,14 @@ TEST_P(MemberCallsTest, AMalformedRequestIsDroppedAndAMalformedResponseEndsItsCa
   EXPECT_EQ(one.results, Results{"a: none"});
 }
 
-TEST_P(MemberCallsTest, ARefusalEndsItsCallAtOnceIfTheEncodingHasRefusals) {
+TEST_F(MemberCallsTest, ARefusalEndsItsCallAtOnce) {
   one.ask(two, "a");
   two.calls.refuse(two.held.at("a"));
-  EXPECT_EQ(one.calls.on_message(two.self, two.sent), GetParam() >= kFirstVersionWithCalls);
-  EXPECT_EQ(one.results.empty(), GetParam() < kFirstVersionWithCalls);
-  loop.pass(1s);
+  EXPECT_TRUE(one.calls.on_message(two.self, two.sent));
   EXPECT_EQ(one.results, Results{"a: none"});
 }
 
-TEST_P(MemberCallsTest, OtherMessagesAreLeftToTheChannel) {
+TEST_F(MemberCallsTest, OtherMessagesAreLeftToTheChannel) {
   ASSERT_TRUE(one.calls.notify<TextCall>(two.self, "a"));
   const ByteView message = one.sent.view();
   for (const ByteView other : {ByteView(), ByteView("\x01"), ByteView("\x80"), message.substr(0, message.size() - 1)}) {
@@ -187,22 +182,13 @@ TEST_P(MemberCallsTest, OtherMessagesAreLeftToTheChannel) {
   EXPECT_TRUE(two.held.contains("a"));
 }
 
-TEST_P(MemberCallsTest, ACallNeedsItsFirstVersion) {
-  const bool has_version = GetParam() >= LaterCall::kFirstVersion;
-  EXPECT_EQ(one.call<LaterCall>(two.self, "a"), has_version);
-  EXPECT_EQ(two.calls.on_message(one.self, one.sent), has_version);
+TEST_F(MemberCallsTest, ACallNeedsItsFirstVersion) {
+  EXPECT_FALSE(one.call<LaterCall>(two.self, "a"));
+  EXPECT_TRUE(one.sent.empty());
+  one.version = LaterCall::kFirstVersion;
+  EXPECT_TRUE(one.call<LaterCall>(two.self, "a"));
+  EXPECT_TRUE(two.calls.on_message(one.self, one.sent));
   EXPECT_TRUE(two.held.empty()) << "it has no handler for that call";
-}
-
-TEST_P(MemberCallsTest, TheCallersVersionChoosesTheEncodingOfBothMessages) {
-  const bool is_old = GetParam() < kFirstVersionWithCalls;
-  two.version = is_old ? 7 : 6;
-  one.ask(two, "a");
-  EXPECT_EQ(one.sent.view().front(), is_old ? '\x84' : '\xC2');
-  one.version = 7;
-  two.respond(one, "a", "yes");
-  EXPECT_EQ(two.sent.view().front(), is_old ? '\x85' : '\xC2');
-  EXPECT_EQ(one.results, Results{"a: yes"});
 }
 
 }  // namespace

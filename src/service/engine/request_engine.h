@@ -81,8 +81,6 @@ class RequestEngine final : public group::GroupEvents, private ServiceTransportE
   [[nodiscard]] std::uint64_t last_sequence() const {
     return std::max(context_.requests.last_sequence(), transport_.last_sequence());
   }
-  /// For MemberCalls::connect_old_queries().
-  [[nodiscard]] ServiceTransport& transport() { return transport_; }
   /// A request is pending until its callback is called, or until it is abandoned.
   [[nodiscard]] bool is_pending(Ticket ticket) const { return context_.requests.find(ticket) != nullptr; }
   [[nodiscard]] std::size_t pending() const { return context_.requests.size(); }

@@ -210,9 +210,6 @@ void ServiceTransport::on_message(NodeId from, const Buffer& message) {
       context_.trace(TracePoint::critical_field_unknown, from.value(), item.unknown_field);
       continue;
     }
-    if (filter_ && filter_(from, head.from, item)) {
-      continue;
-    }
     if (item.is_unknown) {
       context_.trace(TracePoint::item_unknown, from.value(), static_cast<std::uint64_t>(item.kind));
       continue;

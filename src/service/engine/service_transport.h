@@ -9,7 +9,6 @@
 //   3. If the link did not accept a message, its items are reported by on_not_sent, in order.
 // Owned by the group's service, on the loop.
 
-#include <functional>
 #include <map>
 #include <utility>
 #include <vector>
@@ -35,9 +34,6 @@ class ServiceTransportEvents {
 
 class ServiceTransport {
  public:
-  /// Returns true if it takes the item.
-  using ItemFilter = std::function<bool(NodeId from, Incarnation incarnation, const Item& item)>;
-
   ServiceTransport(EngineContext& context, ServiceTransportEvents& events) : context_(context), events_(events) {}
 
   /// True if send() may be called for `node`. Otherwise starts the hello exchange with it, and on_reachable() is called
@@ -54,9 +50,6 @@ class ServiceTransport {
   [[nodiscard]] bool has_waiting() const { return held_count_ > 0; }
   /// See ServiceConfig::first_sequence.
   [[nodiscard]] std::uint64_t last_sequence() const { return context_.config.first_sequence + most_sent_; }
-
-  /// `filter` sees each received item first, even one of an unknown kind. Only calls/old_encoding.h needs it.
-  void set_filter(ItemFilter filter) { filter_ = std::move(filter); }
 
   void on_message(NodeId from, const Buffer& message);
   void on_peer_down(NodeId node);
@@ -99,7 +92,6 @@ class ServiceTransport {
 
   EngineContext& context_;
   ServiceTransportEvents& events_;
-  ItemFilter filter_;  ///< may be empty
   std::map<NodeId, Session> sessions_;
   std::vector<NodeId> queued_;  ///< sessions with items, in order of their first item
   std::size_t held_count_ = 0;

@@ -5,7 +5,8 @@
 namespace quorate::sim {
 namespace {
 
-/// The version that the nodes are upgraded from.
+/// The version that the nodes are upgraded from. If only one version is supported, versions differ only in the build
+/// with injected bugs, which has a made-up next one.
 constexpr Version kOldVersion = std::max(kOldestVersion, kNewestVersion - 1);
 
 }  // namespace

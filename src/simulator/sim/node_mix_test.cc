@@ -43,9 +43,13 @@ TEST(NodeMixTest, ANodeGoesBackAfterItHasHeldTheVersion) {
     const NodeSettings settings{.node_count = 1, .mix = {.versions = true}};
     NodeMix mix(settings, Random(seed));
     const NodeSettings first = mix.begin(1);
-    if (const Version second = mix.begin(1).version; second < first.version) {
-      EXPECT_EQ(first.service.max_cluster_version, second);
-      ++went_back;
+    if (first.service.max_cluster_version != 0) {
+      EXPECT_EQ(first.version, kNewestVersion);
+      const NodeSettings second = mix.begin(1);
+      if (!mix.is_upgraded(1) && second.service.max_cluster_version == 0) {
+        EXPECT_EQ(second.version, first.service.max_cluster_version);
+        ++went_back;
+      }
     }
   }
   EXPECT_GT(went_back, 0);

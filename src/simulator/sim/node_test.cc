@@ -267,21 +267,23 @@ TEST_P(NodeWithoutProduct, AMemberMustNotStopWhileAnotherVoterLacksCommittedEntr
 }
 
 TEST_P(NodeWithoutProduct, TheClustersVersionRisesWithTheLastMemberAndStays) {
-  at(3).version = kNewestVersion - 1;
+  constexpr Version kLater = kNewestVersion + 1;
+  at(1).version = at(2).version = kLater;
   start_and_wait({1, 2, 3});
-  EXPECT_EQ(version_at(1), kNewestVersion - 1);
-  crash(3);
-  at(3).version = kNewestVersion;
-  start_and_wait({3});
   EXPECT_EQ(version_at(1), kNewestVersion);
   crash(3);
-  at(3).version = kNewestVersion - 1;
+  at(3).version = kLater;
+  start_and_wait({3});
+  EXPECT_EQ(version_at(1), kLater);
+  crash(3);
+  at(3).version = kNewestVersion;
   cluster_.start(at(3));
   EXPECT_TRUE(at(3).failure.contains("start this node with that program")) << at(3).failure;
 }
 
 TEST_P(NodeWithoutProduct, OneMemberHoldsTheClustersVersionButCannotLowerIt) {
-  constexpr Version kOld = kNewestVersion - 1;
+  constexpr Version kOld = kNewestVersion;
+  constexpr Version kLater = kNewestVersion + 1;
   const auto restart_with = [this](std::uint32_t index, Version version, Version limit) {
     crash(index);
     at(index).version = version;
@@ -290,13 +292,14 @@ TEST_P(NodeWithoutProduct, OneMemberHoldsTheClustersVersionButCannotLowerIt) {
     EXPECT_EQ(at(index).failure, "");
     return version_at(index);
   };
+  at(1).version = at(2).version = at(3).version = kLater;
   at(3).max_cluster_version = kOld;
   start_and_wait({1, 2, 3});
   EXPECT_EQ(version_at(1), kOld) << "a new cluster rises to the limit";
   EXPECT_EQ(restart_with(2, kOld, 0), kOld);
-  EXPECT_EQ(restart_with(2, kNewestVersion, 0), kOld);
-  EXPECT_EQ(restart_with(3, kNewestVersion, 0), kNewestVersion);
-  EXPECT_EQ(restart_with(3, kNewestVersion, kOld), kNewestVersion);
+  EXPECT_EQ(restart_with(2, kLater, 0), kOld);
+  EXPECT_EQ(restart_with(3, kLater, 0), kLater);
+  EXPECT_EQ(restart_with(3, kLater, kOld), kLater);
 }
 
 TEST_P(NodeWithoutProduct, AServiceStartsAndRemovesAGroupWhileTheNodeRuns) {

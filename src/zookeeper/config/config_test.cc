@@ -303,7 +303,7 @@ TEST_F(ZookeeperConfigTest, ACriticalSettingIsNeverDropped) {
   for (const std::string line :
        {"sessionRequireClientSASLAuth=true # why", "sessionRequireClientSASLAuth=", "enforce.auth.enabled=yes",
         "zookeeper.sessionRequireClientSASLAuth=true", "sslquorum=true",
-        "quorate.maxClusterVersion=", "quorate.max-cluster-version=0.7",
+        "quorate.maxClusterVersion=", "quorate.max-cluster-version=0.8",
         "dynamicConfigFile=", "quorum.auth.serverRequireSasl=true", "metricsProvider.httpsPort=7000"}) {
     EXPECT_TRUE(refusal("clientPort=2181\n" + line).starts_with(folder_ + "/zoo.cfg, line 3: " + line + ": ")) << line;
   }
@@ -556,8 +556,9 @@ TEST_F(ZookeeperConfigTest, NeverBeginsEmptyBesideDataOfZooKeeper) {
 }
 
 TEST_F(ZookeeperConfigTest, HoldsTheClusterVersion) {
-  EXPECT_EQ(read("clientPort=2181\nquorate.maxClusterVersion=0.7\n").replication.max_cluster_version, 6U);
-  EXPECT_TRUE(refusal("clientPort=2181\nquorate.maxClusterVersion=3.9\n").contains("one of the releases 0.7"));
+  EXPECT_EQ(read("clientPort=2181\nquorate.maxClusterVersion=0.8\n").replication.max_cluster_version, 7U);
+  EXPECT_TRUE(refusal("clientPort=2181\nquorate.maxClusterVersion=3.9\n").contains("one of the releases 0.8"));
+  EXPECT_TRUE(refusal("clientPort=2181\nquorate.maxClusterVersion=0.7\n").contains("release that hold first"));
 }
 
 }  // namespace

@@ -706,14 +706,10 @@ void add_transactions(std::vector<Format>& formats) {
     return one.is_response ? response_to(one, service::decode_response_body<PromiseCall>(one.body).value())
                            : request_of(one, service::decode_request_body<PromiseCall>(one.body).value());
   });
-  for (const bool is_old : {true, false}) {
-    const service::CallMessage head{
-        .call = PromiseCall::kId, .incarnation = call.incarnation, .number = call.ticket, .has_old_encoding = is_old};
-    const std::string name = is_old ? "txn.safe_timestamp" : "call.safe_timestamp";
-    formats.push_back({name + "_request", request_of(head, {400, call}), call_again});
-    formats.push_back(
-        {name + "_response", response_to(head, {400, call, true, {{RangeId(4), Term(2), LogIndex(6)}}}), call_again});
-  }
+  const service::CallMessage head{.call = PromiseCall::kId, .incarnation = call.incarnation, .number = call.ticket};
+  formats.push_back({"call.safe_timestamp_request", request_of(head, {400, call}), call_again});
+  formats.push_back({"call.safe_timestamp_response",
+                     response_to(head, {400, call, true, {{RangeId(4), Term(2), LogIndex(6)}}}), call_again});
 }
 
 std::vector<Format> all_formats() {

@@ -175,10 +175,9 @@ Example survey_example() {
       .members = {{NodeId(1), "m", "p", {"c"}, true}, {.is_linked = true}, {.has_other_cluster_id = true}},
       .logs = {log, damaged, untrusted},
       .recovery = recovery,
-      .cluster_version = 8,
       .used_range_ids = 9};
   return {"Survey", cluster::encode_survey(survey), R"(
-      cluster_id: 1 member_id: 2 name: 'n' objection: 'o' cluster_version: 8 used_range_ids: 9
+      cluster_id: 1 member_id: 2 name: 'n' objection: 'o' used_range_ids: 9
       members { id: 1 name: 'm' peer_urls: 'p' client_urls: 'c' will_vote: true }
       members { is_linked: true }
       members { has_other_cluster_id: true }

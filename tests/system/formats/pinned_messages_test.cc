@@ -129,46 +129,25 @@ TEST(PinnedMessages, OfTransactions) {
   }
 }
 
-/// Checks both directions of a call of incarnation 1, with the number 2, at cluster version 6.
 template <class Call>
-void check_old_call(const typename Call::Request& request, std::string_view request_hex,
-                    const typename Call::Response& response, std::string_view response_hex) {
-  const Buffer request_body = service::encode_request_body<Call>(request);
-  const Buffer response_body = service::encode_response_body<Call>(response);
-  const Buffer sent = service::encode_call_request(
-      {.call = Call::kId, .incarnation = Incarnation(1), .number = 2, .body = request_body, .has_old_encoding = true});
-  EXPECT_EQ(hex_of(sent), request_hex);
-
-  const service::CallMessage received = service::decode_call_message(sent).value();
-  EXPECT_TRUE(received.call == Call::kId && !received.is_response);
-  EXPECT_EQ(hex_of(service::encode_request_body<Call>(service::decode_request_body<Call>(received.body).value())),
-            hex_of(request_body));
-  const Buffer returned = service::encode_call_response(received, response_body);
-  EXPECT_EQ(hex_of(returned), response_hex);
-
-  const service::CallMessage ended = service::decode_call_message(returned).value();
-  EXPECT_TRUE(ended.call == Call::kId && ended.is_response && ended.incarnation == Incarnation(1) && ended.number == 2);
-  EXPECT_EQ(hex_of(service::encode_response_body<Call>(service::decode_response_body<Call>(ended.body).value())),
-            hex_of(response_body));
+void check_call(const typename Call::Request& request, std::string_view request_hex,
+                const typename Call::Response& response, std::string_view response_hex) {
+  pinned<typename Call::Request>(service::encode_request_body<Call>, service::decode_request_body<Call>)(request,
+                                                                                                         request_hex);
+  pinned<typename Call::Response>(service::encode_response_body<Call>, service::decode_response_body<Call>)(
+      response, response_hex);
 }
 
-TEST(PinnedMessages, OfCallsAtClusterVersion6) {
+TEST(PinnedMessages, TheBodiesOfCalls) {
   const node::StopCheckCall::Defects defects{{{NodeId(1), NodeId(2)}}, {{NodeId(1), GroupId(3)}}};
-  check_old_call<node::StopCheckCall>({NodeId(3), {NodeId(1)}, defects}, "c010011802200330014a0408011002520408011003",
-                                      {"b", {GroupId(4)}, {GroupId(5)}, defects},
-                                      "c00801100118022a0162380440054a0408011002520408011003");
-  check_old_call<RouteCall>(Buffer::copy_of("r"), "84080110021a0172", {}, "85080110021a00");
-  check_old_call<CopiesCall>({"a", ""}, "86080120021a01612a00", {}, "87080120021a00");
-  check_old_call<ProofCall>(RangeId(3), "89080110031802", "h", "8a080110031802220168");
-  check_old_call<MembersCall>({4, RangeId(3)}, "8c0801100418032002", {Term(5), {NodeId(6)}},
-                              "8d080110041803200228053006");
-  check_old_call<OracleCall>({3, 4}, "08011001180220032804", 0, "0802100118022800");
-  check_old_call<PromiseCall>({}, "0808100118024200", {.ranges = {{}}}, "0809100118023a004200");
-
-  const Buffer comparison = service::encode_call_request(
-      {.call = 2, .incarnation = Incarnation(1), .body = Buffer::copy_of("\x08\x01"), .has_old_encoding = true});
-  EXPECT_EQ(hex_of(comparison), "c10801");
-  EXPECT_EQ(hex_of(service::decode_call_message(comparison).value().body), "0801");
+  check_call<node::StopCheckCall>({NodeId(3), {NodeId(1)}, defects}, "200330014a0408011002520408011003",
+                                  {"b", {GroupId(4)}, {GroupId(5)}, defects}, "2a0162380440054a0408011002520408011003");
+  check_call<RouteCall>(Buffer::copy_of("r"), "1a0172", {}, "1a00");
+  check_call<CopiesCall>({"a", ""}, "1a01612a00", {}, "1a00");
+  check_call<ProofCall>(RangeId(3), "1003", "h", "220168");
+  check_call<MembersCall>({4, RangeId(3)}, "10041803", {Term(5), {NodeId(6)}}, "28053006");
+  check_call<OracleCall>({3, 4}, "20032804", 0, "2800");
+  check_call<PromiseCall>({}, "4200", {.ranges = {{}}}, "3a004200");
 }
 
 TEST(PinnedMessages, OfOperators) {

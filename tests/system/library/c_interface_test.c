@@ -156,7 +156,7 @@ static quorate_options options_of(int first, int own) {
                            .on_log = on_log,
                            .on_leader = on_leader,
                            .max_version = max_version,
-                           .max_cluster_version = "0.7",
+                           .max_cluster_version = "0.8",
                            .metadata = members[own].name,
                            .on_members = on_members};
 }

@@ -13,10 +13,6 @@
 namespace quorate::etcd::backup {
 namespace {
 
-/// The oldest version that understands the records of all services of a cluster with this version. Version 7 has
-/// only changed the files of the library.
-Version version_of_records(Version cluster_version) { return cluster_version == 7 ? 6 : cluster_version; }
-
 class OfflineStore final : public group::OfflineState, private store::StoreObserver {
  public:
   using OfflineState::OfflineState;
@@ -86,10 +82,6 @@ class OfflineStore final : public group::OfflineState, private store::StoreObser
     }
     for (const store::LeaseInfo& lease : store_->leases()) {  // its holder needs the whole TTL to come back
       batch.put(keys_.lease(lease.id), store::encode_lease(lease.granted_ttl));
-    }
-    // The new cluster rises from there, as far as its members allow.
-    if (const Version needed = version_of_records(store_->cluster_version()); needed < store_->cluster_version()) {
-      batch.put(keys_.version(), store::encode_version_record({.version = needed}));
     }
     const std::int64_t revision = version() + bumps * kRevisionBump;
     batch.put(keys_.meta(), store::encode_meta({index, revision, bumps > 0 ? revision : store_->compact_revision()}));

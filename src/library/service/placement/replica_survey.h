@@ -46,7 +46,7 @@ struct ReplicaReport {
   /// These two are encoded node::HeldHistory values.
   std::string log{};        ///< the whole log, from which a recovery would start
   std::string testimony{};  ///< see node::testimony_of()
-  LogIndex committed{};     ///< as far as the replica knows; release 0.7 does not report it
+  LogIndex committed{};     ///< as far as the replica knows
 };
 
 struct ReplicaCall {
