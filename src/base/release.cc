@@ -37,13 +37,23 @@ Result<Version> version_of_release(std::string_view release) {
   if (found == kReleases.end()) {
     std::string expected = "one of the releases " + join(kReleases, ", ", &NamedRelease::name);
     if (without_patch(release) == kLastUnsupportedRelease) {
-      expected += std::string(". If the cluster is still held at ") + kLastUnsupportedRelease +
-                  ", release that hold first: run all members with Quorate " + kOldestRelease +
-                  " and without a limit, or restart all members with this release";
+      expected += std::string(". If the cluster is still held at ") + kLastUnsupportedRelease + ", " +
+                  advice_for_unsupported_hold();
     }
     return fail(ErrorCode::invalid, std::move(expected));
   }
   return found->version;
+}
+
+std::string describe_unsupported_hold(std::string_view member) {
+  return "member " + std::string(member) + " runs Quorate " + kOldestRelease + ", and the cluster is still held at " +
+         kLastUnsupportedRelease;
+}
+
+std::string advice_for_unsupported_hold() {
+  return std::string("release that hold first: run all members with Quorate ") + kOldestRelease +
+         " and without --max-cluster-version, until the cluster version is " + std::to_string(kOldestVersion) +
+         "; see docs/operating/upgrades.md#a-cluster-that-is-held-at-07";
 }
 
 }  // namespace quorate

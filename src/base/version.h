@@ -19,4 +19,10 @@ inline constexpr const char* kOldestRelease = "0.8";
 /// The newest version that this program supports.
 inline constexpr Version kNewestVersion = 7;
 
+/// True if a member that has published `published` keeps the stored cluster version at the last unsupported one. It
+/// runs that release, or holds the cluster at it.
+[[nodiscard]] constexpr bool holds_unsupported_version(Version published, Version stored) {
+  return stored < kOldestVersion && published == kOldestVersion - 1;
+}
+
 }  // namespace quorate

@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 
+#include "base/release.h"
 #include "base/text.h"
 #include "codec/reader.h"
 #include "codec/writer.h"
@@ -15,6 +16,7 @@ namespace quorate::migration {
 namespace {
 
 constexpr std::string_view kWaitingMagic = "quorwait";
+constexpr const char* kNotMigrated = ". This member's data was not migrated, so its old release can still start";
 constexpr Duration kQueryTimeout = std::chrono::seconds(2);
 constexpr Duration kQueryInterval = std::chrono::milliseconds(100);
 constexpr Duration kProgressInterval = std::chrono::seconds(5);
@@ -36,7 +38,7 @@ std::optional<WaitingResponse> waiting_response_in(const Result<Buffer>& respons
 }
 
 std::unexpected<Error> started_too_early(const std::string& reason) {
-  return fail(ErrorCode::invalid, reason + ". This member's data was not migrated, so its old release can still start",
+  return fail(ErrorCode::invalid, reason + kNotMigrated,
               std::string("finish the upgrade to ") + kOldestRelease +
                   " first, or stop all members, and then start all with this release: "
                   "docs/operating/upgrades.md#older-releases");
@@ -59,6 +61,10 @@ Status Peers::await(const std::function<bool()>& is_enough) {
     const std::vector<NodeId> unknown = query_all();
     if (!too_old_.is_none()) {
       return started_too_early("member " + describe({&too_old_, 1}) + " runs a release before Quorate " + release);
+    }
+    if (!held_.is_none()) {
+      return fail(ErrorCode::invalid, describe_unsupported_hold(describe({&held_, 1})) + kNotMigrated,
+                  advice_for_unsupported_hold());
     }
     if (unknown.empty()) {
       hello_deadline = loop_.now() + kHelloTimeout;
@@ -178,10 +184,13 @@ void Peers::on_hello(const peer::Hello& hello) {
   if (hello.to != cluster_.self) {
     return;
   }
-  if (hello.runs_as >= kOldestVersion) {
+  const bool is_same_cluster = hello.cluster == cluster_.id;
+  if (hello.runs_as < kOldestVersion) {
+    too_old_ = is_same_cluster ? hello.from : too_old_;
+  } else if (is_same_cluster && cluster_.records_version && hello.oldest_cluster_version < kOldestVersion) {
+    held_ = hello.from;
+  } else {
     upgraded_[hello.from] = {hello.cluster, ""};
-  } else if (hello.cluster == cluster_.id) {
-    too_old_ = hello.from;
   }
 }
 

@@ -32,6 +32,9 @@ struct KnownCluster {
   std::vector<NodeId> voters{};
   /// The peer URLs of the other members. A node may have several entries. Entries from the settings have no node id.
   std::vector<consensus::MemberUrls> urls{};
+  /// The directory would record it if the cluster had reached kOldestVersion. So a peer of kOldestRelease is below
+  /// that.
+  bool records_version = false;
 };
 
 class Peers final : private env::AcceptEvents, private peer::ConnectionOwner {
@@ -52,7 +55,7 @@ class Peers final : private env::AcceptEvents, private peer::ConnectionOwner {
   [[nodiscard]] Status listen(std::span<const std::string> addresses);
 
   /// Waits until the release of each running member is known, and until `is_enough` holds. Fails with
-  /// ErrorCode::invalid as soon as a member turns out to run an unsupported release.
+  /// ErrorCode::invalid as soon as a member turns out to run an unsupported release, or to use an unsupported version.
   [[nodiscard]] Status await(const std::function<bool()>& is_enough);
   /// True if a majority of the voters, which may include this member, runs a supported release in this cluster. The
   /// others can then never form a quorum with the old release.
@@ -94,6 +97,7 @@ class Peers final : private env::AcceptEvents, private peer::ConnectionOwner {
   std::vector<Accepted> accepted_;
   std::map<NodeId, Upgraded> upgraded_;
   NodeId too_old_;  ///< a member whose hello had an unsupported version
+  NodeId held_;     ///< a member of kOldestRelease that still uses an unsupported version
 };
 
 }  // namespace quorate::migration

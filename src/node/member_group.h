@@ -63,6 +63,9 @@ class MemberGroup final : public Service,
   [[nodiscard]] std::vector<consensus::MemberUrls> urls() const override;
   [[nodiscard]] const service::StoredUrls& stored_urls() const override { return state_machine_.table().urls(); }
   [[nodiscard]] service::PublishedMembers published() const override { return state_machine_.table().published(); }
+  [[nodiscard]] bool is_held_at_unsupported_version() const override {
+    return table().is_held_at_unsupported_version();
+  }
   [[nodiscard]] bool is_linked(NodeId member) const override;
 
   // ServiceState

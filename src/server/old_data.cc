@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "consensus/contract/membership_codec.h"
+#include "consensus/protocols/protocols.h"
 #include "env/posix/tcp_transport.h"
 #include "migration/old_directory.h"
 #include "migration/peers.h"
@@ -37,6 +38,8 @@ Result<migration::KnownCluster> read_known_cluster(const MemberOptions& options,
   QUORATE_TRY(stored);
   const posix::StoredIdentity identity = stored->value_or(posix::StoredIdentity());
   migration::KnownCluster cluster{.id = identity.who.effective_cluster(), .self = identity.who.member};
+  const consensus::Protocol* const protocol = protocols::find(identity.who.protocol);
+  cluster.records_version = protocol != nullptr && protocol->keeps_log();
 
   StoppedMember member;
   if (const Status opened = member.open(options.data_dir); !opened && opened.error().code == ErrorCode::busy) {

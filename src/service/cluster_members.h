@@ -55,6 +55,8 @@ class ClusterMembers {
   [[nodiscard]] virtual const StoredUrls& stored_urls() const = 0;
   /// The published attributes of the current members that have started at least once.
   [[nodiscard]] virtual PublishedMembers published() const = 0;
+  /// True if holds_unsupported_version() is true for a member.
+  [[nodiscard]] virtual bool is_held_at_unsupported_version() const { return false; }
   /// True if this node is connected to `member`. Always true for this node itself.
   [[nodiscard]] virtual bool is_linked(NodeId member) const = 0;
 

@@ -250,6 +250,11 @@ void MemberTable::remove_all_but(const std::set<NodeId>& members) {
   }
 }
 
+bool MemberTable::is_held_at_unsupported_version() const {
+  return std::ranges::any_of(versions_,
+                             [this](const auto& one) { return holds_unsupported_version(one.second, version_); });
+}
+
 void MemberTable::raise_version() {
   Version lowest = versions_.empty() ? 0 : std::numeric_limits<Version>::max();
   for (const auto& [node, text] : urls_) {

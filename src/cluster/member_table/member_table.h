@@ -60,6 +60,7 @@ class MemberTable {
   /// The current members, ascending.
   [[nodiscard]] std::vector<NodeId> members() const;
   [[nodiscard]] Version version() const { return version_; }
+  [[nodiscard]] bool is_held_at_unsupported_version() const;
 
  private:
   void remove_all_but(const std::set<NodeId>& members);

@@ -12,6 +12,7 @@
 #include "codec/field_writer.h"
 #include "codec/proto_fields.h"
 #include "etcd/service/kv_service.h"
+#include "etcd/service/version_monitor.h"
 #include "service/cluster_members.h"
 
 namespace quorate::etcd {
@@ -72,6 +73,7 @@ class StoreMembers final : public service::ClusterMembers {
     }
     return members;
   }
+  [[nodiscard]] bool is_held_at_unsupported_version() const override { return has_unsupported_hold(store_); }
   [[nodiscard]] bool is_linked(NodeId member) const override { return service_.is_linked(member); }
 
  private:

@@ -12,6 +12,12 @@ constexpr GroupId kGroupWithVersion(1);
 
 }  // namespace
 
+bool has_unsupported_hold(const store::Store& store) {
+  return std::ranges::any_of(store.members(), [&store](const auto& member) {
+    return holds_unsupported_version(store::published_version(member.second.view()), store.cluster_version());
+  });
+}
+
 void VersionMonitor::check() {
   if (context_.is_stopped || context_.store == nullptr) {
     return;
@@ -43,9 +49,10 @@ void VersionMonitor::raise_if_allowed() {
       return;
     }
   }
-  // This node uses the oldest version that a peer may run, and needs nobody's consent for it. A follower proposes that
-  // too: release 0.7 goes by the stored version alone, and does not raise it while a founder has never started.
-  if (used > stored && lowest_of({context_.self}) >= used) {
+  // This node uses the oldest version that a peer may run, and waits for no founder to store it. A follower proposes
+  // that too: release 0.8 uses an older version until this one is stored. But a member that joins a held cluster by
+  // mistake must not end the hold.
+  if (used > stored && lowest_of({context_.self}) >= used && !has_unsupported_hold(*context_.store)) {
     raise(used, {context_.self});
   }
 }

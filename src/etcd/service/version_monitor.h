@@ -3,7 +3,8 @@
 // The version is stored in the replicated state of the key-value store (group 1). The leader checks whether it can be
 // raised after its election, and whenever a member joins, leaves or publishes its attributes. Every replica reports a
 // new version to its node, which from then on refuses to start with an older program.
-// The version in use is never below the oldest one that a peer may run. The stored version is raised to that at once.
+// The version in use is never below the oldest one that a peer may run. The stored version is raised to that at once,
+// unless a member holds it.
 // Owned by the group's service, on the loop.
 
 #include "base/version.h"
@@ -13,6 +14,9 @@
 #include "service/engine/request_engine.h"
 
 namespace quorate::etcd {
+
+/// True if holds_unsupported_version() is true for a member.
+[[nodiscard]] bool has_unsupported_hold(const store::Store& store);
 
 class VersionMonitor {
  public:

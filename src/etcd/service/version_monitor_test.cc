@@ -62,6 +62,18 @@ TEST_F(VersionKeeperTest, EvenAFollowerStoresTheOldestVersionOfPeersWithoutWaiti
   expect_version(kNewer);
 }
 
+TEST_F(VersionKeeperTest, ANewMemberDoesNotEndAHoldAtAnUnsupportedVersion) {
+  cluster_.elect(1);
+  start_as(1, kOld - 1);
+  start_as(2, kOld);
+  EXPECT_EQ(cluster_[2].store->cluster_version(), 0U);
+  EXPECT_TRUE(has_unsupported_hold(*cluster_[2].store));
+  start_as(1, kOld);
+  expect_version(kOld);
+  start_as(1, kOld - 1);
+  EXPECT_FALSE(has_unsupported_hold(*cluster_[2].store)) << "the limit came too late";
+}
+
 TEST_F(VersionKeeperTest, ANewLeaderFinishesIt) {
   cluster_.elect(1);
   start_as(1, kNewer);

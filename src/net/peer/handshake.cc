@@ -18,6 +18,7 @@ constexpr std::size_t kMaxRefusalText = 256;
 constexpr std::uint8_t kOffersLink = '\n';
 constexpr std::uint8_t kHasHistory = 1;
 constexpr std::uint8_t kHasQuorumClaim = 1;
+constexpr std::uint8_t kHasOldestClusterVersion = 1;
 constexpr std::string_view kDefaultProtocol = "raft";  // sent as an empty name
 
 std::string versions(std::uint16_t oldest, std::uint16_t newest) {
@@ -49,7 +50,8 @@ std::string encode_hello(const Hello& hello) {
   writer.u64(hello.instance.data_dir_id);
   writer.u64(hello.instance.start);
   writer.u32(hello.runs_as);
-  if (hello.offers_link || hello.history) {
+  const bool has_last_field = hello.oldest_cluster_version != 0;
+  if (hello.offers_link || hello.history || has_last_field) {
     writer.u8(hello.offers_link ? kOffersLink : 0);
   }
   if (hello.history) {
@@ -65,6 +67,13 @@ std::string encode_hello(const Hello& hello) {
       writer.u8(claim->is_intact ? 1 : 0);
       writer.u32(0);  // unused, but release 0.8 expects it
     }
+  }
+  if (has_last_field) {
+    if (!hello.history || !hello.history->quorum_claim) {
+      writer.u8(0);  // in place of the history, or of its claim
+    }
+    writer.u8(kHasOldestClusterVersion);
+    writer.u32(hello.oldest_cluster_version);
   }
   return writer.take();
 }
@@ -104,6 +113,9 @@ Result<Hello> decode_hello(ByteView body) {
       hello.history->quorum_claim = QuorumClaim{.is_intact = reader.u8() != 0};
       static_cast<void>(reader.u32());
     }
+  }
+  if (reader.ok() && reader.remaining() > 0 && reader.u8() == kHasOldestClusterVersion) {
+    hello.oldest_cluster_version = reader.u32();
   }
   // Later versions may append fields: ignore the rest.
   if (!reader.ok() || magic != kHelloMagic) {

@@ -76,6 +76,8 @@ struct Hello {
   /// The sender opened this connection and will use it as the link, no matter which node has the greater id.
   bool offers_link = false;
   std::optional<HelloHistory> history{};
+  /// The sender's kOldestVersion. 0 from release 0.8, which may use version 6.
+  Version oldest_cluster_version = 0;
 
   friend bool operator==(const Hello&, const Hello&) = default;
 };

@@ -34,6 +34,21 @@ TEST(HandshakeTest, AHelloIsDecodedUnchanged) {
   EXPECT_FALSE(decode_hello(other));
 }
 
+TEST(HandshakeTest, TheOldestClusterVersionFollowsAllThatThePreviousReleaseReads) {
+  const std::optional<HelloHistory> histories[] = {std::nullopt, HelloHistory{.repairs = 2},
+                                                   HelloHistory{.quorum_claim = QuorumClaim{true}}};
+  for (const std::optional<HelloHistory>& history : histories) {
+    Hello previous = hello_from_1();
+    previous.history = history;
+    Hello hello = previous;
+    hello.oldest_cluster_version = 7;
+    const std::string bytes = encode_hello(hello);
+    EXPECT_EQ(decode_hello(bytes).value(), hello);
+    EXPECT_TRUE(bytes.starts_with(encode_hello(previous)));
+    EXPECT_EQ(decode_hello(ByteView(bytes).substr(0, bytes.size() - 5)).value(), previous);
+  }
+}
+
 TEST(HandshakeTest, AHelloNamesTheProtocolOfItsGroups) {
   Hello hello = hello_from_1();
   hello.consensus = "raft";

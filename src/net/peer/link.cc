@@ -28,6 +28,7 @@ Link::Link(MeshContext& context, Peer peer) : context_(context), peer_(std::move
 
 LinkStatus Link::status() const {
   LinkStatus status = established_.status();
+  status.oldest_cluster_version = peer_oldest_cluster_version_;
   status.last_error = last_error_;
   status.damaged_frames = damaged_frames_;
   if (!status.relay.is_none()) {
@@ -105,7 +106,8 @@ Hello Link::own_hello() const {
                .quorum_sizes = context_.config.quorum_sizes,
                .runs_as = context_.config.version,
                .offers_link = !accepted_,
-               .history = std::move(history)};
+               .history = std::move(history),
+               .oldest_cluster_version = context_.config.oldest_cluster_version};
 }
 
 /// Takes only a detour that was already up when the direct connection failed. A newer one means that the peer has just
@@ -351,6 +353,7 @@ void Link::record_instance(const Hello& hello) {
   }
   peer_attempt_ = hello.attempt;
   peer_version_ = hello.runs_as;
+  peer_oldest_cluster_version_ = hello.oldest_cluster_version;
   peer_disk_.reset();
   if (context_.config.checks_history && hello.history) {
     peer_disk_ = {.repairs = hello.history->repairs};

@@ -140,7 +140,8 @@ class Link final : public ConnectionOwner, private EstablishedLinkOwner {
   ProcessInstance peer_instance_;   ///< the newest instance of the peer that did a handshake
   Version peer_version_ = 0;        ///< the version that the peer's process runs as
   std::uint64_t peer_attempt_ = 0;  ///< the highest Hello::attempt accepted from `peer_instance_`
-                                    /// The timeline that this node sent in the hello of its last outgoing connection.
+  Version peer_oldest_cluster_version_ = 0;
+  /// The timeline that this node sent in the hello of its last outgoing connection.
   ClusterTimeline sent_timeline_;
   bool accepted_ = false;             ///< the peer made this connection
   std::uint64_t attempt_ = 0;         ///< counts connection attempts, both outgoing and accepted

@@ -71,8 +71,10 @@ struct MeshConfig {
   ProcessInstance instance;
   std::string consensus;  ///< see Hello::consensus
   quorum::PhaseSizes quorum_sizes{};
-  Version version = kNewestVersion;           ///< this node's running version
-  Version cluster_version = 0;                ///< the cluster's version at the start; see set_cluster_version()
+  Version version = kNewestVersion;  ///< this node's running version
+  Version cluster_version = 0;       ///< the cluster's version at the start; see set_cluster_version()
+  /// See Hello::oldest_cluster_version.
+  Version oldest_cluster_version = kOldestVersion;
   std::vector<std::string> listen_addresses;  ///< "host:port"
   std::vector<Peer> peers;                    ///< all members except this node
   std::vector<NodeId> removed;                ///< former members, which can never be members again
@@ -132,6 +134,7 @@ struct LinkStatus {
   std::size_t queued_bytes = 0;           ///< messages that wait for the link's window
   std::uint64_t acknowledged_bytes = 0;   ///< bytes of messages that the peer has acknowledged
   Duration saturated{};                   ///< total time during which messages waited for the window
+  Version oldest_cluster_version = 0;     ///< see Hello::oldest_cluster_version
   std::uint64_t closed_connections = 0;   ///< how often an established connection ended
   bool is_peer_saturated = false;         ///< messages for this node wait at the peer, as of its last heartbeat
 };

@@ -276,6 +276,7 @@ TEST_F(MeshTest, EachSideKnowsAsWhichVersionTheOtherRuns) {
   network.run(seconds(1));
   EXPECT_EQ(one->link(NodeId(2)).version, kLater);
   EXPECT_EQ(two->link(NodeId(1)).version, kNewestVersion);
+  EXPECT_EQ(two->link(NodeId(1)).oldest_cluster_version, kOldestVersion);
   EXPECT_EQ(lowest_version(kLater, two->mesh->links()), kNewestVersion);
   one.reset();
   network.run(seconds(2));

@@ -20,7 +20,7 @@ constexpr Duration kProbeTimeout = std::chrono::milliseconds(500);
 
 }  // namespace
 
-Publisher::Publisher(const NodeAccess& node, GroupId group, std::function<void()> published)
+Publisher::Publisher(NodeAccess& node, GroupId group, std::function<void()> published)
     : node_(node),
       group_(group),
       context_(node.context()),
@@ -53,14 +53,34 @@ void Publisher::on_response(std::uint64_t, const service::Response& response) {
     probe_timer_.cancel();
     explain_timer_.cancel();
     probes_.end();
-    if (published_) {
-      warn_of_late_limit();
-      std::exchange(published_, {})();
+    if (!published_) {
+      return;
     }
+    if (const Status checked = check_version_of_peers(); !checked) {
+      node_.stop_with(checked.error());
+      return;
+    }
+    warn_of_late_limit();
+    std::exchange(published_, {})();
   } else if (response.outcome != service::Outcome::stopped) {
     // Publishing is idempotent, so it is retried after an unknown outcome.
     retry_timer_.arm(context_.clock.now() + kPublishRetryPause);
   }
+}
+
+/// A new member learns of a hold only from the log. So does one of the library, whose directory records no version.
+Status Publisher::check_version_of_peers() const {
+  if (!members_.is_held_at_unsupported_version()) {
+    return {};
+  }
+  // Peers of this release cannot hold it: they have yet to publish their version.
+  for (const peer::LinkStatus& link : node_.host().links()) {
+    if (link.up && link.oldest_cluster_version < node_.options().host.mesh.oldest_cluster_version) {
+      return fail(ErrorCode::invalid, describe_unsupported_hold(node_.name_of(link.node)),
+                  advice_for_unsupported_hold());
+    }
+  }
+  return {};
 }
 
 /// The node keeps running: an exit would not bring the old version back, and would cost the cluster a member.

@@ -19,19 +19,20 @@ namespace quorate::node {
 class Publisher {
  public:
   /// Starts publishing to `group`, which stores the cluster's members. Calls `published` once, on success.
-  Publisher(const NodeAccess& node, GroupId group, std::function<void()> published);
+  Publisher(NodeAccess& node, GroupId group, std::function<void()> published);
   /// Call this after NodeOptions::published has changed.
   void publish_again();
 
  private:
   void publish(std::uint64_t);
   void on_response(std::uint64_t, const service::Response& response);
+  [[nodiscard]] Status check_version_of_peers() const;
   void warn_of_late_limit() const;
   void probe_absent_peers(std::uint64_t);
   void explain(std::uint64_t);
   [[nodiscard]] std::string missing_majority() const;
 
-  const NodeAccess& node_;
+  NodeAccess& node_;
   const GroupId group_;
   const NodeContext& context_;
   service::ClusterMembers& members_;

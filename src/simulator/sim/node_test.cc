@@ -122,6 +122,7 @@ struct TestDaemon final : Daemon {
     options.service.strict_reconfiguration = is_strict;
     options.core.version = options.service.version = options.host.mesh.version = version;
     options.service.max_cluster_version = max_cluster_version;
+    options.host.mesh.oldest_cluster_version = oldest_cluster_version;
     is_removed = false;
     return options;
   }
@@ -131,6 +132,7 @@ struct TestDaemon final : Daemon {
 
   Version version = kNewestVersion;
   Version max_cluster_version = 0;
+  Version oldest_cluster_version = kOldestVersion;
   bool is_strict = true;  ///< ServiceConfig::strict_reconfiguration
   std::string failure;
   bool is_removed = false;
@@ -300,6 +302,27 @@ TEST_P(NodeWithoutProduct, OneMemberHoldsTheClustersVersionButCannotLowerIt) {
   EXPECT_EQ(restart_with(2, kLater, 0), kOld);
   EXPECT_EQ(restart_with(3, kLater, 0), kLater);
   EXPECT_EQ(restart_with(3, kLater, kOld), kLater);
+}
+
+TEST_P(NodeWithoutProduct, AMemberStopsWhilePeersOfTheLastReleaseHoldAnUnsupportedVersion) {
+  for (const std::uint32_t index : {1U, 2U}) {
+    at(index).oldest_cluster_version = 0;
+    at(index).max_cluster_version = kOldestVersion - 1;
+  }
+  start_and_wait({1, 2});
+  cluster_.start(at(3));
+  ASSERT_TRUE(run_until([this] { return !at(3).failure.empty(); }));
+  EXPECT_TRUE(at(3).failure.contains("release that hold first")) << at(3).failure;
+  EXPECT_FALSE(at(3).node().is_ready());
+
+  for (const std::uint32_t index : {3U, 2U, 1U}) {
+    crash(index);
+    at(index).max_cluster_version = 0;
+  }
+  at(3).failure.clear();
+  start_and_wait({1, 2});
+  start_and_wait({3});
+  EXPECT_EQ(at(3).failure, "");
 }
 
 TEST_P(NodeWithoutProduct, AServiceStartsAndRemovesAGroupWhileTheNodeRuns) {
