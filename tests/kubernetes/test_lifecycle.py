@@ -82,14 +82,14 @@ def test_an_upgrade_with_a_held_version_can_be_rolled_back(cluster, release, tmp
     release.helm("install", chart, f"--values={release.values_file(BASE_VALUES | ALL_APIS)}", "--set=image.tag=last", "--wait")
     clients.check_after("the last release", 3)
 
-    release.follow("maxClusterVersion=0.7", {"image": {"tag": VERSION}})
+    release.follow("maxClusterVersion=0.8", {"image": {"tag": VERSION}})
     assert running_images() == {f"{REGISTRY}/quorate:{VERSION}"}
     clients.check_after("the upgrade", 3)
     revision = int(clients.etcd("kv/put", key="/other")["header"]["revision"])
     assert "header" in clients.etcd("kv/compaction", revision=revision, physical=True)
     release.lose_volumes(2)  # so the new version writes all data of the pod that the clients read
     clients.check_after("a replaced member", 3)
-    assert release.status()["max_cluster_version"] == "0.7"
+    assert release.status()["max_cluster_version"] == "0.8"
 
     release.follow("helm rollback")
     assert running_images() == {f"{REGISTRY}/quorate:last"}

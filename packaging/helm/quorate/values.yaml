@@ -17,7 +17,7 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# A release in quotes, such as "0.7". While it is set, the cluster keeps that release's formats, so `helm rollback` can return to it.
+# A release in quotes, such as "0.8". While it is set, the cluster keeps that release's formats, so `helm rollback` can return to it.
 # Set it with the upgrade, and clear it to finish the upgrade: docs/operating/upgrades.md.
 maxClusterVersion: ""
 
