@@ -305,11 +305,14 @@ TEST_P(NodeWithoutProduct, OneMemberHoldsTheClustersVersionButCannotLowerIt) {
 }
 
 TEST_P(NodeWithoutProduct, AMemberStopsWhilePeersOfTheLastReleaseHoldAnUnsupportedVersion) {
-  for (const std::uint32_t index : {1U, 2U}) {
+  for (const std::uint32_t index : {1U, 2U, 3U}) {
     at(index).oldest_cluster_version = 0;
     at(index).max_cluster_version = kOldestVersion - 1;
   }
-  start_and_wait({1, 2});
+  start_and_wait({1, 2, 3});
+  crash(3);
+  at(3).oldest_cluster_version = kOldestVersion;
+  at(3).max_cluster_version = 0;
   cluster_.start(at(3));
   ASSERT_TRUE(run_until([this] { return !at(3).failure.empty(); }));
   EXPECT_TRUE(at(3).failure.contains("release that hold first")) << at(3).failure;
