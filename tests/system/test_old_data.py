@@ -23,6 +23,11 @@ BY_NAME = {scenario.name: scenario for scenario in SCENARIOS}
 OLDEST_PEER = 7
 WAITS = "the migration waits for other members"
 CLUSTER_VERSION = 7  # of this build
+#: What n2 sent to n1 when release 0.8 ran on the stored cluster of version 6, with --max-cluster-version=0.7.
+HELD_HELLO = bytes.fromhex(
+    "7500000001000000000000000000000003000000000000004ce2e0ce0ab927f671756f72706565720100010000000000a1f1"
+    "804be9107c618a69accc9c81363b6acfe824773e74f7030000000000000017000000000000000000000000000000c72d889c"
+    "959599bc946076238468534e070000000a01019dcd6cb0002b4761de67ddc7160101de8058a1d869a622c3ea8080100001")
 
 
 def stored_cluster(tmp_path, version, name):
@@ -185,8 +190,9 @@ def test_nothing_changes_while_too_many_members_are_down(tmp_path, name, awaited
         cluster.start()
 
 
-def test_a_member_that_was_down_migrates_when_it_returns(tmp_path):
-    stored = stored_cluster(tmp_path, 3, "three")
+@pytest.mark.parametrize("version", [3, 6])
+def test_a_member_that_was_down_migrates_when_it_returns(tmp_path, version):
+    stored = stored_cluster(tmp_path, version, "three")
     with stored.cluster as cluster:
         late = cluster.nodes.pop(0)
         cluster.start()
@@ -204,8 +210,9 @@ def test_a_forced_start_waits_for_nobody(tmp_path):
         assert stored.read()["stores"][0]["keys"]["engine"] == stored.expected()["stores"][0]["keys"]["engine"]
 
 
-@pytest.mark.parametrize("version", [3, 4])
-def test_a_member_that_starts_beside_an_old_peer_exits_and_changes_nothing(tmp_path, version):
+@pytest.mark.parametrize("version, reason", [(3, "runs a release before Quorate 0.8"), (4, "runs a release before Quorate 0.8"),
+                                             (6, "runs Quorate 0.8, and the cluster is still held at 0.7")])
+def test_a_member_that_starts_beside_an_old_peer_exits_and_changes_nothing(tmp_path, version, reason):
     """hello.bin has what the old binary of n2 sent to n1."""
     stored = stored_cluster(tmp_path, version, "three")
     with stored.cluster as cluster:
@@ -214,9 +221,9 @@ def test_a_member_that_starts_beside_an_old_peer_exits_and_changes_nothing(tmp_p
         node.start()
         wait_until(lambda: WAITS in node.log(), "it waits")
         with socket.create_connection((node.peer_host, node.peer_port)) as link:
-            link.sendall((stored.folder / "hello.bin").read_bytes())
+            link.sendall(HELD_HELLO if version == 6 else (stored.folder / "hello.bin").read_bytes())
             assert node.process.wait(60) == 1
-        assert f"({peer.peer_url}) runs a release before Quorate 0.8" in node.log()
+        assert f"({peer.peer_url}) {reason}" in node.log()
         assert files_of(node) == before
 
 

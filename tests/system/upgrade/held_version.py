@@ -1,8 +1,8 @@
-"""All four services go back to the last release while the cluster version is held. Afterwards, only a restore leads back.
+"""All four services go back to the last release while the cluster version is held. Once it has risen, only a restore leads back.
 
     held_version.py OLD NEW
 
-It follows docs/operating/upgrades.md. run.py does the rolling restarts under load.
+It follows docs/operating/upgrades.md. run.py does the rolling restarts under load. Both programs may have the same version.
 """
 
 import hashlib
@@ -22,7 +22,8 @@ from raw_client import RawClient, TxnClient  # noqa: E402
 from saved_index import wait_flushed  # noqa: E402
 from zookeeper_tree import Tree  # noqa: E402
 
-OLD_RELEASE, OLD_VERSION = "0.7", 6
+OLD_RELEASE, OLD_VERSION = "0.8", 7
+UNSUPPORTED_HOLD = {"ETCD_MAX_CLUSTER_VERSION": "0.7"}  # only the old program accepts it
 HOLD = {"ETCD_MAX_CLUSTER_VERSION": OLD_RELEASE}
 FLAGS = ["--snapshot-catchup-entries=1", "--log-segment-bytes=8388608", "--range-balance=false"]
 SERVICES = 4
@@ -64,6 +65,49 @@ def roll_back_similar_values(old, new):
         etcd = Client(node.endpoint)
         assert all(etcd.range(key).kvs[0].value == value for key, value in values.items())
     print("the old program reads similar values", flush=True)
+
+
+def expect_exit(node, text):
+    assert node.start().process.wait(timeout=120) != 0
+    assert text in node.log()[node.log_start:], node.log()[node.log_start:]
+
+
+def refuse_an_unsupported_hold(old, new):
+    """Neither an upgraded member nor a new one ends the hold. Once it is released, both can run."""
+    with tempfile.TemporaryDirectory() as directory, Cluster(directory, binary=old, environment=UNSUPPORTED_HOLD) as cluster:
+        upgraded, *others = cluster.start().nodes
+        etcd = Client(others[0].endpoint)
+        etcd.put(b"key", b"value")
+        assert upgraded.stop() == 0
+        before = files_of(upgraded)
+        upgraded.binary = new
+        expect_exit(upgraded, "release that hold first")
+        cluster.environment = {}
+        expect_exit(upgraded, "release that hold first")
+        assert files_of(upgraded) == before
+        upgraded.binary = old
+        cluster.start()
+
+        added = cluster.add_node()
+        added.binary = new
+        add = [old, "member", "add", added.name, added.peer_url, f"--endpoints={others[0].endpoint}"]
+        wait_for(lambda: subprocess.run(add, capture_output=True).returncode == 0, 120, "the new member is added")
+        expect_exit(added, "release that hold first")
+        cluster.nodes.remove(added)
+        etcd.put(b"later", b"")
+        assert others[0].cluster_version() == OLD_VERSION - 1
+
+        for node in others:
+            assert node.stop() == 0
+            cluster.start()
+        wait_for(lambda: "!needs-version 7" in (upgraded.data_dir / "identity").read_text(), 120, "the hold has ended")
+        assert upgraded.stop() == 0
+        upgraded.binary = new
+        cluster.start()
+        cluster.nodes.append(added)
+        wait_for(added.start().ready, 120, "the new member is ready")
+        assert Client(upgraded.endpoint).range(b"key").kvs[0].value == b"value"
+    print("a hold at an unsupported release had to be released first", flush=True)
 
 
 class Trial:
@@ -156,15 +200,19 @@ class Trial:
     def finish_and_refuse_the_old_program(self):
         self.cluster.environment = {}
         self.roll(self.new)
-        node = self.cluster.nodes[0]
-        self.wait_for_version(node.metric("quorate_version"))
+        new_version = self.cluster.nodes[0].metric("quorate_version")
+        self.wait_for_version(new_version)
         self.work_and_send_snapshots("final", receiver=self.new)
         self.cluster.kill_all()
+        if new_version == OLD_VERSION:
+            self.start(self.old)
+            self.check("after a rollback without a hold")
+            self.roll(self.new)
+            return
         for node in self.cluster.nodes:
             before = files_of(node)
             node.binary = self.old
-            assert node.start().process.wait(timeout=60) != 0
-            assert "use a newer binary" in node.log()[node.log_start:], node.log()[node.log_start:]
+            expect_exit(node, "use a newer binary")
             assert files_of(node) == before
         self.start(self.new)
         self.check("after the old program was refused")
@@ -187,6 +235,7 @@ class Trial:
 
 
 def main(old, new):
+    refuse_an_unsupported_hold(old, new)
     roll_back_similar_values(old, new)
     with (tempfile.TemporaryDirectory() as directory,
           RangeCluster(directory, extra_flags=FLAGS, node_type=RawAndTxnNode, binary=new, consensus="") as cluster):

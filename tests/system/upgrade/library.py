@@ -11,7 +11,8 @@ from library_members import killed_at_end, repeating
 from processes import wait_for
 from test_machines import NODE, Member, Session, start
 
-OLD_RELEASE = "0.7"
+OLD_RELEASE = "0.8"
+UNSUPPORTED_RELEASE = "0.7"  # only the old program can be held at it
 
 
 def restart(member, program, **options):
@@ -44,3 +45,24 @@ def test_a_rolling_upgrade_and_the_way_back_lose_no_command(tmp_path, protocol):
                     use_all_calls(members)
                 assert moved.submit(member) == str(moved.commands)
         assert {(member.state(1)[0], member.state(2)[0]) for member in members} == {(steady.commands, moved.commands)}
+
+
+def test_a_hold_at_an_unsupported_release_must_be_released_first(tmp_path):
+    new, old = Member.program, os.environ["QUORATE_OLD_MEMBER"]
+    with killed_at_end([Member(name, tmp_path) for name in "abc"]) as members:
+        for member in members:
+            member.program = old
+        start(members, max_cluster_version=UNSUPPORTED_RELEASE)
+        early, session = members[0], Session(members[1])
+        session.submit(members[1])
+        early.close()
+        early.program = new
+        early.start(max_cluster_version="")
+        wait_for(lambda: "release that hold first" in early.log_path.read_text(), 120, "the refusal")
+        early.kill()
+        early.program = old
+        early.start().state(1)
+        for program in old, new:
+            for member in members:
+                restart(member, program, max_cluster_version="")
+        assert {member.state(1)[0] for member in members} == {session.commands}
