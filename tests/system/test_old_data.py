@@ -23,7 +23,7 @@ BY_NAME = {scenario.name: scenario for scenario in SCENARIOS}
 OLDEST_PEER = 7
 WAITS = "the migration waits for other members"
 CLUSTER_VERSION = 7  # of this build
-#: What n2 sent to n1 when release 0.8 ran on the stored cluster of version 6, with --max-cluster-version=0.7.
+#: The hello from n2 to n1, when release 0.8 ran on the stored cluster of version 6 with --max-cluster-version=0.7.
 HELD_HELLO = bytes.fromhex(
     "7500000001000000000000000000000003000000000000004ce2e0ce0ab927f671756f72706565720100010000000000a1f1"
     "804be9107c618a69accc9c81363b6acfe824773e74f7030000000000000017000000000000000000000000000000c72d889c"
