@@ -34,7 +34,6 @@ TRY_TOKEN = re.compile(rf"{LITERAL_OR_COMMENT}|[()?]")
 READS_OTHER_TEXT = {
     "src/consensus/multipaxos/describe.cc",  # the notation of scenarios
     "src/consensus/replicated_log/describe.cc",
-    "src/node/health/link_refusals.cc",  # rewords the texts of peers for display
     "src/server/command_line/command_line.cc",  # errors of CLI11
     "src/server/serve.cc",  # looks for a path, in order not to print it twice
     "src/zookeeper/migration/ensemble_client.cc",  # ZooKeeper's four-letter words

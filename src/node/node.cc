@@ -16,7 +16,6 @@
 #include "node/copied_disks/member_move.h"
 #include "node/copied_disks/second_cluster_check.h"
 #include "node/copied_disks/server_list_transport.h"
-#include "node/health/link_refusals.h"
 #include "node/member_group.h"
 #include "node/monitoring/history_report.h"
 #include "node/startup/damage_report.h"
@@ -453,8 +452,7 @@ void Node::on_removed(std::string_view reason) {
 }
 
 void Node::on_peer_rejected(NodeId peer, std::string_view reason) {
-  context_.notify(
-      {Severity::warning, "peer rejected", {{"member", name_of(peer)}, {"why", health::display_text_of(reason)}}});
+  context_.notify({Severity::warning, "peer rejected", {{"member", name_of(peer)}, {"why", std::string(reason)}}});
   if (auto_join_ != nullptr) {
     auto_join_->on_peer_rejected();
   }

@@ -203,7 +203,7 @@ std::optional<Refusal> validate_hello(const Hello& hello, const Hello& self, boo
                                                      " runs " + std::string(consensus_of(first)) + ", node " +
                                                      hex(second.from.value()) + " runs " +
                                                      std::string(consensus_of(second)) +
-                                                     "; start the one that is new with an empty data directory "
+                                                     "; start the new node with an empty data directory "
                                                      "and the other's --consensus and program"};
   }
   if (hello.quorum_sizes != self.quorum_sizes) {
@@ -212,7 +212,7 @@ std::optional<Refusal> validate_hello(const Hello& hello, const Hello& self, boo
     return Refusal{RefusalCode::wrong_quorums, "wrong quorum sizes: node " + hex(first.from.value()) + " has " +
                                                    first.quorum_sizes.text() + ", node " + hex(second.from.value()) +
                                                    " has " + second.quorum_sizes.text() +
-                                                   "; start the one that is new with an empty data directory and the "
+                                                   "; start the new node with an empty data directory and the "
                                                    "other's --phase-1-quorum and --phase-2-quorum"};
   }
   // A new member replays the memberships from before it was added. One of them may have a former member at its URL.
@@ -222,7 +222,8 @@ std::optional<Refusal> validate_hello(const Hello& hello, const Hello& self, boo
                                                 " and reached itself; this is expected if it has replaced that member"};
   }
   if (hello.from == self.from) {
-    return Refusal{RefusalCode::same_node, "same node id twice: two processes are node " + hex(self.from.value())};
+    return Refusal{RefusalCode::same_node,
+                   "duplicate member ID: two processes claim to be node " + hex(self.from.value())};
   }
   if (hello.to != self.from) {
     return Refusal{RefusalCode::wrong_node, "wrong node: node " + hex(hello.from.value()) + " looked for node " +
@@ -246,21 +247,21 @@ std::optional<Refusal> validate_incarnation(const Hello& hello, const ProcessIns
   const std::string node = "node " + hex(hello.from.value());
   if (known.data_dir_id != 0 && hello.instance.data_dir_id != known.data_dir_id) {
     return Refusal{RefusalCode::other_data_dir,
-                   "lost data: " + node + " was here before with another data directory than it has now, node " +
-                       hex(self.value()) + " says; put the right one back, or remove the member and add a new one"};
+                   "lost data: " + node + " previously had a different data directory, according to node " +
+                       hex(self.value()) + "; restore that directory, or remove the member and add a new one"};
   }
   if (checks_ancestry) {
     return std::nullopt;
   }
   const std::string number = std::to_string(hello.instance.incarnation.value());
   if (hello.instance.incarnation < known.incarnation) {
-    return Refusal{RefusalCode::older_incarnation, "same node id twice, or an old copy of its data: " + node +
+    return Refusal{RefusalCode::older_incarnation, "duplicate member ID or stale data directory: " + node +
                                                        " runs with incarnation " + number + ", node " +
                                                        hex(self.value()) + " already knows incarnation " +
                                                        std::to_string(known.incarnation.value())};
   }
   if (hello.instance.incarnation == known.incarnation && known.start != 0 && hello.instance.start != known.start) {
-    return Refusal{RefusalCode::older_incarnation, "same node id twice, or an old copy of its data: " + node +
+    return Refusal{RefusalCode::older_incarnation, "duplicate member ID or stale data directory: " + node +
                                                        " runs with incarnation " + number + ", node " +
                                                        hex(self.value()) + " already knows another process with it"};
   }
@@ -268,8 +269,9 @@ std::optional<Refusal> validate_incarnation(const Hello& hello, const ProcessIns
 }
 
 Refusal duplicate_refusal(NodeId node, NodeId self) {
-  return {RefusalCode::duplicate, "same node id twice, or a copy of its data: node " + hex(node.value()) +
-                                      " runs in another process, which still answers node " + hex(self.value())};
+  return {RefusalCode::duplicate, "duplicate member ID or cloned data directory: node " + hex(node.value()) +
+                                      " is already running in another process, which is connected to node " +
+                                      hex(self.value())};
 }
 
 Refusal fork_refusal(NodeId one, NodeId other, const Divergence& fork) {
@@ -291,7 +293,7 @@ Refusal timeline_refusal(NodeId node, NodeId self) {
 }
 
 Refusal unsupported_release_refusal(NodeId node) {
-  return {RefusalCode::old_program, "old program: node " + hex(node.value()) + " runs a release before " +
+  return {RefusalCode::old_program, "outdated binary: node " + hex(node.value()) + " runs a release before " +
                                         kOldestRelease + "; finish the upgrade to " + kOldestRelease +
                                         " first, or restart all members with the newest release"};
 }
@@ -302,9 +304,9 @@ std::optional<Refusal> validate_version(const Hello& hello, Version cluster_vers
   }
   const std::string node = "node " + hex(hello.from.value());
   return Refusal{RefusalCode::old_program,
-                 "old program: " + node + " runs as version " + std::to_string(hello.runs_as) +
+                 "outdated binary: " + node + " runs as version " + std::to_string(hello.runs_as) +
                      ", and the cluster has version " + std::to_string(cluster_version) +
-                     " since all its members had it; start " + node + " with the newer program again"};
+                     " because all its members were upgraded; start " + node + " with the newer binary"};
 }
 
 std::string_view trace_name(RefusalCode code) {

@@ -191,8 +191,8 @@ TEST(HandshakeTest, AnOlderProgramThanTheClustersVersionIsRefused) {
   ASSERT_TRUE(refusal.has_value());
   EXPECT_EQ(refusal->code, RefusalCode::old_program);
   EXPECT_EQ(refusal->text,
-            "old program: node fffffffffffffffe runs as version 1, and the cluster has version 2 since all its members "
-            "had it; start node fffffffffffffffe with the newer program again");
+            "outdated binary: node fffffffffffffffe runs as version 1, and the cluster has version 2 because all its "
+            "members were upgraded; start node fffffffffffffffe with the newer binary");
   EXPECT_LE(refusal->text.size(), 256U) << "a refusal's text is cut there";
 }
 

@@ -206,7 +206,7 @@ TEST_F(MeshTest, AnOlderIncarnationIsRefused) {
   one = start(config(NodeId(1), 10, {NodeId(2)}));
   network.run(seconds(1));
   const std::string reason =
-      "same node id twice, or an old copy of its data: node 1 runs with incarnation 10, node 2 already knows "
+      "duplicate member ID or stale data directory: node 1 runs with incarnation 10, node 2 already knows "
       "incarnation 11";
   EXPECT_EQ(one->log, std::vector<std::string>{"rejected 2: " + reason});
   EXPECT_EQ(two->log.back(), "rejected 1: " + reason);
@@ -229,7 +229,8 @@ TEST_F(MeshTest, AKnownNodeWithAnotherDataDirectoryIsRefused) {
     EXPECT_FALSE(refused->mesh->is_up(whole));
     ASSERT_EQ(refused->log.size(), 1U) << "its groups never saw a link";
     ASSERT_EQ(observer->log.size(), 1U);
-    const std::string reason = "lost data: node " + std::to_string(lost.value()) + " was here before";
+    const std::string reason =
+        "lost data: node " + std::to_string(lost.value()) + " previously had a different data directory";
     EXPECT_TRUE(refused->log[0].starts_with("rejected " + std::to_string(whole.value()) + ": " + reason));
     EXPECT_TRUE(observer->log[0].starts_with("rejected " + std::to_string(lost.value()) + ": " + reason));
   }
@@ -249,7 +250,7 @@ TEST_F(MeshTest, ACopyWithTheSameIncarnationIsRefused) {
     network.run(seconds(2));
   }
   EXPECT_EQ(one->log.back(),
-            "rejected 2: same node id twice, or an old copy of its data: node 2 runs with incarnation 22, node 1 "
+            "rejected 2: duplicate member ID or stale data directory: node 2 runs with incarnation 22, node 1 "
             "already knows another process with it");
 }
 
@@ -315,10 +316,10 @@ TEST_F(MeshTest, AnOldProgramIsRefusedWhenTheClustersVersionIsRaised) {
     older.instance.incarnation = Incarnation(12);
     one = start(older);
     network.run(seconds(10));
-    const std::string text = "old program: node " + std::to_string(old) +
-                             " runs as version 7, and the cluster has version 8 since all its members had it; start "
-                             "node " +
-                             std::to_string(old) + " with the newer program again";
+    const std::string text = "outdated binary: node " + std::to_string(old) +
+                             " runs as version 7, and the cluster has version 8 because all its members were "
+                             "upgraded; start node " +
+                             std::to_string(old) + " with the newer binary";
     EXPECT_EQ(one->log, std::vector<std::string>{"rejected " + std::to_string(newer.value()) + ": " + text});
     EXPECT_EQ(two->log.back(), "rejected " + std::to_string(old) + ": " + text);
     one.reset();

@@ -4,7 +4,6 @@
 
 #include "base/text.h"
 #include "net/peer/handshake.h"
-#include "node/health/link_refusals.h"
 
 namespace quorate::node {
 namespace {
@@ -58,7 +57,7 @@ Status ClonedDiskGuard::on_refused(const peer::Refusal& refusal) const {
   }
   const Status written = write_record();
   return fail(ErrorCode::foreign,
-              health::display_text_of(refusal.text) + ". " + what_to_do(advice_) +
+              refusal.text + ". " + what_to_do(advice_) +
                   (written ? "" : ". Do not start it again; the refusal was not stored: " + written.error().text));
 }
 

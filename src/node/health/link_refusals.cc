@@ -1,7 +1,6 @@
 #include "node/health/link_refusals.h"
 
 #include <algorithm>
-#include <utility>
 
 namespace quorate::health {
 namespace {
@@ -30,21 +29,6 @@ constexpr RefusalCause kRefusalCauses[] = {
      "check --listen-peer-urls and the names of both machines, or correct the URL: `quorate member update`"},
 };
 
-/// Phrases of the texts on the wire, and their replacements for display.
-constexpr std::pair<std::string_view, std::string_view> kDisplayPhrases[] = {
-    {"same node id twice, or an old copy of its data", "duplicate member ID or stale data directory"},
-    {"same node id twice, or a copy of its data", "duplicate member ID or cloned data directory"},
-    {"same node id twice: two processes are", "duplicate member ID: two processes claim to be"},
-    {"runs in another process, which still answers", "is already running in another process, which is connected to"},
-    {"was here before with another data directory than it has now,",
-     "previously had a different data directory, according to"},
-    {" says; put the right one back", "; restore that directory"},
-    {"old program: ", "outdated binary: "},
-    {"since all its members had it", "because all its members were upgraded"},
-    {"with the newer program again", "with the newer binary"},
-    {"the one that is new", "the new node"},
-};
-
 }  // namespace
 
 const RefusalCause* find_refusal_cause(RefusalCode code) {
@@ -54,17 +38,7 @@ const RefusalCause* find_refusal_cause(RefusalCode code) {
 }
 
 std::string cause_of(const PeerReport* peer) {
-  return peer == nullptr || peer->link_error.text.empty() ? "" : ": " + display_text_of(peer->link_error.text);
-}
-
-std::string display_text_of(std::string_view link_error) {
-  std::string text(link_error);
-  for (const auto& [on_wire, shown] : kDisplayPhrases) {
-    if (const std::size_t at = text.find(on_wire); at != std::string::npos) {
-      text.replace(at, on_wire.size(), shown);
-    }
-  }
-  return text;
+  return peer == nullptr || peer->link_error.text.empty() ? "" : ": " + peer->link_error.text;
 }
 
 }  // namespace quorate::health

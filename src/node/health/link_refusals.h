@@ -21,7 +21,5 @@ struct RefusalCause {
 [[nodiscard]] const RefusalCause* find_refusal_cause(peer::RefusalCode code);
 /// The link's error as a suffix, such as ": refused". Empty if there is none, or if `peer` is null.
 [[nodiscard]] std::string cause_of(const PeerReport* peer);
-/// `link_error` as it is shown to users. The text may come from a peer of another release.
-[[nodiscard]] std::string display_text_of(std::string_view link_error);
 
 }  // namespace quorate::health

@@ -5,15 +5,6 @@
 namespace quorate::health {
 namespace {
 
-TEST(LinkRefusals, TheTextOnTheWireIsRewordedForDisplay) {
-  constexpr std::string_view on_wire =
-      "same node id twice, or a copy of its data: node a runs in another process, which still answers node b";
-  EXPECT_EQ(display_text_of(on_wire),
-            "duplicate member ID or cloned data directory: node a is already running in another process, which is "
-            "connected to node b");
-  EXPECT_EQ(display_text_of("timed out"), "timed out");
-}
-
 TEST(LinkRefusals, AReportCarriesTheCodeOfAnError) {
   using peer::LinkError;
   using peer::RefusalCode;
@@ -22,7 +13,7 @@ TEST(LinkRefusals, AReportCarriesTheCodeOfAnError) {
     report.services.emplace_back();
     return decode_report(encode_report(report)).value().peers.at(0).link_error;
   };
-  const std::string lost = "lost data: node a was here before with another data directory";
+  const std::string lost = "lost data: node a previously had a different data directory";
   EXPECT_EQ(received({"timed out"}), LinkError{"timed out"});
   const LinkError with_code{lost, RefusalCode::duplicate, NodeId(2)};
   EXPECT_EQ(received(with_code), with_code);

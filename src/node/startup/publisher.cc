@@ -7,7 +7,6 @@
 #include "base/release.h"
 #include "base/text.h"
 #include "node/health/cluster_summary.h"
-#include "node/health/link_refusals.h"
 #include "node/startup/damage_report.h"
 
 namespace quorate::node {
@@ -129,7 +128,7 @@ std::string Publisher::missing_majority() const {
     if (counts(link.node) && link.up) {
       ++reachable;
     } else if (counts(link.node)) {
-      const std::string reason = health::display_text_of(link.last_error.text);
+      const std::string& reason = link.last_error.text;
       absent.push_back(node_.name_of(link.node) + " " +
                        (reason.empty() ? std::string(probes_.found(link.node)) : reason));
     }
