@@ -261,7 +261,7 @@ TEST_F(ZookeeperConfigTest, APropertyThatAScriptNamesMustArrive) {
 TEST_F(ZookeeperConfigTest, OptionsThatAScriptComputesMustArrive) {
   for (const char* script :
        {"SERVER_JVMFLAGS=\"$(cat options)\"", "JVMFLAGS=\"-Xmx1g `cat options`\"", "read -r JVMFLAGS < options",
-        "for f in /a/*.sh; do . \"$f\"; done", ". \"$(dirname \"$0\")/../security.sh\""}) {
+        "JVMFLAGS+=$(cat options)", "for f in /a/*.sh; do . \"$f\"; done", ". \"$(dirname \"$0\")/../security.sh\""}) {
     write("java.env", script);
     ::unsetenv("JVMFLAGS");
     EXPECT_TRUE(java_options().contains("line 1 may set any of Java's options")) << script;
@@ -269,7 +269,8 @@ TEST_F(ZookeeperConfigTest, OptionsThatAScriptComputesMustArrive) {
     EXPECT_EQ(java_options(), "zookeeper.a=1") << script;
   }
   ::unsetenv("JVMFLAGS");
-  for (const char* script : {"JVMFLAGS=\"-Xmx$(free)m -Dhost=$(hostname)\"", "[ -f /absent.sh ] && . /absent.sh"}) {
+  for (const char* script : {"JVMFLAGS=\"-Xmx$(free)m -Dhost=$(hostname)\"", "CLIENT_JVMFLAGS=$(cat options)",
+                             "[ -f /absent.sh ] && . /absent.sh"}) {
     write("java.env", script);
     EXPECT_EQ(java_options(), "") << script;
   }
