@@ -24,7 +24,7 @@ def parse(arguments):
     parser = argparse.ArgumentParser(prog="./dev check conformance etcd", description=__doc__.splitlines()[0])
     parser.add_argument("--peer", action="store_true", help="run etcd too; else its figures are those of the last run with --peer")
     parser.add_argument("--quick", action="store_true", help="the form for CI: fewer kinds of cluster, no slow tests")
-    parser.add_argument("--jobs", type=int, default=2 * os.cpu_count(), help="tests beside each other (two for each processor)")
+    parser.add_argument("--jobs", type=int, default=os.process_cpu_count(), help="tests beside each other (one for each processor)")
     parser.add_argument("--binary", type=pathlib.Path, default=ROOT / "build" / "release" / "quorate")
     parser.add_argument("tests", nargs="*", help="only tests whose names contain one of these texts")
     return parser.parse_args(arguments)
@@ -44,15 +44,9 @@ def run(tasks, jobs):
     return outcomes
 
 
-def run_all(systems, chosen, jobs, expected):
-    """Runs each test on all systems, side by side so that they share the load of the machine. A test that fails unexpectedly runs
-    again, alone: many of etcd's tests have short time limits, which a busy machine exceeds. Keeps the outcomes of each system."""
+def run_all(systems, chosen, jobs):
+    """Runs each test once on all systems, side by side so that they share the load of the machine. Keeps the outcomes of each system."""
     outcomes = run([(system, *test) for test in chosen for system in systems], jobs)
-    again = [task for task, found in outcomes.items()
-             if any(outcome == "failed" and not expected(name) for name, outcome in found.items())]
-    if again:
-        print(f"\n{len(again)} tests run again, one after the other", flush=True)
-        outcomes |= run(again, 1)
     for system in systems:
         flat = {name: outcome for (ran_on, *_), found in outcomes.items() if ran_on is system for name, outcome in found.items()}
         (system.folder / "results.json").write_text(json.dumps(flat, indent=1, sort_keys=True))
@@ -85,7 +79,7 @@ def main(arguments):
     systems = [System("quorate", options.binary.resolve(), sources, options.quick)]
     if options.peer:
         systems.append(System("etcd", TOOLS / PROGRAMS["etcd"], sources, options.quick))
-    run_all(systems, chosen, options.jobs, lambda name: exceptions.reason("differs", name))
+    run_all(systems, chosen, options.jobs)
     ours, theirs = (json.loads(file.read_text()) if file.exists() else {}
                     for file in (BUILD / name / "results.json" for name in ("quorate", "etcd")))
     # Kept figures of etcd may be those of more tests.

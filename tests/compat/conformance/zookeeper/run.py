@@ -22,7 +22,7 @@ from exceptions import Exceptions  # noqa: E402
 def parse(arguments):
     parser = argparse.ArgumentParser(prog="./dev check conformance zookeeper", description=__doc__.splitlines()[0])
     parser.add_argument("--quick", action="store_true", help="the form for CI: without ZooKeeper, and without slow tests")
-    parser.add_argument("--jobs", type=int, default=2 * os.cpu_count(), help="tests beside each other (two for each processor)")
+    parser.add_argument("--jobs", type=int, default=os.process_cpu_count(), help="tests beside each other (one for each processor)")
     parser.add_argument("--binary", type=pathlib.Path, default=ROOT / "build" / "release" / "quorate")
     parser.add_argument("--jars", type=pathlib.Path, default=os.environ.get("QUORATE_PEER_ZOOKEEPER", "build/peers/zookeeper"),
                         help="the folder with ZooKeeper's jars (QUORATE_PEER_ZOOKEEPER)")
@@ -46,19 +46,9 @@ def run(tasks, jobs):
     return outcomes
 
 
-def run_all(systems, parts, jobs, expected):
-    """Runs each part of the suites on all systems, side by side so that they share the load of the machine. A test that fails
-    unexpectedly runs again, alone: many have short time limits, which a busy machine exceeds."""
+def run_all(systems, parts, jobs):
+    """Runs each part of the suites once on all systems, side by side so that they share the load of the machine."""
     outcomes = run([(system, suite, name) for suite, name in parts for system in systems], jobs)
-    suites = {name.split(".")[0]: suite for suite, name in parts}
-    again = [(system, suites[name.split(".")[0]], name) for system in systems for name, outcome in outcomes[system.name].items()
-             if outcome == "failed" and not expected(name)]
-    if again:
-        print(f"\n{len(again)} tests run again, one after the other", flush=True)
-        for system, _, name in again:
-            del outcomes[system.name][name]
-        for system, found in run(again, 1).items():
-            outcomes[system] |= found
     for system in systems:
         (system.folder / "results.json").write_text(json.dumps(outcomes[system.name], indent=1, sort_keys=True))
     return [outcomes[system.name] for system in systems]
@@ -94,7 +84,7 @@ def main(arguments):
         # A server of a test runs for seconds, so that its compiler must not take longer than the test.
         systems.append(System("zookeeper", {"ZOOKEEPER_CLASSPATH": f"{options.jars.resolve()}/*",
                                             "JAVA_TOOL_OPTIONS": "-Xmx256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC"}))
-    ours, *theirs = run_all(systems, parts, options.jobs, lambda name: exceptions.reason("differs", name))
+    ours, *theirs = run_all(systems, parts, options.jobs)
     print_table({"Quorate": ours} | {f"ZooKeeper {VERSION}": outcomes for outcomes in theirs})
 
     wanted = [name for name, outcome in theirs[0].items() if outcome == "passed"] if theirs else list(ours)

@@ -64,12 +64,12 @@ class Kazoo:
         return [f"kazoo.{file.stem.removeprefix('test_')}" for file in files]
 
     def run(self, system, name):
-        """The outcomes of a file of tests, or of one test."""
-        _, file, *below = name.split(".", maxsplit=3)
+        """The outcomes of a file of tests."""
+        file = name.removeprefix("kazoo.")
         report = system.folder / f"{name}.xml"
         # CI and ZOOKEEPER_VERSION tell the suite for which version it chooses its tests.
         system.run(name, [self.PYTHON, "-m", "pytest", "-p", "no:cacheprovider", "-p", "patient_start", f"--timeout={self.SECONDS}",
-                          f"--junitxml={report}", "-k", self._choice, "::".join([f"{self._folder}/test_{file}.py", *below])],
+                          f"--junitxml={report}", "-k", self._choice, f"{self._folder}/test_{file}.py"],
                    {"CI": "true", "ZOOKEEPER_VERSION": VERSION, "PYTHONPATH": str(HERE)})
         return read_report(report.read_text()) if report.exists() else {name: "failed"}
 
