@@ -2,13 +2,14 @@
 
 import json
 import os
+import re
 import shutil
 import subprocess
-import time
 
 from certificates import Authority
 from processes import BINARY, Cluster, wait_until
 from ranges import RangeCluster
+from test_clock import clocks_of
 
 FOR_EVERY_PROTOCOL = False
 
@@ -83,14 +84,19 @@ def test_a_wrong_address_to_join_is_explained(tmp_path):
         assert waiting.alive and f"127.0.0.1:{first.peer_port}" in waiting.log().partition("cannot join yet")[2]
 
 
-def test_joining_outlasts_a_cluster_that_does_not_respond_for_a_minute(tmp_path):
+def test_joining_outlasts_a_cluster_that_does_not_respond_for_an_hour(tmp_path):
+    """The hour is a step of the joining node's clocks."""
     with Cluster(tmp_path, size=1) as cluster:
         first = cluster.start().nodes[0]
         node = add_joiner(cluster, first.endpoint)
         assert member(cluster, "add", node.name, node.peer_url).returncode == 0  # as if its own request had timed out
+        clock = clocks_of(cluster, tmp_path)[node]
+        node.environment["QUORATE_TEST_CLOCK_MONOTONIC"] = "1"
         first.pause()
         node.start()
-        time.sleep(65)
+        wait_until(lambda: "cannot join yet" in node.log(), "the first attempt fails")
+        clock.set(3600)
+        wait_until(lambda: re.search(r'"waited":"3\d{3}s"', node.log()) or not node.alive, "an attempt fails an hour later")
         first.resume()
         assert node.alive, node.log()
         wait_until(node.ready, "it has joined")

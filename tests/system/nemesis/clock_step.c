@@ -1,5 +1,5 @@
 /* Preloaded into a node: its wall clock is off by the seconds in the file that QUORATE_TEST_CLOCK names, a 64-bit number
- * which may change at any time. The monotonic clock stays as it is. */
+ * which may change at any time. The monotonic clock stays as it is, unless QUORATE_TEST_CLOCK_MONOTONIC is set. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -13,9 +13,11 @@
 typedef int (*clock_function)(clockid_t, struct timespec *);
 
 static volatile const int64_t *offset_seconds;
+static int steps_monotonic;
 
 __attribute__((constructor)) static void map_offset(void) {
   const char *path = getenv("QUORATE_TEST_CLOCK");
+  steps_monotonic = getenv("QUORATE_TEST_CLOCK_MONOTONIC") != NULL;
   const int file = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
   if (file < 0) {
     return;
@@ -33,7 +35,8 @@ int clock_gettime(clockid_t clock, struct timespec *now) {
     real = (clock_function)dlsym(RTLD_NEXT, "clock_gettime");
   }
   const int result = real(clock, now);
-  if (result == 0 && offset_seconds && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE)) {
+  const int is_wall = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE;
+  if (result == 0 && offset_seconds && (is_wall || (steps_monotonic && clock == CLOCK_MONOTONIC))) {
     now->tv_sec += *offset_seconds;
   }
   return result;
