@@ -14,6 +14,7 @@ import pytest
 from certificates import Authority
 from processes import BINARY, free_ports
 from real_etcd import ETCD, NO_ETCD, launch_etcd
+from real_zookeeper import SHORT_LIVED
 
 FOR_EVERY_PROTOCOL = False
 
@@ -229,7 +230,7 @@ def test_beside_zookeeper(tmp_path):
         pytest.skip("no ZooKeeper to compare with: set QUORATE_PEER_ZOOKEEPER to the folder of its jars")
     folders = [tmp_path / str(case) for case in range(2 * CASES)]
     doubts = [write_zookeeper_files(random.Random(f"{SEED}/{folder.name}"), folder) for folder in folders]
-    answers = subprocess.run(["java", "-XX:TieredStopAtLevel=1", "-cp", f"{os.environ['QUORATE_PEER_ZOOKEEPER']}/*",
+    answers = subprocess.run(["java", *SHORT_LIVED, "-cp", f"{os.environ['QUORATE_PEER_ZOOKEEPER']}/*",
                               pathlib.Path(__file__).with_name("EffectiveSettings.java"), *folders],
                              stdout=subprocess.PIPE, text=True, timeout=120, check=True).stdout.splitlines()
     compared = 0

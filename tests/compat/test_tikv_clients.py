@@ -10,6 +10,7 @@ import tikv_python
 from certificates import Authority
 from processes import wait_until
 from ranges import RangeCluster, go_program
+from real_zookeeper import SHORT_LIVED
 
 FOR_EVERY_PROTOCOL = False  # ranges always use Raft
 CLIENTS = os.environ.get("QUORATE_PEER_TIKV")
@@ -47,7 +48,7 @@ def test_go_client(nodes):
 @needs_clients
 def test_java_client(nodes):
     program = pathlib.Path(__file__).with_name("tikv") / "RawCalls.java"
-    assert_passes(run("java", "-XX:TieredStopAtLevel=1", "-cp", f"{CLIENTS}/java/*", program, ",".join(nodes.tikv_addresses)))
+    assert_passes(run("java", *SHORT_LIVED, "-cp", f"{CLIENTS}/java/*", program, ",".join(nodes.tikv_addresses)))
 
 
 def test_python_client(nodes):
