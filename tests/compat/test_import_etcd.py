@@ -17,7 +17,7 @@ FOR_EVERY_PROTOCOL = False
 
 
 def etcdctl(endpoint, *words, code=0):
-    done = subprocess.run(["etcdctl", f"--endpoints={endpoint}", "--dial-timeout=20s", *map(str, words)], capture_output=True, text=True,
+    done = subprocess.run(["etcdctl", f"--endpoints={endpoint}", PATIENT, *map(str, words)], capture_output=True, text=True,
                           env={**os.environ, "ETCDCTL_API": "3"}, timeout=HANG_SECONDS)
     assert done.returncode == code, done.stderr
     return done.stdout
@@ -49,6 +49,7 @@ def fill(endpoint):
     return 12
 
 
+PATIENT = f"--dial-timeout={CALL_SECONDS}s"  # it includes the login, which is costly
 ROOT = "--user=root:secret"
 
 
@@ -75,7 +76,7 @@ def change_users(endpoint):
     assert etcdctl(endpoint, "put", "a", "anonymous", code=1) == ""
     etcdctl(endpoint, ROOT, "role", "revoke-permission", "w", "a", "c")
     assert etcdctl(endpoint, "--user=ann:old", "put", "a", "too late", code=1) == ""
-    subprocess.run(["etcdctl", f"--endpoints={endpoint}", ROOT, "user", "passwd", "ann", "--interactive=false"], check=True,
+    subprocess.run(["etcdctl", f"--endpoints={endpoint}", ROOT, PATIENT, "user", "passwd", "ann", "--interactive=false"], check=True,
                    env={**os.environ, "ETCDCTL_API": "3"}, input="new\n", text=True, stdout=subprocess.DEVNULL)
     lease = etcdctl(endpoint, "--user=ann:new", "lease", "grant", 6000).split()[1]
     etcdctl(endpoint, "--user=ann:new", "put", "x", "4", f"--lease={lease}")
@@ -187,7 +188,7 @@ def test_a_watch_goes_on_through_the_move(tmp_path, start_etcd):
         etcdctl(endpoint, *command.split())
     seen = tmp_path / "seen"
     with open(seen, "wb") as output:
-        watch = subprocess.Popen(["etcdctl", f"--endpoints={endpoint}", ROOT, "watch", "key"], stdout=output,
+        watch = subprocess.Popen(["etcdctl", f"--endpoints={endpoint}", ROOT, PATIENT, "watch", "key"], stdout=output,
                                  stderr=subprocess.DEVNULL, env={**os.environ, "ETCDCTL_API": "3"})
     try:
         # The watch begins at some revision after this; from its first event on it must miss nothing.

@@ -91,10 +91,10 @@ def leases_and_locks(client):
     said.append([answer.TTL for answer in lease.refresh()])
     lease.revoke()
     said.append(shown(client.get("l/1")))
-    with client.lock("mutex", ttl=20) as lock:
+    with client.lock("mutex", ttl=600) as lock:
         said.append(lock.is_acquired())
         said.append(len(list(client.get_prefix("/locks/mutex"))))
-    said.append(client.lock("mutex", ttl=20).acquire(timeout=CALL_SECONDS))
+    said.append(client.lock("mutex", ttl=600).acquire(timeout=CALL_SECONDS))
     said.append(len(list(client.list_alarms())))
     client.defragment()
     said.append(client.status().leader is not None)

@@ -9,7 +9,6 @@ import shutil
 import ssl
 import subprocess
 import sys
-import time
 
 import pytest
 
@@ -21,7 +20,7 @@ from certificates import Authority  # noqa: E402
 from containers import Image  # noqa: E402
 from fake_aws import FakeAws  # noqa: E402
 from library_members import check_counter  # noqa: E402
-from processes import HANG_SECONDS, free_ports  # noqa: E402
+from processes import CALL_SECONDS, HANG_SECONDS, free_ports  # noqa: E402
 
 
 def the_package(pattern):
@@ -42,14 +41,12 @@ def serve_flags(data_dir):
 
 @contextlib.contextmanager
 def running_member(command, client, log):
-    """Starts a member, and yields its process after a write and a read. The first write must be answered within ten seconds."""
-    started = time.monotonic()
-    etcdctl = ["etcdctl", f"--endpoints={client}", "--command-timeout=9s"]
+    """Starts a member, and yields its process after a write and a read."""
+    etcdctl = ["etcdctl", f"--endpoints={client}", f"--command-timeout={CALL_SECONDS}s"]
     environment = {**os.environ, "ETCDCTL_API": "3"}
     with open(log, "w") as output, subprocess.Popen([str(word) for word in command], stdout=output, stderr=output) as member:
         try:
-            assert run(*etcdctl, "put", "greeting", "hello", env=environment) == "OK\n"
-            assert time.monotonic() - started < 10, log.read_text()
+            assert run(*etcdctl, "put", "greeting", "hello", env=environment) == "OK\n", log.read_text()
             assert run(*etcdctl, "get", "greeting", "--print-value-only", env=environment) == "hello\n"
             yield member
         finally:

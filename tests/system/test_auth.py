@@ -257,26 +257,28 @@ def test_logins_do_not_delay_others(tmp_path):
     with Cluster(tmp_path / "cluster", size=1, extra_flags=["--bcrypt-cost=12"]) as cluster:
         root = enable(cluster.start())
         stop = threading.Event()
-        endpoint = cluster.nodes[0].endpoint
+        endpoint, refusals = cluster.nodes[0].endpoint, []
 
         def attack(number):
             client = Client(endpoint)
             while not stop.is_set():
-                code_of(lambda: auth(client, "Authenticate",
-                                     pb.AuthenticateRequest(name=f"user{number}", password="guess")))
+                refusals.append(code_of(lambda: auth(client, "Authenticate", pb.AuthenticateRequest(name=f"user{number}", password="guess"))))
 
         threads = [threading.Thread(target=attack, args=(number,)) for number in range(8)]
         for thread in threads:
             thread.start()
-        times = []
-        for _ in range(100):
-            start = time.monotonic()
-            root.put(b"a", b"b")
-            times.append(time.monotonic() - start)
-        stop.set()
+        overtaken = 0
+        try:
+            wait_until(lambda: refusals, "the first login is refused")
+            for _ in range(100):
+                before = len(refusals)
+                root.put(b"a", b"b")
+                overtaken += len(refusals) > before
+        finally:
+            stop.set()
         for thread in threads:
             thread.join()
-        assert sorted(times)[50] < 0.1, sorted(times)[50]
+        assert overtaken < 50, "most puts have waited for a login"
 
 
 def test_an_unknown_user_costs_as_much_time_as_a_wrong_password(tmp_path):

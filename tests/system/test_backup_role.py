@@ -7,7 +7,7 @@ import grpc
 import pytest
 
 from etcd_client import pb
-from processes import Cluster
+from processes import CALL_SECONDS, Cluster
 from ranges import RangeCluster, RawAndTxnNode
 from raw_client import RawClient, TxnClient, encode
 from repository import Repository
@@ -53,7 +53,8 @@ def test_it_backs_up_every_service(cluster, tmp_path):
     for service in SERVICES:
         assert f'quorate_backup_restorable_timestamp_seconds{{service="{service}"}} 1' in metrics
     assert "all records are readable" in quorate("snapshot", "save", tmp_path / "file", f"--endpoints={cluster.endpoints}", JOB)
-    subprocess.run(["etcdctl", f"--endpoints={cluster.endpoints}", JOB, "snapshot", "save", tmp_path / "etcdctl"], check=True, capture_output=True)
+    subprocess.run(["etcdctl", f"--endpoints={cluster.endpoints}", JOB, f"--dial-timeout={CALL_SECONDS}s", "snapshot", "save",
+                    tmp_path / "etcdctl"], check=True, capture_output=True)
     records = map(json.loads, (cluster.directory / "audit.log").read_text().splitlines())
     assert {"backup/etcd", "backup/zookeeper", "ranges/dump", "txn-ranges/page"} <= {
         record.get("call") for record in records if record.get("user") == "job" and record["result"] == "success"}

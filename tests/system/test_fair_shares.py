@@ -85,7 +85,9 @@ def test_progress_requests_of_a_stream_with_many_watchers_do_not_block_the_node(
             await_watchers(batch * 10_000)
         send(17_000, progress_request=pb.WatchProgressRequest())
         for _ in range(10):
-            client.put(b"modest", b"", timeout=5)
+            before = node.cpu_seconds()
+            client.put(b"modest", b"")
+            assert node.cpu_seconds() - before < 5, "the put has waited for the progress requests"
         await_watchers(100_000)
         link.shutdown(socket.SHUT_RDWR)
     await_watchers(0)

@@ -15,8 +15,7 @@ pytestmark = pytest.mark.fixed_timeout
 
 FOR_EVERY_PROTOCOL = False  # needs a protocol with two phases
 
-ELECTION_SECONDS = 0.2
-FAST = ["--heartbeat-interval=20", f"--election-timeout={1000 * ELECTION_SECONDS:.0f}"]
+ELECTION_SECONDS = 1  # of the mark above. With large quorums, a leader that is deposed by a stall may have no successor
 
 
 def sizes(phase_1, phase_2):
@@ -24,7 +23,7 @@ def sizes(phase_1, phase_2):
 
 
 def cluster_of(directory, size, flags):
-    return Cluster(directory, size=size, consensus="multipaxos", extra_flags=[*FAST, *flags])
+    return Cluster(directory, size=size, consensus="multipaxos", extra_flags=flags)
 
 
 def put(node, key, timeout=CALL_SECONDS):
@@ -63,7 +62,7 @@ def test_four_elect_and_two_decide(tmp_path):
         for node in others[:2]:
             node.start()
         for node in (last, *others[:2]):
-            assert not put(node, b"k-nobody", timeout=3 * ELECTION_SECONDS), "three of five elect nobody"
+            assert not put(node, b"k-nobody", timeout=1.5 * ELECTION_SECONDS), "three of five elect nobody"
         assert not any(node.is_leader() for node in cluster.nodes)
         others[2].start()
         new = cluster.leader()
@@ -86,7 +85,7 @@ def test_a_cluster_keeps_its_sizes_and_its_members_must_fit_them(tmp_path):
         line = refusal(joiner)
         assert "whose quorum sizes are 3 and 2" in line and "--phase-2-quorum=3 specifies different sizes" in line, line
         assert not joiner.data_dir.exists()
-        cluster.extra_flags = FAST  # nobody needs to be told any more
+        cluster.extra_flags = []  # nobody needs to be told any more
         joiner.extra_flags = ["--initial-cluster-state=existing"]
         joiner.start()
         wait_until(joiner.ready, f"{joiner.name} ready; its log ends:\n{joiner.log()[-1500:]}")

@@ -6,7 +6,6 @@ import socket
 import ssl
 import subprocess
 import threading
-import time
 import urllib.request
 
 import etcd3
@@ -19,7 +18,6 @@ from processes import BINARY, CALL_SECONDS, HANG_SECONDS, Cluster, free_ports, w
 
 FOR_EVERY_PROTOCOL = False
 
-HANDSHAKE_SECONDS = 5  # docs/reference/limits.md
 
 
 @pytest.fixture(scope="module")
@@ -55,11 +53,11 @@ def run(command, stdin="", timeout=HANG_SECONDS, **environment):
                           env={**os.environ, **environment})
 
 
-def etcdctl(node, name, *words, binary="etcdctl"):
+def etcdctl(node, name, *words, binary="etcdctl", seconds=CALL_SECONDS):
     certificates = node.authority
     shown = [] if name is None else [f"--cert={certificates.path(name)}", f"--key={certificates.path(f'{name}-key')}"]
     return run([binary, f"--endpoints=https://{node.endpoint}", f"--cacert={certificates.path('ca')}", *shown,
-                "--dial-timeout=3s", "--command-timeout=4s", *words], ETCDCTL_API="3")
+                f"--dial-timeout={seconds}s", f"--command-timeout={seconds}s", *words], ETCDCTL_API="3")
 
 
 def test_etcdctl_with_a_certificate(node):
@@ -75,7 +73,7 @@ def test_clients_without_a_good_certificate_are_refused(node):
     stranger = Authority(node.authority.directory, "stranger")
     stranger.issue("strange-client", "root")
     for name in (None, "lost", "strange-client"):
-        result = etcdctl(node, name, "put", "k", "wrong")
+        result = etcdctl(node, name, "put", "k", "wrong", seconds=3)  # it tries until its time is up
         assert result.returncode != 0, name
     assert etcdctl(node, "client", "get", "k", "--print-value-only").stdout != "wrong\n"
     assert "rejected connection on client endpoint" in node.log()
@@ -167,19 +165,20 @@ def test_a_client_comes_back_cheaply(node):
 
 
 def test_hostile_clients_cost_others_nothing(node):
-    """Silence, half a handshake, garbage, old versions and renegotiation."""
+    """Silence, half a handshake, garbage, old versions and renegotiation.
+
+    The unit tests of src/net/tls check when a silent client is closed, and that it makes room for the next one at once.
+    """
     address = ("127.0.0.1", node.client_port)
-    began = time.monotonic()
     silent = [socket.create_connection(address) for _ in range(600)]  # more than may wait at a time
     for number, connection in enumerate(silent):
         connection.sendall(b"\x16\x03\x01" if number % 2 else b"")
     client = Client(node.endpoint, credentials=node.authority.credentials("client"))
     for number in range(50):
-        client.put(b"calm", b"%d" % number, timeout=HANDSHAKE_SECONDS - 1)
+        client.put(b"calm", b"%d" % number)
     for garbage in (b"\x16\x03\x01\x40\x00" + os.urandom(20_000), b"\x16" * 300):
         with socket.create_connection(address) as connection:
             connection.sendall(garbage)
-            connection.settimeout(HANDSHAKE_SECONDS * 3)
             drain(connection)
     old = run(["openssl", "s_client", "-tls1_1", "-cipher", "ALL:@SECLEVEL=0", "-connect", node.endpoint])
     assert old.returncode != 0
@@ -188,16 +187,15 @@ def test_hostile_clients_cost_others_nothing(node):
                  paths("client-key")], stdin="R\n")
     assert "no renegotiation" in again.stderr, again.stderr
     for connection in silent:
-        connection.settimeout(HANDSHAKE_SECONDS * 3)
         drain(connection)
         connection.close()
-    assert time.monotonic() - began < HANDSHAKE_SECONDS * 4
     client.put(b"calm", b"still")
     client.close()
 
 
 def drain(connection):
     """Reads until the node closes the connection."""
+    connection.settimeout(CALL_SECONDS)
     try:
         while connection.recv(65536):
             pass

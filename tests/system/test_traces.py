@@ -150,10 +150,21 @@ def test_a_collector_that_hangs_costs_nothing(tmp_path):
         def dropped():
             return 'quorate_trace_spans_total{result="dropped"} 0' not in node.get("/metrics")[1]
 
+        def puts_overtake_an_export():
+            client.put(b"k", b"v")
+            with silent.accept()[0] as export:
+                for _ in range(100):
+                    client.put(b"k", b"v")
+                try:
+                    while export.recv(65536, socket.MSG_DONTWAIT):
+                        pass
+                except BlockingIOError:
+                    return True
+                return False  # the node has given up on this export
+
         with contextlib.closing(Client(node.endpoint)) as client:
             client.put(b"k", b"v")
             wait_until(dropped, "spans are dropped")
-            for _ in range(100):
-                client.put(b"k", b"v", timeout=5)
+            wait_until(puts_overtake_an_export, "puts succeed while an export waits")
         assert "cannot export traces to the collector" in node.log()
         assert node.stop() == 0
