@@ -2,6 +2,7 @@
 
 import collections
 import contextlib
+import functools
 
 import grpc
 
@@ -123,6 +124,20 @@ class RawClient(_Client):
 
     def ttl(self, key):
         return sum(self._ask("RawGetKeyTTL", key, (2, key))[0][3])
+
+    def wait_until_applied(self, nodes):
+        """Waits until the replicas on these nodes have all acknowledged writes. A replica read succeeds only then."""
+        def is_current(node, start):
+            with contextlib.suppress(grpc.RpcError, IndexError):  # as in _try()
+                found = decode(self.locate(start)[1])
+                context = encode([(1, found[1][0]), (2, found[2][0]), (12, 1)])  # the range, its epoch, and replica_read
+                answer = self._call(f"127.0.0.1:{node.tikv_ports['raw']}", "/tikvpb.Tikv/RawGet", [(1, context), (2, start or b"\0")])
+                return not answer[1] and not answer[2]
+
+        for one in self.cluster.ranges():
+            for node in nodes:
+                if node.name in one["voters"]:
+                    wait_until(functools.partial(is_current, node, bytes.fromhex(one["start_hex"])), f"range {one['id']} on {node.name}")
 
     def everything(self):
         pairs, start = {}, b""

@@ -9,6 +9,7 @@ import time
 import grpc
 
 from etcd_client import UNKNOWN_CODES, Client, pb
+from processes import wait_until
 from recording import Operation, Recording
 from retries import shown_to_user
 from watchers import ALL, Scribe, Watcher
@@ -212,3 +213,7 @@ class Workload:
 
     def acknowledged_puts(self):
         return self.recording.count("ok", "put")
+
+    def wait_for_puts(self, count):
+        goal = self.acknowledged_puts() + count
+        wait_until(lambda: self.acknowledged_puts() >= goal, f"{count} more puts are acknowledged")

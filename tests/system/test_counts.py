@@ -70,7 +70,7 @@ def ready(cluster):
     leader = cluster.leader()
     client = Client(leader.endpoint)
     puts(client, 20)
-    time.sleep(0.5)  # the marks of the quiet logs are written
+    cluster.wait_healthy()  # each follower has applied the warm-up
     return leader, [node for node in cluster.nodes if node is not leader], client
 
 

@@ -29,13 +29,35 @@ def wait_until_well(cluster):
     wait_until(lambda: "cluster is healthy" in says("status", f"--endpoints={cluster.endpoints}"), "no finding")
 
 
-def fork(cluster, prover, write):
-    """Only `prover` keeps what `write` writes. It is down, and the other nodes go on without those writes."""
+def count_saves(node):
+    """How often the node has stored what it knows of the other members' disks: docs/internals/formats/known_incarnations.md."""
+    return int.from_bytes((node.data_dir / "met_lives").read_bytes()[16:24], "little")
+
+
+def count_flushes(node):
+    return node.metric('quorate_trace_total{trace_point="group.engine_flushed"}')
+
+
+def wait_until_writes_are_noted(observers, write):
+    """Each observer then has proof of earlier writes on the others' disks. `write` gives it something more to store."""
+    for _ in range(2):  # the first save may have begun before those writes
+        before = {node: count_saves(node) for node in observers}
+        write()
+        wait_until(lambda: all(count_saves(node) > count for node, count in before.items()), "the progress of the disks is stored")
+
+
+def fork(cluster, prover, keys):
+    """Only `prover` keeps these keys. It is down, and the other nodes go on without those writes."""
     others = [node for node in cluster.nodes if node is not prover]
     wait_until_well(cluster)
     copy_at_one_moment(others)
-    write()
-    time.sleep(7)  # a range stores its commit index within five seconds
+    store = RawClient(cluster)
+    for key in keys:
+        store.put(key, b"x")
+    store.wait_until_applied([prover])
+    flushes = count_flushes(prover)
+    wait_until_writes_are_noted([prover], lambda: store.put(keys[0], b"x"))
+    wait_until(lambda: count_flushes(prover) > flushes, "a flush, which stores the range's commit index")
     prover.kill()
     roll_back(*others)
     start(*others)
@@ -46,7 +68,7 @@ def test_a_forked_replica_is_kept_after_its_range_has_left_all_its_voters(tmp_pa
     with RangeCluster(tmp_path / "c", 6, FLAGS) as cluster:
         cluster.start().wait_linked().range("move", 1, "--voters", "n1,n2,n3")
         n3, lost = cluster.node("n3"), [b"lost%03d" % number for number in range(100)]
-        fork(cluster, n3, lambda: [RawClient(cluster).put(key, b"x") for key in lost])
+        fork(cluster, n3, lost)
         store = RawClient(cluster)
         for number in range(150):
             store.put(b"new%d" % number, b"x")
@@ -117,9 +139,8 @@ def test_restored_volumes_are_a_finding_until_an_operator_acknowledges_it(tmp_pa
         store = TxnClient(cluster)
         for node in cluster.nodes:
             copy_at_one_moment([node])
-            for key in (b"a", b"z"):
-                store.put(key, node.name.encode())
-            time.sleep(1)  # the others store what they have seen of its disk within two election timeouts
+            others = [other for other in cluster.nodes if other is not node]
+            wait_until_writes_are_noted(others, lambda: [store.put(key, node.name.encode()) for key in (b"a", b"z")])
         roll_back(*cluster.nodes)
         start(*cluster.nodes)
         wait_until(lambda: TORN in says("doctor", f"--endpoints={cluster.endpoints}"), "the finding")

@@ -2,6 +2,7 @@
 
 import time
 
+from processes import wait_until
 from verdict import judge
 from workload import Workload
 
@@ -17,13 +18,9 @@ def test_fifty_leaders_killed_then_all_three(cluster, tmp_path):
         leader.kill()
         time.sleep(0.15)
         leader.start()
-        deadline = time.monotonic() + 20
-        while load.acknowledged_puts() < before + PUTS_AFTER_EACH:
-            assert time.monotonic() < deadline, "too few writes were acknowledged within 20 s of a leader's death"
-            time.sleep(0.02)
+        wait_until(lambda: load.acknowledged_puts() >= before + PUTS_AFTER_EACH, "writes after a leader's death")
     cluster.kill_all()
     cluster.start()
-    time.sleep(0.5)
-    cluster.wait_healthy()
+    load.wait_for_puts(PUTS_AFTER_EACH)
     finding = judge(load, tmp_path / "history")
     assert not finding, finding

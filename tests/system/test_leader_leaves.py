@@ -62,7 +62,7 @@ def test_a_write_that_has_begun_is_answered_before_the_node_stops(cluster):
         other.pause()
         try:
             put = pool.submit(client.put, b"k", b"1", timeout=CALL_SECONDS)
-            time.sleep(0.2)  # it is on its way
+            wait_until(lambda: stopped.metric("etcd_server_proposals_pending"), "the put has arrived")
             stopped.process.terminate()
             time.sleep(2)  # longer than the node waits for clients without requests
         finally:

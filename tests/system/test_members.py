@@ -4,7 +4,6 @@ import json
 import re
 import shutil
 import subprocess
-import time
 
 
 from processes import BINARY, Cluster, wait_until
@@ -187,7 +186,7 @@ def test_a_removed_member_does_not_come_back(tmp_path):
         gone.extra_flags = ["--initial-cluster-state=existing"]
         cluster.nodes.append(gone)
         cluster.start()
-        time.sleep(1)  # it finds its predecessor in the log, and tries that URL for an election timeout
+        wait_until(lambda: "own address" in gone.log(), "it finds its predecessor in the log, and tries that URL")
         assert all("duplicate member ID" not in node.log() for node in cluster.nodes)
 
 

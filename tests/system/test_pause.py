@@ -2,7 +2,6 @@
 
 import concurrent.futures
 import re
-import time
 
 import grpc
 import pytest
@@ -39,6 +38,15 @@ def timeouts_of(node):
     return [float(value) for value in re.findall(r"^quorate_peer_timeout_seconds{.*} (\S+)", node.get("/metrics")[1], re.M)]
 
 
+def wait_until_measured(*nodes):
+    """A time-out adapts only after its link has been up for an election timeout, which is ten heartbeats."""
+    def round_trips(node):
+        return re.findall(r"^etcd_network_peer_round_trip_time_seconds_count{.*} (\d+)", node.get("/metrics")[1], re.M)
+
+    for node in nodes:
+        wait_until(lambda: min(map(int, round_trips(node)), default=0) >= 15, f"{node.name} has measured its links")
+
+
 def has_passed(node, trace_point):
     return trace_point in node.get("/metrics")[1]
 
@@ -47,7 +55,7 @@ def has_passed(node, trace_point):
 def test_a_time_out_that_is_given_does_not_adapt(cluster):
     old = cluster.wait_linked().leader()
     others = [node for node in cluster.nodes if node is not old]
-    time.sleep(1.5)  # the links have been measured
+    wait_until_measured(*cluster.nodes)
     assert timeouts_of(old) == [1, 1]
     old.pause()
     wait_until(lambda: any(node.is_leader() for node in others), "another leader")
@@ -60,7 +68,7 @@ def test_a_stopped_leader_is_suspected_before_its_links_close(tmp_path):
         with Cluster(tmp_path / "cluster", extra_flags=["--log-segment-bytes=8388608"]) as cluster:
             old = cluster.start().wait_linked().leader()
             others = [node for node in cluster.nodes if node is not old]
-            time.sleep(1.5)
+            wait_until_measured(*others)
             old.pause()
             wait_until(lambda: any(node.is_leader() for node in others), "another leader")
             return any(has_passed(node, ".leader_suspected") for node in others)

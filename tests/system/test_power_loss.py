@@ -4,7 +4,6 @@ kill -9 keeps the page cache and proves nothing about syncs. Shutting XFS down w
 disables the sync with a preloaded library and must find lost writes. Otherwise the first one would prove nothing.
 """
 
-import time
 
 import pytest
 
@@ -33,7 +32,7 @@ def lose_all_power(tmp_path, domains, rounds, environment=None):
         load = Workload(cluster, clients=8).start()
         try:
             for _ in range(rounds):
-                time.sleep(1.5)
+                load.wait_for_puts(100)
                 for domain in domains:
                     domain.lose_power()
                 cluster.kill_all()
@@ -41,15 +40,14 @@ def lose_all_power(tmp_path, domains, rounds, environment=None):
                     domain.unmount()
                     domain.mount()
                 cluster.start()
-            time.sleep(0.5)
-            return load, judge(load, tmp_path / "history")
+            load.wait_for_puts(20)
+            return judge(load, tmp_path / "history")
         finally:
             load.abandon()
 
 
 def test_power_loss_of_all_three(tmp_path, power):  # C-05, F-D1, F-P2
-    load, finding = lose_all_power(tmp_path, power, rounds=3)
-    assert load.acknowledged_puts() > 20, "too few writes to prove anything"
+    finding = lose_all_power(tmp_path, power, rounds=3)
     assert not finding, finding
 
 
@@ -59,5 +57,5 @@ def test_without_sync_the_same_test_fails(tmp_path, power):
     source.write_text(NO_SYNC_SOURCE)
     run("cc", "-shared", "-fPIC", "-o", str(library), str(source))
     with pytest.raises(AssertionError):  # a finding, or nodes that do not come back
-        _, finding = lose_all_power(tmp_path, power, rounds=3, environment={"LD_PRELOAD": str(library)})
+        finding = lose_all_power(tmp_path, power, rounds=3, environment={"LD_PRELOAD": str(library)})
         assert not finding, finding

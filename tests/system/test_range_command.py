@@ -7,7 +7,6 @@ import random
 import re
 import subprocess
 import threading
-import time
 
 import grpc
 import pytest
@@ -243,7 +242,7 @@ def test_all_survivors_continue_after_the_membership_group_has_lost_its_quorum(t
         pairs = {bytes([number % 256]) + b"%d" % number: b"value" for number in range(1000)}
         for key, value in pairs.items():
             client.put(key, value)
-        time.sleep(1)  # a follower that is not needed for the quorum gets its entries later
+        client.wait_until_applied(cluster.nodes)  # a follower that is not needed for the quorum gets its entries later
         lost = [cluster.node(name) for name in ("n1", "n2", "n3")]
         for node in lost:
             node.kill()
@@ -349,7 +348,8 @@ def test_the_last_of_three_nodes_needs_a_forced_start_and_recovers_many_ranges_t
         client = RawClient(cluster.start())
         cluster.range("split", "--count", 200)
         client.put(b"a", b"1")
-        time.sleep(1)
+        client.wait_until_applied([cluster.node("n1")])
+        wait_until(lambda: len(cluster.ask("list", at=[cluster.node("n1")]) or []) == 200, "n1 knows all ranges")
         cluster.node("n2").kill()
         cluster.node("n3").kill()
         command = ["recover", "--lost", "n2,n3", "--accept-data-loss"]
