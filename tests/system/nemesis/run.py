@@ -19,7 +19,7 @@ sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent), str(pathlib.Path(_
 
 from faults import KINDS  # noqa: E402
 from field import Field  # noqa: E402
-from processes import BINARY, choose_consensus, consensus, wait_until  # noqa: E402
+from processes import BINARY, choose_consensus, consensus  # noqa: E402
 from restores import Restores  # noqa: E402
 from schedule import strikes  # noqa: E402
 from second_judge import disagreement  # noqa: E402
@@ -41,7 +41,7 @@ def parse(arguments):
     parser.add_argument("--nodes", type=int, default=3, choices=(3, 5), help="of the cluster (3)")
     parser.add_argument("--kinds", default=",".join(kinds), help="only these, separated by commas: " + ", ".join(kinds))
     parser.add_argument("--restores", type=int, default=50, help="points to restore from a continuous backup; 0: no backup (50)")
-    parser.add_argument("--no-skips", action="store_true", help="fail if this machine cannot inject one of the kinds")
+    parser.add_argument("--no-skips", action="store_true", help="inject every kind, and fail if this machine cannot")
     parser.add_argument("--keep", action="store_true", help="logs and history stay, also of a clean run")
     parser.add_argument("--binary", type=pathlib.Path, default=BINARY)
     parser.add_argument("--consensus", help="the protocol of the cluster, of those of `quorate protocol list`")
@@ -65,17 +65,18 @@ class Nemesis:
         self.counts = collections.Counter()
 
     def inject(self):
-        """Injects faults until time is up. Raises AssertionError at a violation."""
+        """Injects faults until time is up, and on a slow machine until enough kinds have had their turn. Raises AssertionError at a violation."""
         kinds = [kind for kind in self.options.kinds if kind.needs not in self.field.missing]
         for kind in self.options.kinds:
             if kind not in kinds:
                 print(f"skipped: {kind.name} ({self.field.missing[kind.needs]})")
         if self.options.no_skips:
             assert kinds == self.options.kinds, "this machine cannot inject every kind of fault"
+        least = len(kinds) if self.options.no_skips else LEAST_KINDS if len(kinds) >= LEAST_KINDS else 0
         began = time.monotonic()
         for strike in strikes(self.options.seed, kinds, self.field.names):
             at = time.monotonic() - began
-            if at > self.options.minutes * 60:
+            if at > self.options.minutes * 60 and len(self.counts) >= least:
                 return
             print(f"{at:6.1f} s  ", end="", flush=True)
             back = self.carry_out(strike)
@@ -101,8 +102,7 @@ class Nemesis:
                 fault.end()
         ended = time.monotonic()
         self.field.recover(set().union(*(fault.may_die for fault in faults)))
-        before = self.load.acknowledged_puts()
-        wait_until(lambda: self.load.acknowledged_puts() >= before + NEW_WRITES, "new writes after the fault")
+        self.load.wait_for_puts(NEW_WRITES)
         return time.monotonic() - ended
 
 
