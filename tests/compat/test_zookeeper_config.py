@@ -27,6 +27,7 @@ from kazoo.security import ACL, Id, make_digest_acl
 import kerberos_realm
 from certificates import Authority
 from processes import BINARY, CALL_SECONDS, Cluster, free_ports, output_when_well, wait_for, wait_until
+from real_zookeeper import SHORT_LIVED
 from zookeeper_servers import Ensemble, Server, ask, client
 from zookeeper_tree import Tree
 from zookeeper_wire import OPEN_ACL, Link, acl, data, text
@@ -256,8 +257,10 @@ def test_a_server_alone_grows_by_new_lines_in_zoo_cfg(tmp_path, start, has_line)
     ensemble.list(3)
     for server in new:
         server.start()
-    time.sleep(2)
     try:
+        for server in new:
+            wait_until(lambda: "querying the other servers in zoo.cfg" in server.log(), "a new server asks the others")
+        time.sleep(2)  # the first one is still away
         start(first)
         for server in new:
             server.wait()
@@ -565,7 +568,7 @@ def test_the_java_client_logs_in_with_sasl(tmp_path, start):
                                 f'Client {{ {module} username="alice" password="secret"; }};\n')
     server = Server(tmp_path / "one", free_ports(1)[0], "sessionRequireClientSASLAuth=true\n", java_flags=flags)
     start(server)
-    done = subprocess.run(["java", "-Dzookeeper.fips-mode=false", flags, "-cp", f"{os.environ['QUORATE_PEER_ZOOKEEPER']}/*",
+    done = subprocess.run(["java", *SHORT_LIVED, "-Dzookeeper.fips-mode=false", flags, "-cp", f"{os.environ['QUORATE_PEER_ZOOKEEPER']}/*",
                            pathlib.Path(__file__).with_name("SaslLogin.java"), f"127.0.0.1:{server.port}", "/hers", "alice"],
                           capture_output=True, text=True, timeout=120)
     assert "SaslAuthenticated\n[]\n" in done.stdout, done.stdout + done.stderr
@@ -642,7 +645,7 @@ def first_token(service):
 def test_the_java_client_logs_in_with_kerberos(tmp_path, start, realm):
     server = server_with_kerberos(tmp_path, realm, "sessionRequireClientSASLAuth=true\n")
     start(server)
-    done = subprocess.run(["java", "-Dzookeeper.server.principal=zookeeper/127.0.0.1@TEST", *server.java_flags.split(), "-cp",
+    done = subprocess.run(["java", *SHORT_LIVED, "-Dzookeeper.server.principal=zookeeper/127.0.0.1@TEST", *server.java_flags.split(), "-cp",
                            f"{os.environ['QUORATE_PEER_ZOOKEEPER']}/*", pathlib.Path(__file__).with_name("SaslLogin.java"),
                            f"127.0.0.1:{server.port}", "/hers", "alice@TEST"], capture_output=True, text=True, timeout=120)
     assert "SaslAuthenticated\n[]\n" in done.stdout, done.stdout + done.stderr
@@ -659,8 +662,9 @@ def test_a_server_without_its_key_for_kerberos_does_not_start(tmp_path):
 def assert_zookeeper_writes(servers):
     """The original prints these lines in the same way, if it is there."""
     if "QUORATE_PEER_ZOOKEEPER" in os.environ:
-        done = subprocess.run(["java", "-cp", f"{os.environ['QUORATE_PEER_ZOOKEEPER']}/*", pathlib.Path(__file__).with_name("QuorumText.java"),
-                               servers], capture_output=True, text=True, timeout=120, check=True)
+        done = subprocess.run(["java", *SHORT_LIVED, "-cp", f"{os.environ['QUORATE_PEER_ZOOKEEPER']}/*",
+                               pathlib.Path(__file__).with_name("QuorumText.java"), servers],
+                              capture_output=True, text=True, timeout=120, check=True)
         assert done.stdout == servers
 
 

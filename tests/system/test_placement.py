@@ -21,7 +21,7 @@ def slow_down_disk(node):
     # The finding about a slow disk comes earlier. Placement acts only on the lasting condition, which gossip spreads.
     slow = 'quorate_trace_total{trace_point="group.disk_slow"}'
     wait_until(lambda: node.metric(slow), f"{node.name} reports that its disk is slow")
-    time.sleep(2)
+    wait_until(lambda: node.cluster.shares()[node.name]["leaders"] == 0, f"placement takes the leaders from {node.name}")
 
 
 def replica_counts(cluster):
