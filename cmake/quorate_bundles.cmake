@@ -18,14 +18,15 @@ if(QUORATE_UNITY)
   quorate_bundle(base codec env consensus/quorum consensus/contract consensus/leadership consensus/replicated_log consensus/raft
     consensus/paxos consensus/multipaxos consensus/zab consensus/protocols group/state_machine)
   # The first edit of a source compiles the rest of its bundle again. So group and service, which change often, are in no bundle.
-  quorate_bundle(env/memory net/peer wal)
-  quorate_bundle(node/history node/health node/context node)
+  quorate_bundle(env/memory net/peer admission/memory wal)
+  quorate_bundle(node/history cluster/recovery node/health node/context cluster node)
   quorate_bundle(simulator/world simulator/sim)
   quorate_bundle(env/posix net/tls)
   quorate_bundle(library/state library/service)
   # No bundle has both a folder that the library needs and one that it does not need (quorate_public.cmake).
-  quorate_bundle(env/rocksdb net/rpc net/kerberos net/client)
-  quorate_bundle(server/ui admission/port server server/command_line)
+  quorate_bundle(env/rocksdb net/rpc net/threads net/kerberos net/client admission/port)
+  quorate_bundle(doctor/diagnosis backup)
+  quorate_bundle(server/ui server server/command_line)
   quorate_bundle(terminal net/client/http backup/storage doctor)
   # The products. No bundle has both platform and product, so a program links only the products that it lists.
   quorate_bundle(etcd/wire etcd/auth etcd/store etcd/files/bbolt etcd/files/backup etcd/service/cost etcd/service)

@@ -24,8 +24,11 @@ if(QUORATE_SANITIZE)
   set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g1") # a report needs only line numbers
 endif()
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1")
-# For code whose speed does not matter: a third less compile time in the release build, and half with sanitizers.
-set(QUORATE_COLD $<IF:$<CONFIG:Release>,-O1,-O0>)
+# For code whose speed does not matter. It about halves the compile time. Programs link this code last: see quorate_hot_libraries().
+set(QUORATE_COLD $<IF:$<CONFIG:Release>,-Og,-O0>)
+if(CMAKE_SYSTEM_NAME STREQUAL "WASI")
+  set(QUORATE_COLD -O1) # the page would grow
+endif()
 add_compile_options(-fno-omit-frame-pointer "-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=")
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_GENERATOR STREQUAL "Ninja")
   add_compile_options(-fcolor-diagnostics)
@@ -96,6 +99,9 @@ if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "wasm32")
   if(QUORATE_MOLD AND NOT CMAKE_CROSSCOMPILING)
     # By default mold returns while a child still has the program open, and running it then fails with "Text file busy".
     add_link_options(-fuse-ld=mold LINKER:--no-fork)
+    # A program's own objects are tests or cold code. With the libraries in front, mold keeps their optimised copies of templates and
+    # inline functions, and tests run twice as fast.
+    string(REPLACE "<OBJECTS>" "<LINK_LIBRARIES> <OBJECTS>" CMAKE_CXX_LINK_EXECUTABLE "${CMAKE_CXX_LINK_EXECUTABLE}")
   elseif(QUORATE_LLD AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     add_link_options(-fuse-ld=lld)
   endif()

@@ -2,8 +2,7 @@
 # Imports and includes are relative to the root: proto/etcd/rpc.proto is imported as
 # "etcd/rpc.proto" and included as "etcd/rpc.pb.h".
 #
-# The code is generated small and compiled with -O1, which takes a third of the time: requests that reach the log have code of their
-# own (src/etcd/wire).
+# The code is generated small and compiled as cold code: requests that reach the log have code of their own (src/etcd/wire).
 function(quorate_proto_library name root)
   cmake_parse_arguments(PARSE_ARGV 2 arg "" "" EXCEPT)
   file(GLOB_RECURSE protos CONFIGURE_DEPENDS ${root}/*.proto)

@@ -4,6 +4,11 @@
 # A folder with `long_tests` in tools/layers.toml has a program of its own, which is optimised. So has each folder outside src, without
 # optimisation. CTest runs a program in its folder.
 
+# Test code needs no hardening. Without that and without exceptions, it compiles in three quarters of the time.
+set(QUORATE_TEST_FLAGS ${QUORATE_WARNINGS} -U_FORTIFY_SOURCE -fno-stack-protector -fno-stack-clash-protection)
+# The folders of the test programs whose sources, or the headers that they include, use exceptions.
+set(QUORATE_THROWING_TESTS library ranges server)
+
 # quorate_tests(<folder> SOURCES <file>... LINK <target>...)
 function(quorate_tests folder)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;LINK")
@@ -34,12 +39,14 @@ endfunction()
 function(quorate_test_program name folder)
   add_executable(${name})
   target_link_libraries(${name} PRIVATE ${QUORATE_TEST_LINK})
-  target_compile_options(${name} PRIVATE ${QUORATE_WARNINGS})
+  target_compile_options(${name} PRIVATE ${QUORATE_TEST_FLAGS})
   # Test code is not optimised, which saves a third of its compile time, unless it would then run much longer.
-  if(folder_${folder}_long_tests AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
-    target_compile_options(${name} PRIVATE -O1)
+  if(folder IN_LIST QUORATE_THROWING_TESTS)
+    target_compile_options(${name} PRIVATE -O0)
+  elseif(folder_${folder}_long_tests AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
+    target_compile_options(${name} PRIVATE -O1 -fno-exceptions)
   else()
-    target_compile_options(${name} PRIVATE -O0 -U_FORTIFY_SOURCE)
+    target_compile_options(${name} PRIVATE -O0 -fno-exceptions)
     quorate_reuse_test_headers(${name})
   endif()
 
@@ -53,7 +60,7 @@ function(quorate_test_program name folder)
   endif()
 endfunction()
 
-# quorate_reuse_test_headers(<target>): GoogleTest and the standard library are parsed once for all unoptimised tests.
+# quorate_reuse_test_headers(<target>): GoogleTest and the standard library are parsed once for most unoptimised tests.
 function(quorate_reuse_test_headers target)
   if(NOT QUORATE_UNITY OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     return()
@@ -62,7 +69,7 @@ function(quorate_reuse_test_headers target)
     file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/empty.cc CONTENT "")
     add_executable(quorate_test_headers ${PROJECT_BINARY_DIR}/empty.cc)
     target_link_libraries(quorate_test_headers PRIVATE ${QUORATE_TEST_LINK})
-    target_compile_options(quorate_test_headers PRIVATE ${QUORATE_WARNINGS} -O0 -U_FORTIFY_SOURCE)
+    target_compile_options(quorate_test_headers PRIVATE ${QUORATE_TEST_FLAGS} -O0 -fno-exceptions)
     target_precompile_headers(quorate_test_headers PRIVATE <gtest/gtest.h> <algorithm> <chrono> <deque> <expected> <ranges> <span>)
   endif()
   target_precompile_headers(${target} REUSE_FROM quorate_test_headers)

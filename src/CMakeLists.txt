@@ -1,9 +1,3 @@
-# The only programs of this directory are unit tests, whose objects have unoptimised copies of templates and inline functions. The
-# linker keeps the first copy, also for the libraries' calls. With the libraries in front, mold keeps theirs, and tests run twice as fast.
-if(QUORATE_TESTS AND QUORATE_MOLD)
-  string(REPLACE "<OBJECTS>" "<LINK_LIBRARIES> <OBJECTS>" CMAKE_CXX_LINK_EXECUTABLE "${CMAKE_CXX_LINK_EXECUTABLE}")
-endif()
-
 quorate_libraries()
 
 file(GLOB scenarios CONFIGURE_DEPENDS consensus/*/testdata/*.txt ${PROJECT_SOURCE_DIR}/tests/model/*/testdata/*.txt)
