@@ -440,9 +440,13 @@ TEST(Simulate, RestoresTheSignalHandlers) {
   EXPECT_EQ(handler(), before);
 }
 
+/// A second process would otherwise repeat all earlier tests of this program.
+void narrow_second_process() { ::setenv("GTEST_FILTER", "Simulate.*WithinAProcess:Simulate.*SecondProcess*", 0); }
+
 const long g_seed = std::random_device()();
 
 TEST(Simulate, FindsWhatIsConstantWithinAProcess) {
+  narrow_second_process();
   SimulateOptions<Sum> options = runs<Sum>(1);
   EXPECT_EQ(simulate<Sum>(digit, options, [] { return g_seed; }), "");
   options.separate_processes = true;
@@ -461,6 +465,7 @@ TEST(Simulate, FindsWhatIsConstantWithinAProcess) {
 
 TEST(Simulate, SaysThatTheSecondProcessDoesNotReachTheCall) {
   struct Unreached : Sum {};
+  narrow_second_process();
   if (library::simulated::SecondProcess::call_to_serve()) {
     _exit(0);
   }
