@@ -37,6 +37,8 @@ jobs:
       - run: .ci/run
         env:
           CCACHE_MAXSIZE: 1G
+      - if: github.ref_type == 'tag' # the gate builds and tests only the tarball
+        run: .ci/run --part packages
       - if: github.ref_type == 'tag'
         run: ./dev package --arm64 && ./dev site
         env:

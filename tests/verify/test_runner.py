@@ -13,8 +13,9 @@ cmake_minimum_required(VERSION 4.4)
 project(verify LANGUAGES NONE)
 enable_testing()
 include(step.cmake)
-phase(1)
-step(setup gate RUN true)
+set(parts first second)
+phase(start 1)
+step(setup needed RUN true)
 """
 
 
@@ -36,12 +37,40 @@ class Checkout:
         assert (ended.returncode == 0) == all(outcome == "Passed" for outcome in outcomes.values()), ended
         return outcomes
 
+    def refusal(self, *arguments):
+        """The message with which the run ends before its first step, on one line."""
+        ended = subprocess.run([self.folder / "dev", "verify", *arguments], capture_output=True, text=True)
+        assert ended.returncode != 0 and "Passed" not in ended.stdout, ended
+        return " ".join(ended.stderr.split())
 
-def test_only_all_and_names_select_the_slow_steps(tmp_path):
-    checkout = Checkout(tmp_path, "step(fast gate RUN true)\nstep(slow/one all RUN true)\nstep(slower all RUN true)")
+
+def test_only_all_parts_and_names_select_the_slow_steps(tmp_path):
+    checkout = Checkout(tmp_path, "step(fast gate RUN true)\nstep(built needed RUN true)\n"
+                                  "step(slow/one first NEEDS built RUN true)\nstep(slower second RUN true)")
     assert set(checkout.verify()) == {"fast"}
-    assert set(checkout.verify("slow")) == {"slow/one"}
-    assert set(checkout.verify("--all")) == {"fast", "slow/one", "slower"}
+    assert set(checkout.verify("slow")) == {"built", "slow/one"}
+    assert set(checkout.verify("--part", "first")) == {"built", "slow/one"}
+    assert set(checkout.verify("--part=second")) == {"slower"}
+    assert set(checkout.verify("--part", "first", "--part", "second")) == {"built", "slow/one", "slower"}
+    assert set(checkout.verify("--all")) == {"fast", "built", "slow/one", "slower"}
+    assert "the parts are: first second" in checkout.refusal("--part", "third")
+
+
+def test_a_module_must_be_assigned_to_the_gate_or_to_a_part(tmp_path):
+    checkout = Checkout(tmp_path, "assign(gate system old)\nmodules_of(modules system)\nstep(old ${scope_of_system/old} RUN true)")
+    (tmp_path / "tests/system").mkdir()
+    assert "tests/system/test_old.py does not exist" in checkout.refusal()
+    (tmp_path / "tests/system/test_old.py").touch()
+    assert checkout.verify() == {"old": "Passed"}
+    (tmp_path / "tests/system/test_new.py").touch()
+    assert "tests/system/test_new.py is new" in checkout.refusal()
+
+
+def test_the_workflow_and_the_guide_have_every_part():
+    parts = re.search(r"^set\(parts (.*)\)$", (ROOT / "tests/verify/CMakeLists.txt").read_text(), re.M)[1].split()
+    assert f"part: [{', '.join(parts)}]" in (ROOT / ".github/workflows/nightly.yml").read_text()
+    rows = re.findall(r"^\| (`.*?`) \|", (ROOT / "CONTRIBUTING.md").read_text(), re.M)
+    assert re.findall(r"`(.*?)`", " ".join(rows)) == parts
 
 
 def test_a_missing_program_fails_its_step_and_those_that_need_it(tmp_path):
@@ -77,13 +106,14 @@ def test_a_use_after_free_fails_the_step_although_the_test_does_not_notice_it(tm
     assert "heap-use-after-free" in (tmp_path / "build/verify/logs/sanitized.log").read_text()
 
 
-def test_a_phase_waits_for_the_one_before(tmp_path):
-    checkout = Checkout(tmp_path, 'step(one gate RUN sh -c "sleep 1 && touch built")\nphase(1)\nstep(two gate LONG RUN test -f built)')
+def test_a_phase_waits_for_the_one_before_and_has_its_own_time(tmp_path):
+    checkout = Checkout(tmp_path, 'step(one gate RUN sh -c "sleep 1 && touch built")\nphase(later 1)\nstep(two gate LONG RUN test -f built)')
     assert checkout.verify() == {"one": "Passed", "two": "Passed"}
+    assert re.findall(r"\d min  (.*)", (tmp_path / "build/verify/phases.txt").read_text()) == ["start", "later", "in all"]
 
 
 def test_failed_steps_are_repeated_after_a_change(tmp_path):
-    checkout = Checkout(tmp_path, "step(good gate RUN true)\nstep(bad all RUN grep second source)")
+    checkout = Checkout(tmp_path, "step(good gate RUN true)\nstep(bad first RUN grep second source)")
     assert checkout.verify("--all") == {"good": "Passed", "bad": "Failed"}
     assert checkout.verify("good") == {"good": "Passed"}
     (tmp_path / "source").write_text("second")
@@ -92,14 +122,14 @@ def test_failed_steps_are_repeated_after_a_change(tmp_path):
 
 
 def test_a_step_that_passed_while_the_files_changed_runs_again(tmp_path):
-    checkout = Checkout(tmp_path, 'step(edit gate RUN sh -c "echo second >source")\nphase(1)\nstep(untouched gate RUN verify_untouched)')
+    checkout = Checkout(tmp_path, 'step(edit gate RUN sh -c "echo second >source")\nphase(later 1)\nstep(untouched gate RUN verify_untouched)')
     assert checkout.verify() == {"edit": "Passed", "untouched": "Failed"}
     (tmp_path / "source").write_text("first")
     assert "edit" in checkout.verify("--resume")
 
 
 def test_a_run_resumes_only_on_the_same_files(tmp_path):
-    checkout = Checkout(tmp_path, "step(one gate RUN true)\nstep(two all RUN true)")
+    checkout = Checkout(tmp_path, "step(one gate RUN true)\nstep(two first RUN true)")
     assert set(checkout.verify()) == {"one"}
     assert set(checkout.verify("--all", "--resume")) == {"two"}
     assert checkout.verify("--all", "--resume") == {}
