@@ -291,7 +291,7 @@ TEST_F(FlagsTest, OwnFlagsAndVariablesApplyBesideAFile) {
   EXPECT_EQ(parsed.options.replication.leader_priority, 3U);
   EXPECT_EQ(parsed.overridden, (std::vector<std::string>{"--leader-priority", "--wal-dir"}));
   std::ofstream(file_) << "max-cluster-version: 0.8\n";
-  expect_text(refusal({"--config-file", file_, "--max-cluster-version=0.8"}), {"another value", "line 1"});
+  expect_text(refusal({"--config-file", file_, "--max-cluster-version=0.8.1"}), {"another value", "line 1"});
 }
 
 TEST_F(FlagsTest, AnEmptyValueIsTheDefaultOnlyWhereEtcdAllowsIt) {
