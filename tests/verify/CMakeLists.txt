@@ -90,12 +90,14 @@ step(models/small  gate      NEEDS build/models RUN build/protocol-models/releas
 step(models/large  simulator NEEDS build/models RUN build/protocol-models/release/protocol-models --all)
 
 set(checked asan-injected-bugs)
-step(injected-bugs/quick         gate LONG NEEDS build/${checked} RUN tests/model/sim/injected_bugs build/${checked} --only quick)
-step(injected-bugs/model-checker gate LONG NEEDS build/${checked} RUN tests/model/explore/injected_bugs build/${checked}/quorate-sim)
+set(injected LONG NEEDS build/${checked} RUN)
+step(injected-bugs/quick        gate ${injected} tests/model/sim/injected_bugs build/${checked} --only quick)
+step(injected-bugs/small-bounds gate ${injected} tests/model/explore/injected_bugs build/${checked}/quorate-sim small)
 
 set(injected NEEDS build/injected-bugs RUN)
 step(injected-bugs/rare          rare-bugs ALONE LIMIT 45 ${injected} tests/model/sim/injected_bugs build/injected-bugs --only rare)
 step(injected-bugs/shrinking     simulator ${injected} tests/model/sim/shrunk_runs build/injected-bugs/quorate-sim)
+step(injected-bugs/model-checker simulator ${injected} tests/model/explore/injected_bugs build/injected-bugs/quorate-sim)
 # The builds with injected bugs mix the newest version with a made-up next one, which adds a field and a command. No bug is active here.
 step(mixed-versions simulator ${injected} build/injected-bugs/quorate-sim sim run --runs 100)
 
