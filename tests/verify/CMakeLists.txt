@@ -37,7 +37,7 @@ step(build/go-clients    needed RUN build_go_clients)
 step(build/server             needed LOCK compiler RUN build_server ${protocols})
 step(build/tests              gate   LOCK compiler NEEDS build/server RUN ninja -C build/release)
 step(build/library            needed LOCK compiler NEEDS build/server RUN build_library_programs)
-step(build/tarball            needed LOCK compiler NEEDS build/server RUN ./dev package tarball chart)
+step(build/tarball            needed LOCK compiler NEEDS build/server RUN ./dev package tarball sbom chart)
 step(build/asan-injected-bugs needed LOCK compiler RUN build_binary asan-injected-bugs)
 step(build/packages           needed LOCK compiler NEEDS build/server RUN ./dev package)
 step(build/injected-bugs      needed LOCK compiler RUN build_program injected-bugs quorate-sim)
@@ -90,7 +90,7 @@ step(models/small  gate      NEEDS build/models RUN build/protocol-models/releas
 step(models/large  simulator NEEDS build/models RUN build/protocol-models/release/protocol-models --all)
 
 set(checked asan-injected-bugs)
-set(injected LONG NEEDS build/${checked} RUN)
+set(injected LONG NEEDS build/${checked} RUN with_idle_sanitizer)
 step(injected-bugs/quick        gate ${injected} tests/model/sim/injected_bugs build/${checked} --only quick)
 step(injected-bugs/small-bounds gate ${injected} tests/model/explore/injected_bugs build/${checked}/quorate-sim small)
 
