@@ -24,7 +24,7 @@ if(QUORATE_SANITIZE)
   set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g1") # a report needs only line numbers
 endif()
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1")
-# For code whose speed does not matter. It about halves the compile time. Programs link this code last: see quorate_hot_libraries().
+# For code whose speed does not matter. Programs link this code last: see quorate_hot_libraries().
 set(QUORATE_COLD $<IF:$<CONFIG:Release>,-Og,-O0>)
 if(CMAKE_SYSTEM_NAME STREQUAL "WASI")
   set(QUORATE_COLD -O1) # the page would grow

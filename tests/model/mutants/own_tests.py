@@ -24,7 +24,7 @@ def flags_of(target):
     entries = [entry for entry in json.loads(database.read_text()) if f"/{target}.dir/" in entry["command"]] if database.exists() else []
     if not entries:
         sys.exit(f"build/release has no {target}: run ./dev test first")
-    compiler = shlex.split(entries[0]["command"])
+    compiler = [word for word in shlex.split(entries[0]["command"]) if word != "-fno-exceptions"]  # the source may use them
     listed = subprocess.run(["ninja", "-C", RELEASE, "-t", "commands", target], check=True, stdout=subprocess.PIPE, text=True).stdout
     linker = shlex.split(listed.splitlines()[-1].split("&&")[1])
     del linker[linker.index("-o"):linker.index("-o") + 2]
